@@ -403,6 +403,11 @@
             <fork>true</fork>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
+            <!-- Each compiler ends before optimized code or a concurrent collector would pay off: these halve its work. -->
+            <compilerArgs>
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
+            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
@@ -541,6 +546,10 @@
             <quiet>true</quiet>
             <detectJavaApiLink>false</detectJavaApiLink>
             <notimestamp>true</notimestamp>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+            </additionalJOptions>
           </configuration>
         </plugin>
         <!-- Which mistakes in the code no test notices; the profiles of raft and storage run it. -->
@@ -653,6 +662,8 @@
                 </path>
               </annotationProcessorPaths>
               <compilerArgs>
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-Werror</arg>
                 <arg>-Xlint:${java.lint}</arg>
                 <arg>-XDcompilePolicy=simple</arg>
