@@ -26,6 +26,9 @@ final class AccessMark {
 
   AccessMark(Path directory) {
     this.file = directory.resolve(NAME);
+    // Replaying the log after a restart repeats earlier changes. A damaged mark is replaced.
+    long found = read();
+    this.written = found == Long.MAX_VALUE ? 0 : found;
   }
 
   /// The revision, or [#NONE]. What cannot be read is taken for the latest: then the node serves

@@ -55,4 +55,13 @@ final class AccessGateTest {
     mark.write(3);
     assertThat(mark.read()).isEqualTo(7);
   }
+
+  @Test
+  void markDoesNotGoBackWhileTheLogIsReplayedAfterARestart() {
+    new AccessMark(folder).write(7);
+
+    new AccessMark(folder).write(3);
+
+    assertThat(new AccessMark(folder).read()).isEqualTo(7);
+  }
 }

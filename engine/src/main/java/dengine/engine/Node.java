@@ -59,8 +59,8 @@ public final class Node implements AutoCloseable {
   private final StorageEngine storage;
   private final EventLoop loop;
 
-  /// What a leader had committed when this node first heard from one; -1 before that.
-  private volatile long committedAtContact = -1;
+  /// Null until this node has heard from a leader.
+  private volatile @Nullable Contact firstContact;
 
   private final NodeLifecycle life;
   private final StateMachine stateMachine;
@@ -104,8 +104,8 @@ public final class Node implements AutoCloseable {
     return new Transport.Receiver() {
       @Override
       public void received(int from, Message message) {
-        if (committedAtContact < 0) {
-          committedAtContact = committed(message);
+        if (firstContact == null) {
+          firstContact = contact(message);
         }
         switch (message) {
           case Message.Transfer transfer ->
@@ -128,19 +128,30 @@ public final class Node implements AutoCloseable {
     };
   }
 
-  private static long committed(Message message) {
-    return switch (message) {
-      case Message.Replicate entries -> entries.commit();
-      case Message.Heartbeat heartbeat -> heartbeat.commit();
-      default -> -1;
-    };
+  /// The term and the commit index of a leader.
+  private record Contact(long term, long commit) {}
+
+  /// Null unless the message comes from a leader that is not known to be deposed.
+  private @Nullable Contact contact(Message message) {
+    Contact contact =
+        switch (message) {
+          case Message.Replicate entries -> new Contact(entries.term(), entries.commit());
+          case Message.Heartbeat heartbeat -> new Contact(heartbeat.term(), heartbeat.commit());
+          default -> null;
+        };
+    return contact != null && contact.term() >= condition().term() ? contact : null;
   }
 
   /// Whether this node has applied all that was committed when it first heard from a leader after
   /// its start, or leads itself.
   public boolean hasCaughtUp() {
-    long committed = committedAtContact;
-    return (committed >= 0 && appliedIndex() >= committed) || isLeading();
+    Contact first = firstContact;
+    // §8: a leader learns what its predecessors committed only by committing an entry of its own.
+    // After a restart of all nodes its commit index is 0 until then. Term 1 has no predecessor.
+    return isLeading()
+        || (first != null
+            && appliedIndex() >= first.commit()
+            && (first.term() == 1 || loop.lifecycle().appliedTerm() >= first.term()));
   }
 
   /// This node's id within the cluster.

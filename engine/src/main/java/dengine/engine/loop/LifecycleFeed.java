@@ -24,6 +24,7 @@ public final class LifecycleFeed {
   private final Executor carrier;
   private final List<StateSubscriber<Condition>> subscribers = new CopyOnWriteArrayList<>();
   private volatile Condition present;
+  private volatile long appliedTerm;
 
   // What the present condition was computed from. Owned by the event loop.
   private RoleChange role;
@@ -45,6 +46,11 @@ public final class LifecycleFeed {
             "",
             0,
             Optional.empty());
+  }
+
+  /// The latest term whose first entry this node has applied while the term lasted; 0 for none.
+  public long appliedTerm() {
+    return appliedTerm;
   }
 
   public Condition present() {
@@ -100,6 +106,9 @@ public final class LifecycleFeed {
         && first == before.firstCommit()
         && effective.equals(configuration)) {
       return; // almost every turn
+    }
+    if (first != 0) {
+      appliedTerm = now.term();
     }
     role = now;
     leads = mayAct;
