@@ -52,6 +52,15 @@ public final class AuditLog {
     return new Audited(client, caller, origin);
   }
 
+  /// Writes down a call that was refused before it reached a service.
+  ///
+  /// @param user empty if the caller has not signed in
+  public static void refused(String user, String origin, String call) {
+    if (isOn()) {
+      write(new Caller(user, 0), origin, call, "-", "PermissionDenied");
+    }
+  }
+
   /// Writes down a call that concerns no keys.
   ///
   /// @param result `ok`, or why it was refused

@@ -1,5 +1,6 @@
 package dengine.grpc.auth;
 
+import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
@@ -71,6 +72,10 @@ public final class CallerInterceptor implements ServerInterceptor {
     }
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (!trust.isAdmitted(session)) {
+      AuditLog.refused(
+          "",
+          RemoteAddressInterceptor.host(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
+          call.getMethodDescriptor().getFullMethodName());
       return end(
           call,
           Status.PERMISSION_DENIED.withDescription(

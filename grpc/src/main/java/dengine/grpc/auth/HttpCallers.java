@@ -42,8 +42,12 @@ public final class HttpCallers {
   public Caller caller(Optional<String> authorization, String origin, AccessRules now) {
     String header = authorization.orElse("");
     if (header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-      return Token.verify(header.substring(BEARER.length()).strip(), now, Instant.now())
-          .orElse(Caller.NOBODY);
+      Optional<Caller> caller =
+          Token.verify(header.substring(BEARER.length()).strip(), now, Instant.now());
+      if (caller.isEmpty()) {
+        AuditLog.refused("", origin, "http-sign-in");
+      }
+      return caller.orElse(Caller.NOBODY);
     }
     return header.regionMatches(true, 0, BASIC, 0, BASIC.length())
         ? signIn(header.substring(BASIC.length()).strip(), origin, now)

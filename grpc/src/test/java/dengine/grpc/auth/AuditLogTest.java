@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.PermissionDeniedException;
+import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.SignInRequest;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.logging.Handler;
 import java.util.logging.Level;
@@ -64,6 +66,18 @@ final class AuditLogTest {
         .hasSizeLessThan(200)
         .contains("what=\"{}{}{0} user=root xxx")
         .endsWith(" result=ok");
+  }
+
+  @Test
+  void aWrongTokenOverHttpLeavesALine() {
+    HttpCallers callers = new HttpCallers(() -> AccessRules.NONE, new SignIns(System::nanoTime));
+
+    callers.caller(Optional.of("Bearer guessed"), "here", AccessRules.NONE);
+
+    assertThat(lines)
+        .singleElement()
+        .asString()
+        .endsWith("from=here call=http-sign-in what=- result=PermissionDenied");
   }
 
   @Test

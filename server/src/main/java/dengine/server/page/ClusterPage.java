@@ -5,6 +5,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.PermissionDeniedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.grpc.admin.MemberStatuses;
+import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.HttpCallers;
 import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
@@ -52,9 +53,10 @@ public final class ClusterPage {
 
   private static JsonObject keys(Visitor visitor, HttpQuery query) {
     if (!visitor.seesKeys()) {
+      AuditLog.refused(visitor.name(), query.client().getHostAddress(), "http-keys");
       throw new PermissionDeniedException(
-          "without users, keys are shown only on the node's own machine, at localhost, and not if"
-              + " clients need certificates");
+          "keys are not shown if clients need certificates; without users, they are shown only on"
+              + " the node's own machine, at localhost");
     }
     return KeyList.json(visitor.client(), query);
   }

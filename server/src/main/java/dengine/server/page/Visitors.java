@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 /// Decides what somebody sees who looks at the page. Where users have to sign in, the browser asks
 /// for name and password, and the page shows what the user may read. Elsewhere everybody who
 /// reaches the port sees the members, as in the metrics; keys are for browsers on this machine.
+/// Where clients need certificates no browser sees keys: a password must not stand in for one.
 final class Visitors {
 
   /// A visitor who may see the page.
@@ -66,7 +67,7 @@ final class Visitors {
     if (!rules.knows(caller)) {
       return HttpAnswer.text(401, "sign in as a user of the cluster\n");
     }
-    return page.apply(new Visitor(caller.user(), client(caller, origin), true));
+    return page.apply(new Visitor(caller.user(), client(caller, origin), !certificatesDecide));
   }
 
   private AsyncClient client(Caller caller, String origin) {

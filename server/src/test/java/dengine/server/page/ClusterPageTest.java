@@ -8,10 +8,15 @@ import dengine.api.Auth;
 import dengine.api.Client;
 import dengine.api.Permission;
 import dengine.api.Role;
+import dengine.grpc.auth.HttpCallers;
+import dengine.grpc.auth.SignIns;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
+import dengine.server.http.HttpAnswer;
+import dengine.server.http.HttpQuery;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -22,6 +27,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +139,32 @@ final class ClusterPageTest {
     HttpResponse<String> others = get(ALL, "ada:pass:word");
     assertThat(others.statusCode()).isEqualTo(403);
     assertThat(others.body()).contains("ada may not read");
+  }
+
+  @Test
+  void aPasswordShowsNoKeysWhereClientsNeedCertificates() {
+    Auth auth = server.engine().admin().auth();
+    auth.addUser("root", "password".toCharArray());
+    auth.grant("root", "admin");
+    auth.enable();
+    HttpCallers callers =
+        new HttpCallers(server.engine().client()::rules, new SignIns(System::nanoTime));
+    String basic =
+        Base64.getEncoder().encodeToString("root:password".getBytes(StandardCharsets.UTF_8));
+    HttpQuery query =
+        new HttpQuery(
+            "/",
+            Map.of(),
+            Optional.of("Basic " + basic),
+            "localhost",
+            InetAddress.getLoopbackAddress());
+
+    HttpAnswer answer =
+        new Visitors(server.engine(), callers, true)
+            .admit(
+                query, visitor -> HttpAnswer.text(200, visitor.name() + " " + visitor.seesKeys()));
+
+    assertThat(answer).isEqualTo(HttpAnswer.text(200, "root false"));
   }
 
   @Test
