@@ -13,13 +13,18 @@ import org.jspecify.annotations.Nullable;
 /// @param deadline when the caller gives up; null for never
 /// @param authorization who calls, if the request says so
 /// @param token the same, as etcd's clients say it
+/// @param bytes about the memory that the headers take
 record PlainHeaders(
     @Nullable Deadline deadline,
     @Nullable CharSequence authorization,
-    @Nullable CharSequence token) {
+    @Nullable CharSequence token,
+    int bytes) {
 
-  /// Longer values are left to gRPC, and to the limit of the metadata.
-  private static final int LONGEST_VALUE = 4096;
+  /// Larger headers are left to gRPC, and to the limit of the metadata.
+  private static final int MOST_BYTES = 4096;
+
+  /// What headers take beside the values whose length the client chooses.
+  private static final int FIXED_BYTES = 256;
 
   private static final int MOST_DIGITS = 8;
 
@@ -58,10 +63,16 @@ record PlainHeaders(
     CharSequence token = headers.get(TOKEN);
     int known =
         PSEUDO_HEADERS + 1 + (timeout == null ? 0 : 1) + count(authorization) + count(token);
+    int bytes = FIXED_BYTES + length(authorization) + length(token);
+    bytes += length(headers.authority()) + length(headers.scheme());
     for (AsciiString ignored : IGNORED) {
-      known += count(headers.get(ignored));
+      CharSequence value = headers.get(ignored);
+      known += count(value);
+      bytes += length(value);
     }
     if (headers.size() != known
+        || bytes > MOST_BYTES
+        || headers.scheme() == null
         || !POST.contentEquals(headers.method())
         || type == null
         || !(GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
@@ -69,17 +80,21 @@ record PlainHeaders(
       return null;
     }
     if (timeout == null) {
-      return new PlainHeaders(null, authorization, token);
+      return new PlainHeaders(null, authorization, token, bytes);
     }
     long nanos = nanos(timeout);
     return nanos < 0
         ? null
-        : new PlainHeaders(Deadline.after(nanos, TimeUnit.NANOSECONDS), authorization, token);
+        : new PlainHeaders(
+            Deadline.after(nanos, TimeUnit.NANOSECONDS), authorization, token, bytes);
   }
 
   private static int count(@Nullable CharSequence value) {
-    // So many that the sum never fits.
-    return value == null ? 0 : value.length() <= LONGEST_VALUE ? 1 : LONGEST_VALUE;
+    return value == null ? 0 : 1;
+  }
+
+  private static int length(@Nullable CharSequence value) {
+    return value == null ? 0 : value.length();
   }
 
   /// The nanoseconds of a timeout such as `5000m`; negative if it is none.

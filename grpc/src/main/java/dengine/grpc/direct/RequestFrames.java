@@ -24,6 +24,12 @@ final class RequestFrames extends Http2FrameListenerDecorator {
   /// The bytes before each message: whether it is compressed, and its length.
   static final int PREFIX_BYTES = 5;
 
+  /// Headers that wait for their messages take no more than this: their caller is not known yet.
+  /// Further ones go to gRPC, which refuses a stranger at once.
+  private static final int MOST_WAITING_BYTES = 128 << 10;
+
+  private int waitingBytes;
+
   private final DirectMethods methods;
   private final Http2Connection connection;
   private final ResponseFrames responses;
@@ -43,6 +49,8 @@ final class RequestFrames extends Http2FrameListenerDecorator {
           public void onStreamClosed(Http2Stream stream) {
             if (stream.getProperty(call) instanceof DirectCall<?, ?> ended) {
               ended.streamClosed();
+            } else if (stream.getProperty(call) instanceof Waiting request) {
+              waitingBytes -= request.plain.bytes();
             }
           }
         });
@@ -66,7 +74,8 @@ final class RequestFrames extends Http2FrameListenerDecorator {
     ServerMethodDefinition<?, ?> method = last ? null : methods.find(headers.path());
     PlainHeaders plain = method == null ? null : PlainHeaders.of(headers);
     Http2Stream stream = connection.stream(id);
-    if (method != null && plain != null && stream != null) {
+    if (method != null && plain != null && stream != null && waitingBytes < MOST_WAITING_BYTES) {
+      waitingBytes += plain.bytes();
       stream.setProperty(call, new Waiting(headers, plain, method));
     } else {
       super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
@@ -79,6 +88,8 @@ final class RequestFrames extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Http2Stream stream = connection.stream(id);
     if (stream != null && stream.getProperty(call) instanceof Waiting request) {
+      stream.removeProperty(call);
+      waitingBytes -= request.plain.bytes();
       if (last && isOneMessage(data)) {
         // gRPC knows no such stream. It only takes note that the connection is alive.
         super.onDataRead(context, id, data, padding, true);
@@ -86,7 +97,6 @@ final class RequestFrames extends Http2FrameListenerDecorator {
         serve(context, stream, request, request.method, data);
         return bytes;
       }
-      stream.removeProperty(call);
       super.onHeadersRead(context, id, request.headers, 0, DEFAULT_WEIGHT, false, 0, false);
     }
     return super.onDataRead(context, id, data, padding, last);

@@ -9,6 +9,7 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -151,6 +152,30 @@ final class DirectCallTest {
 
     // A request of several frames.
     assertThat(call(channel, CallOptions.DEFAULT, bytes(3 << 20))).isEqualTo(bytes(3 << 20));
+    assertThat(direct).isFalse();
+  }
+
+  @Test
+  void fewHeadersWaitForTheirMessagesBeforeTheCallerIsChecked() {
+    call(channel, CallOptions.DEFAULT, bytes(1));
+    List<ClientCall<BytesValue, BytesValue>> silent =
+        IntStream.range(0, 600)
+            .mapToObj(_ -> channel.newCall(METHOD, CallOptions.DEFAULT))
+            .toList();
+    silent.forEach(each -> each.start(new ClientCall.Listener<>() {}, new Metadata()));
+
+    call(channel, CallOptions.DEFAULT, bytes(1));
+    assertThat(direct).isFalse();
+
+    silent.forEach(each -> each.cancel("enough", null));
+    call(channel, CallOptions.DEFAULT, bytes(1));
+    assertThat(direct).isTrue();
+  }
+
+  @Test
+  void aLongAuthorityIsLeftToGrpc() {
+    call(channel, CallOptions.DEFAULT.withAuthority("a".repeat(5000)), bytes(1));
+
     assertThat(direct).isFalse();
   }
 
