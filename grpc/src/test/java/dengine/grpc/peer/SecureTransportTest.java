@@ -24,6 +24,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -179,6 +180,39 @@ final class SecureTransportTest {
     assertThatExceptionOfType(StatusRuntimeException.class)
         .isThrownBy(() -> ask(refused))
         .satisfies(e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE));
+  }
+
+  /// The handshake fails, so no method is reached.
+  @Test
+  void certificatesThatHaveExpiredOrComeFromAnotherAuthorityOpenNothing() throws Exception {
+    GrpcTransport node =
+        listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME).withClientCertificates());
+    CertificateAuthority namesake = CertificateAuthority.create("test", YEAR);
+
+    ask(showing(node, authority.client("alice", YEAR)));
+
+    for (CertificateAuthority.Issued wrong :
+        List.of(
+            authority.client("alice", Duration.ofMinutes(-30)), namesake.client("alice", YEAR))) {
+      ManagedChannel refused = showing(node, wrong);
+      assertThatExceptionOfType(StatusRuntimeException.class)
+          .isThrownBy(() -> ask(refused))
+          .satisfies(e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE));
+    }
+  }
+
+  private ManagedChannel showing(GrpcTransport node, CertificateAuthority.Issued shown)
+      throws IOException {
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget(node.address())
+            .sslContext(
+                GrpcSslContexts.forClient()
+                    .trustManager(authority.own().certificate())
+                    .keyManager(shown.key(), shown.certificate())
+                    .build())
+            .build();
+    opened.add(channel::shutdownNow);
+    return channel;
   }
 
   /// One that never finishes a handshake costs a connection for some seconds, and nothing else.
