@@ -69,7 +69,7 @@ public final class EtcdServices implements AutoCloseable {
             engine.node(),
             engine.store(),
             new CallDeadlines(client, options, counter),
-            new UnaryResponder(transport.executor()),
+            new UnaryResponder(transport.executor(), transport.requestMemory()),
             new HistoryStart(engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
     WatchService watches = new WatchService(context, client);

@@ -1,5 +1,6 @@
 package dengine.grpc.call;
 
+import dengine.grpc.peer.RequestMemory;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -15,12 +16,15 @@ import org.jspecify.annotations.Nullable;
 public final class UnaryResponder {
 
   private final Executor network;
+  private final UnreadAnswers unread;
 
   /// Null on threads that run no event loop.
   private final ThreadLocal<@Nullable LoopCalls> ofThisLoop;
 
   /// @param network executor of the network
-  public UnaryResponder(Executor network) {
+  /// @param memory where results count until they are read
+  public UnaryResponder(Executor network, RequestMemory memory) {
+    this.unread = new UnreadAnswers(memory);
     this.network = network;
     this.ofThisLoop = ThreadLocal.withInitial(() -> LoopCalls.ofThisThread(network));
   }
@@ -80,16 +84,43 @@ public final class UnaryResponder {
       StreamObserver<R> caller,
       Supplier<CompletableFuture<T>> operation,
       BiConsumer<T, @Nullable Throwable> finish) {
-    if (caller instanceof ServerCallStreamObserver<R> call) {
-      // Without a handler, answering a caller that has gone away would throw.
-      call.setOnCancelHandler(() -> {});
-    }
+    Supplier<CompletableFuture<T>> counted =
+        caller instanceof ServerCallStreamObserver<R> call ? counted(call, operation) : operation;
     LoopCalls calls = ofThisLoop.get();
     if (calls == null) {
-      run(operation, finish, network);
+      run(counted, finish, network);
     } else {
-      calls.start(() -> run(operation, finish, calls::answer));
+      calls.start(() -> run(counted, finish, calls::answer));
     }
+  }
+
+  /// The operation, whose result is counted or dropped by the thread that makes it: thousands may
+  // be
+  /// made before the event loop looks at one.
+  private <T> Supplier<CompletableFuture<T>> counted(
+      ServerCallStreamObserver<?> call, Supplier<CompletableFuture<T>> operation) {
+    UnreadAnswers.Charge charge = unread.new Charge(RemoteAddressInterceptor.ofThisCall());
+    Runnable release = charge::release;
+    // Without a handler, answering a caller that has gone away would also throw.
+    call.setOnCancelHandler(release);
+    call.setOnCloseHandler(release);
+    return () -> {
+      // Not a dependent future, which would wrap the failure.
+      CompletableFuture<T> kept = new CompletableFuture<>();
+      var _ =
+          operation
+              .get()
+              .whenComplete(
+                  (result, failure) -> {
+                    Throwable problem = failure == null ? charge.take(result) : failure;
+                    if (problem == null) {
+                      kept.complete(result);
+                    } else {
+                      kept.completeExceptionally(problem);
+                    }
+                  });
+      return kept;
+    };
   }
 
   private static <T> void run(

@@ -48,6 +48,11 @@ public final class RequestMemory {
     held.addAndGet(bytes);
   }
 
+  /// The bytes that all clients share.
+  public long limit() {
+    return mostHeld;
+  }
+
   /// Bytes of requests and answers under way.
   public long held() {
     return held.get();

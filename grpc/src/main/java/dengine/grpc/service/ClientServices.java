@@ -113,7 +113,7 @@ public final class ClientServices implements AutoCloseable {
       Supplier<List<String>> warnings,
       ConnectionTrust trust) {
     CallDeadlines deadlines = new CallDeadlines(client, options, requests);
-    UnaryResponder responder = new UnaryResponder(network);
+    UnaryResponder responder = new UnaryResponder(network, memory);
     this.calls = new AdminCalls(admin, options);
     this.watches = new KeyWatches(maxCallsPerConnection, network, disconnect);
     this.lifecycleService = new LifecycleService(lifecycle, identity);

@@ -9,9 +9,7 @@ import dengine.api.Leader;
 import dengine.api.Member;
 import dengine.api.Page;
 import dengine.api.RangeQuery;
-import dengine.api.RangeResult;
 import dengine.api.Swap;
-import dengine.api.TransactionResult;
 import dengine.api.Values;
 import dengine.api.WriteNumber;
 import dengine.grpc.call.ProtoValues;
@@ -35,7 +33,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Starts the commands of a session, and writes their results as replies.
 ///
@@ -44,23 +41,6 @@ record SessionCommands(ServiceOptions options) {
 
   /// A started command: its result, and how the result is written.
   record Started<T>(CompletableFuture<T> result, BiConsumer<Reply.Builder, T> writer) {}
-
-  /// Bytes that a result holds until it is sent.
-  static long sizeOf(@Nullable Object result) {
-    return switch (result) {
-      case Optional<?> value when value.isPresent() -> sizeOf(value.get());
-      case KeyValue record -> record.key().length() + record.value().length();
-      case Values values -> values.values().stream().mapToLong(SessionCommands::sizeOf).sum();
-      case TransactionResult read ->
-          read.found().stream().mapToLong(SessionCommands::sizeOf).sum()
-              + read.ranges().stream().mapToLong(SessionCommands::sizeOf).sum()
-              + read.nested().stream().mapToLong(SessionCommands::sizeOf).sum();
-      case RangeResult range ->
-          range.entries().stream().mapToLong(entry -> sizeOf(entry.keyValue())).sum();
-      case Page page -> page.entries().stream().mapToLong(SessionCommands::sizeOf).sum();
-      case null, default -> 0;
-    };
-  }
 
   /// Starts a command. Its result may be there at once.
   ///

@@ -2,6 +2,7 @@ package dengine.grpc.service;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.call.ResultSize;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.WireError;
 import dengine.grpc.peer.RequestMemory;
@@ -384,7 +385,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     public void accept(@Nullable T value, @Nullable Throwable problem) {
       result = value;
       failure = problem;
-      size = SessionCommands.sizeOf(value);
+      size = ResultSize.of(value);
       completedBytes.addAndGet(size);
       hold(size);
       process(size);

@@ -1,0 +1,45 @@
+package dengine.grpc.call;
+
+import com.google.protobuf.MessageLite;
+import dengine.api.Bytes;
+import dengine.api.KeyValue;
+import dengine.api.LeaseStatus;
+import dengine.api.Page;
+import dengine.api.RangeResult;
+import dengine.api.TransactionResult;
+import dengine.api.Values;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// What the result of a call counts for while it waits to be read.
+public final class ResultSize {
+
+  private ResultSize() {}
+
+  /// The bytes of the keys and values in a result.
+  public static long of(@Nullable Object result) {
+    return switch (result) {
+      case Optional<?> value when value.isPresent() -> of(value.get());
+      case KeyValue record -> record.key().length() + record.value().length();
+      case Values values -> sum(values.values());
+      case TransactionResult read -> sum(read.found()) + sum(read.ranges()) + sum(read.nested());
+      case RangeResult range ->
+          range.entries().stream().mapToLong(entry -> of(entry.keyValue())).sum();
+      case Page page -> sum(page.entries());
+      case List<?> all -> sum(all);
+      case LeaseStatus lease -> 3 * Long.BYTES + sum(lease.keys());
+      case Bytes key -> key.length();
+      case MessageLite message -> message.getSerializedSize();
+      case null, default -> 0;
+    };
+  }
+
+  private static long sum(List<?> parts) {
+    long bytes = 0;
+    for (Object part : parts) {
+      bytes += of(part);
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,95 @@
+package dengine.grpc.call;
+
+import dengine.api.OutcomeUnknownException;
+import dengine.api.Page;
+import dengine.api.RangeResult;
+import dengine.api.RateLimitedException;
+import dengine.api.Values;
+import dengine.grpc.peer.RequestMemory;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Counts the results of unary calls against the [RequestMemory], from when they exist until their
+/// calls are over. A small request may have a large answer, so a client that asks faster than it
+/// reads would otherwise fill the server's memory.
+///
+/// Any thread. The lock orders a result with the end of its call; small results do not take it.
+final class UnreadAnswers {
+
+  /// Results up to this size are not counted: the number of calls of a connection bounds them.
+  private static final int SMALL_BYTES = 1 << 10;
+
+  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
+
+  private final RequestMemory memory;
+  private final Map<@Nullable SocketAddress, Long> byConnection = new HashMap<>();
+
+  UnreadAnswers(RequestMemory memory) {
+    this.memory = memory;
+  }
+
+  /// What one call counts for.
+  final class Charge {
+
+    private final @Nullable SocketAddress connection;
+    private volatile boolean large;
+    private volatile boolean released;
+    private long bytes;
+
+    Charge(@Nullable SocketAddress connection) {
+      this.connection = connection;
+    }
+
+    /// Counts the result of the call.
+    ///
+    /// @return the failure to answer with instead, if there is no room for it
+    @Nullable RuntimeException take(@Nullable Object result) {
+      long size = ResultSize.of(result);
+      if (size <= SMALL_BYTES) {
+        return null;
+      }
+      large = true; // before `released` is read: one of the two sides sees the other
+      synchronized (byConnection) {
+        long own = byConnection.getOrDefault(connection, 0L);
+        if (released || !memory.hasRoomBeside(own, size)) {
+          return refusal(result, size, own);
+        }
+        count(size);
+        return null;
+      }
+    }
+
+    /// The answer has left, or its caller has.
+    void release() {
+      released = true;
+      if (large) {
+        synchronized (byConnection) {
+          count(-bytes);
+        }
+      }
+    }
+
+    private void count(long more) {
+      bytes += more;
+      memory.hold(more);
+      memory.process(more);
+      if (byConnection.merge(connection, more, Long::sum) == 0) {
+        byConnection.remove(connection);
+      }
+    }
+  }
+
+  /// Only a read may be called rejected: anything else has taken effect.
+  private RuntimeException refusal(@Nullable Object result, long size, long own) {
+    String why =
+        ("no room for an answer of %d bytes: %d bytes wait to be read on this connection, and all"
+                + " clients share %d (a part of the heap); make fewer large calls at a time")
+            .formatted(size, own, memory.limit());
+    return result instanceof Values || result instanceof Page || result instanceof RangeResult
+        ? new RateLimitedException(why, RETRY_AFTER)
+        : new OutcomeUnknownException("the call was carried out, but there is " + why);
+  }
+}
