@@ -1,6 +1,10 @@
 package dengine.chaos;
 
+import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.DEngineException;
+import dengine.api.QuotaExceededException;
+import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.workload.CrowdMain;
 import dengine.client.GrpcClient;
@@ -25,7 +29,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "crowd",
     description = {
-      "Hundreds of clients write the largest values, scan them, and do not read thousands of"
+      "One client fills the data quota, and frees it again.",
+      "Then hundreds of clients write the largest values, scan them, and do not read thousands of"
           + " watches.",
       "No node may end, and no call of a polite client may fail."
     })
@@ -55,8 +60,9 @@ final class CrowdCommand implements Callable<Integer> {
       cluster.awaitServing(PATIENCE);
       measure(polite, ALONE_SECONDS, new ArrayList<>()); // the first calls are compiled
       Histogram alone = measure(polite, ALONE_SECONDS, new ArrayList<>());
-      long term = term(polite);
       List<String> failures = new ArrayList<>();
+      fillAndFree(polite.withDeadline(PATIENCE), failures);
+      long term = term(polite);
       Process crowd = begin(cluster.endpoints(), setup.directory().resolve("crowd.log"));
       long stored;
       Histogram beside;
@@ -73,6 +79,30 @@ final class CrowdCommand implements Callable<Integer> {
       failures.addAll(cluster.deaths());
       return report(alone, beside, stored, term(polite) - term, failures);
     }
+  }
+
+  /// Writes until the quota refuses, and deletes all but the keys of the crowd again.
+  private void fillAndFree(Client client, List<String> failures) {
+    Bytes value = Bytes.of(new byte[1 << 20]);
+    int stored = 0;
+    try {
+      for (; stored < heap; stored++) {
+        client.put(Bytes.of(CrowdMain.FOLDER + stored), value);
+      }
+      failures.add("the quota let more data in than the heap holds");
+    } catch (QuotaExceededException full) {
+      System.out.println("crowd: after " + stored + " MiB: " + full.getMessage());
+      if (client.get(CrowdMain.FOLDER + stored).isPresent()) {
+        failures.add("a write that the quota refused was stored");
+      }
+    }
+    client.put("polite", "small"); // needs no more room
+    for (int i = CrowdMain.KEYS; i < stored; i++) {
+      client.delete(CrowdMain.FOLDER + i);
+    }
+    Await.await("room after keys were deleted", PATIENCE)
+        .ignoreExceptionsInstanceOf(QuotaExceededException.class)
+        .until(() -> client.put(Bytes.of("room"), value) > 0);
   }
 
   private Process begin(String endpoints, Path log) throws IOException {

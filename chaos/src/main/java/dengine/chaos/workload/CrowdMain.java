@@ -1,11 +1,19 @@
 package dengine.chaos.workload;
 
+import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.DEngineException;
 import dengine.api.Scan;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.client.GrpcClient;
+import dengine.proto.client.ClientReadRequest;
+import dengine.proto.client.RaftClientServiceGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,20 +22,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Greedy clients, as a process of its own: each has several of the largest values under way at a
-/// time, some scan them all, and watches of all of them are read by nobody. Prints how many values
-/// were stored, once a second, until its input ends.
+/// Greedy clients, as a process of its own: together they have a thousand of the largest values
+/// under way, some scan them all, and neither watches nor the answers to unary reads are read.
+/// Prints how many values were stored, once a second, until its input ends.
 public final class CrowdMain {
 
-  private static final int KEYS = 30;
-  private static final int WRITES_PER_CLIENT = 5;
+  /// The crowd writes this many keys: [#FOLDER] and a number from 0.
+  public static final int KEYS = 30;
+
+  public static final String FOLDER = "/crowd/";
+
+  private static final int WRITES = 1000;
+  private static final int UNREAD_ANSWERS = 1000;
   private static final int SCANNERS = 20;
   private static final int PAUSE_MILLIS = 100;
   private static final Duration DEADLINE = Duration.ofSeconds(30);
-  private static final String FOLDER = "/crowd/";
 
   private final List<GrpcClient> clients = new ArrayList<>();
   private final List<Watch> watches = new ArrayList<>();
+  private final List<ManagedChannel> unread = new ArrayList<>();
   private final Bytes value;
   private final AtomicLong stored = new AtomicLong();
 
@@ -45,6 +58,7 @@ public final class CrowdMain {
       System.out.println(crowd.stored.get());
       TimeUnit.SECONDS.sleep(1);
     }
+    crowd.unread.forEach(ManagedChannel::shutdownNow);
     Runtime.getRuntime().halt(0); // closing thousands of watches in order would take a while
   }
 
@@ -57,13 +71,30 @@ public final class CrowdMain {
       begun.add(client(i).async().watchPrefix(Bytes.of(FOLDER), WatchOptions.DEFAULT));
     }
     begun.forEach(watch -> watches.add(watch.join()));
-    for (int i = 0; i < size * WRITES_PER_CLIENT; i++) {
+    for (int i = 0; i < Math.max(size, WRITES); i++) {
       write(i);
+    }
+    for (String endpoint : endpoints.split(",", -1)) {
+      unread.add(askWithoutReading(endpoint));
     }
     for (int i = 0; i < SCANNERS; i++) {
       GrpcClient scanner = client(i);
       Thread.ofPlatform().daemon().start(() -> scan(scanner));
     }
+  }
+
+  private static ManagedChannel askWithoutReading(String endpoint) {
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget(endpoint).usePlaintext().flowControlWindow(64 << 10).build();
+    for (int i = 0; i < UNREAD_ANSWERS; i++) {
+      var call =
+          channel.newCall(RaftClientServiceGrpc.getHandleClientReadMethod(), CallOptions.DEFAULT);
+      call.start(new ClientCall.Listener<>() {}, new Metadata());
+      call.sendMessage(
+          ClientReadRequest.newBuilder().addKeys(ByteString.copyFromUtf8(FOLDER + 0)).build());
+      call.halfClose();
+    }
+    return channel;
   }
 
   private GrpcClient client(int number) {
