@@ -1,5 +1,6 @@
 package dengine.bench;
 
+import dengine.bench.etcd.EtcdCommand;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Report;
 import dengine.bench.suite.ExpiryCost;
@@ -35,7 +36,7 @@ import picocli.CommandLine.ScopeType;
     showDefaultValues = true,
     exitCodeOnInvalidInput = BenchMain.EXIT_USAGE,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {FailoverCommand.class, RestartCommand.class})
+    subcommands = {EtcdCommand.class, FailoverCommand.class, RestartCommand.class})
 public final class BenchMain {
 
   static final int EXIT_USAGE = 64;
@@ -125,7 +126,7 @@ public final class BenchMain {
     for (Benchmark each : all) {
       add(commandLine, each.command(), each.description, List.of(each), arguments);
     }
-    System.exit(commandLine.execute(arguments));
+    System.exit(commandLine.setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
   }
 
   private static void add(

@@ -102,7 +102,8 @@ public final class Comparison {
     return values;
   }
 
-  static double median(double[] values) {
+  /// The median of one or more values.
+  public static double median(double[] values) {
     double[] sorted = values.clone();
     Arrays.sort(sorted);
     int middle = sorted.length / 2;

@@ -1,0 +1,222 @@
+package dengine.bench.etcd;
+
+import com.google.protobuf.ByteString;
+import dengine.bench.cluster.BenchCluster;
+import dengine.bench.measure.BenchOptions;
+import dengine.bench.measure.Comparison;
+import dengine.bench.measure.Payload;
+import dengine.chaos.cluster.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// Compares a cluster of our servers with one of etcd, under many kinds of work.
+@Command(name = "etcd", description = "Our servers beside etcd's, by etcd's protocol.")
+public final class EtcdCommand implements Callable<Integer> {
+
+  private static final int LEASES = 100_000;
+  private static final int LOCK_CONTENDERS = 10;
+
+  /// A group of rows.
+  enum Work {
+    PUT,
+    GET,
+    FOLLOWERS,
+    TXN,
+    SCAN,
+    WATCH,
+    LOCK,
+    LEASE,
+    FAILOVER,
+    LARGE
+  }
+
+  @Mixin BenchOptions options = new BenchOptions();
+
+  @Option(names = "--etcd", paramLabel = "PROGRAM", description = "etcd's server, 3.5 or later.")
+  String binary = "etcd";
+
+  @Option(names = "--nodes", paramLabel = "N", description = "Nodes of each cluster, from 3.")
+  int nodes = 3;
+
+  @Option(names = "--work", paramLabel = "KIND", split = ",", description = "What is measured.")
+  List<Work> work = List.of(Work.values());
+
+  /// For picocli.
+  public EtcdCommand() {}
+
+  @Override
+  public Integer call() throws Exception {
+    if (nodes < 3 || !isInstalled()) {
+      System.err.println(
+          nodes < 3
+              ? "--nodes = " + nodes + ", permitted: 3 or more"
+              : binary + " does not start: install etcd, and name its server by --etcd");
+      return 64;
+    }
+    Path directory = Files.createTempDirectory(options.dir(), "dengine-bench-");
+    String launcher = System.getProperty("dengine.launcher", "bin/dengine");
+    try (var etcd = new ServerCluster(new ServerProgram.Etcd(binary), nodes, directory);
+        var ours = new ServerCluster(new ServerProgram.Dengine(launcher), nodes, directory)) {
+      Turns turns = new Turns(options, ours, etcd);
+      turns.both().forEach(cluster -> EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put));
+      System.out.println(Turns.HEADING);
+      for (Work each : work.stream().distinct().toList()) {
+        measure(each, turns);
+      }
+    }
+    // After a failure the logs stay.
+    BenchCluster.delete(directory);
+    return 0;
+  }
+
+  private boolean isInstalled() throws InterruptedException {
+    try {
+      return new ProcessBuilder(binary, "--version").inheritIO().start().waitFor() == 0;
+    } catch (IOException missing) {
+      return false;
+    }
+  }
+
+  private void measure(Work kind, Turns turns) throws Exception {
+    switch (kind) {
+      case PUT -> atLeader(turns, "put", EtcdCalls::put, 1000, 100, 1);
+      case GET -> atLeader(turns, "get", EtcdCalls::get, 1000, 100, 1);
+      case FOLLOWERS ->
+          turns.async(
+              "get at all " + nodes + " nodes, 1000 in flight",
+              1000,
+              cluster -> key -> new EtcdCalls(cluster.channel(key % nodes)).get(key));
+      case TXN -> atLeader(turns, "transaction", EtcdCalls::transaction, 100);
+      case SCAN -> atLeader(turns, "range of 10,000 keys", (calls, _) -> calls.scan(), 1);
+      case WATCH -> watches(turns);
+      case LOCK -> lock(turns);
+      case LEASE -> leases(turns);
+      case FAILOVER -> failover(turns);
+      case LARGE -> largeValues(turns);
+    }
+  }
+
+  private static EtcdCalls leader(ServerCluster cluster) {
+    return new EtcdCalls(cluster.channel(cluster.leader()));
+  }
+
+  private static void atLeader(
+      Turns turns,
+      String name,
+      BiFunction<EtcdCalls, Integer, CompletableFuture<?>> call,
+      int... inFlight)
+      throws Exception {
+    for (int callers : inFlight) {
+      turns.async(
+          name + ", " + callers + " in flight",
+          callers,
+          cluster -> {
+            EtcdCalls calls = leader(cluster);
+            return key -> call.apply(calls, key);
+          });
+    }
+  }
+
+  private static void largeValues(Turns turns) throws Exception {
+    for (int kib : new int[] {64, 1024}) {
+      ByteString value = ByteString.copyFrom(Payload.random(kib << 10));
+      atLeader(
+          turns, "put of " + kib + " KiB", (calls, key) -> calls.put("v" + key % 16, value), 8);
+    }
+  }
+
+  private static void watches(Turns turns) throws Exception {
+    for (int count : new int[] {10_000, 100, 1}) {
+      try (var ours = leader(turns.ours()).watch(count);
+          var etcd = leader(turns.etcd()).watch(count)) {
+        turns.blocking(
+            "put delivered to " + count + " watches", _ -> ours.deliver(), _ -> etcd.deliver());
+      }
+    }
+  }
+
+  /// Each contender needs a lease of its own: the lease is its identity.
+  private static void lock(Turns turns) throws Exception {
+    List<Integer> leases =
+        IntStream.rangeClosed(1, LOCK_CONTENDERS).map(i -> LEASES + i).boxed().toList();
+    for (ServerCluster cluster : turns.both()) {
+      leases.forEach(lease -> leader(cluster).grant(lease).join());
+    }
+    Queue<Integer> free = new ConcurrentLinkedQueue<>(leases);
+    atLeader(
+        turns,
+        "lock hand-over",
+        (calls, _) -> {
+          int lease = free.remove();
+          return calls.lockAndUnlock(lease).whenComplete((_, _) -> free.add(lease));
+        },
+        LOCK_CONTENDERS);
+  }
+
+  private static void leases(Turns turns) throws Exception {
+    for (ServerCluster cluster : turns.both()) {
+      int node = cluster.leader();
+      EtcdCalls calls = new EtcdCalls(cluster.channel(node));
+      long before = cluster.liveHeap(node);
+      EtcdCalls.each(LEASES, i -> calls.grant(i + 1L));
+      long each = (cluster.liveHeap(node) - before) / LEASES;
+      System.out.println("    " + cluster.name() + ": " + each + " bytes of heap per lease");
+    }
+    atLeader(
+        turns,
+        "renewal of 1000 of 100,000 leases",
+        (calls, key) -> calls.renew(1 + key % (LEASES / 1000) * 1000L, 1000),
+        4);
+  }
+
+  /// Kills the leader once for each slot, writes at another node, and starts the first one again.
+  private void failover(Turns turns) throws IOException {
+    for (ServerCluster cluster : turns.both()) {
+      double[] gaps = new double[options.slots()];
+      double[] starts = new double[options.slots()];
+      for (int i = 0; i < gaps.length; i++) {
+        int leader = cluster.leader();
+        long killed = System.nanoTime();
+        cluster.kill(leader);
+        gaps[i] = secondsUntil(killed, cluster, (leader + 1) % nodes, calls -> calls.put(0));
+        cluster.restart(leader);
+        starts[i] = secondsUntil(System.nanoTime(), cluster, leader, calls -> calls.get(0));
+      }
+      System.out.printf(
+          Locale.ROOT,
+          "    %s: writes %.2f s after its leader is killed, which reads %.2f s after its start%n",
+          cluster.name(),
+          Comparison.median(gaps),
+          Comparison.median(starts));
+    }
+  }
+
+  /// Calls are given up soon: one that was passed on to a dead leader may never be answered.
+  private static double secondsUntil(
+      long start, ServerCluster cluster, int node, Function<EtcdCalls, CompletableFuture<?>> call) {
+    EtcdCalls calls = new EtcdCalls(cluster.channel(node), Duration.ofMillis(100));
+    Await.await("an answer of " + cluster.name(), ServerCluster.PATIENCE)
+        .ignoreExceptionsInstanceOf(CompletionException.class)
+        .untilAsserted(
+            () -> {
+              cluster.channel(node).resetConnectBackoff();
+              call.apply(calls).join();
+            });
+    return (System.nanoTime() - start) / 1e9;
+  }
+}

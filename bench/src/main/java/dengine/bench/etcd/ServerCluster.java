@@ -1,0 +1,141 @@
+package dengine.bench.etcd;
+
+import dengine.chaos.cluster.Await;
+import dengine.proto.etcd.MaintenanceGrpc;
+import dengine.proto.etcd.StatusRequest;
+import dengine.proto.etcd.StatusResponse;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/// The processes of one [ServerProgram] on loopback, and a connection to each. Nodes are numbered
+/// from 0. The benchmark's thread starts and kills them; any thread may use the connections.
+final class ServerCluster implements AutoCloseable {
+
+  static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private final ServerProgram program;
+  private final Path directory;
+  private final List<String> clients;
+  private final List<String> peers;
+  private final List<Process> processes = new CopyOnWriteArrayList<>();
+  private final List<ManagedChannel> channels;
+
+  ServerCluster(ServerProgram program, int nodes, Path parent) throws IOException {
+    this.program = program;
+    this.directory = Files.createDirectories(parent.resolve(program.name()));
+    List<String> addresses = freeAddresses(2 * nodes);
+    this.clients = addresses.subList(0, nodes);
+    this.peers = addresses.subList(nodes, 2 * nodes);
+    this.channels = clients.stream().map(ServerCluster::connect).toList();
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "end-servers"));
+    for (int node = 0; node < nodes; node++) {
+      processes.add(launch(node));
+    }
+    leader();
+  }
+
+  String name() {
+    return program.name();
+  }
+
+  int size() {
+    return channels.size();
+  }
+
+  ManagedChannel channel(int node) {
+    return channels.get(node);
+  }
+
+  /// Waits until a node leads.
+  int leader() {
+    return Await.await("a leader of " + name() + ", whose logs are in " + directory, PATIENCE)
+        .until(
+            () -> IntStream.range(0, size()).filter(this::leads).findFirst(),
+            OptionalInt::isPresent)
+        .orElseThrow();
+  }
+
+  /// The processor time of all nodes since their last start.
+  Duration processorTime() {
+    return processes.stream()
+        .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))
+        .reduce(Duration.ZERO, Duration::plus);
+  }
+
+  long liveHeap(int node) throws IOException {
+    return program.liveHeap(processes.get(node).pid(), clients.get(node));
+  }
+
+  void kill(int node) {
+    processes.get(node).destroyForcibly().onExit().join();
+  }
+
+  void restart(int node) throws IOException {
+    processes.set(node, launch(node));
+  }
+
+  @Override
+  public void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    IntStream.range(0, processes.size()).forEach(this::kill);
+  }
+
+  private boolean leads(int node) {
+    channel(node).resetConnectBackoff();
+    try {
+      StatusResponse status =
+          MaintenanceGrpc.newBlockingStub(channel(node))
+              .withDeadlineAfter(2, TimeUnit.SECONDS)
+              .status(StatusRequest.getDefaultInstance());
+      return status.getLeader() == status.getHeader().getMemberId();
+    } catch (StatusRuntimeException down) {
+      return false;
+    }
+  }
+
+  private Process launch(int node) throws IOException {
+    Path data = directory.resolve("node-" + (node + 1));
+    return new ProcessBuilder(program.command(node, data, clients, peers))
+        .redirectErrorStream(true)
+        .redirectOutput(Redirect.appendTo(Path.of(data + ".log").toFile()))
+        .start();
+  }
+
+  private static ManagedChannel connect(String address) {
+    return Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
+        .directExecutor()
+        .disableRetry()
+        .maxInboundMessageSize(64 << 20)
+        .build();
+  }
+
+  /// All sockets are open at once, so that no port is chosen twice.
+  private static List<String> freeAddresses(int number) throws IOException {
+    List<ServerSocket> sockets = new ArrayList<>();
+    try {
+      while (sockets.size() < number) {
+        sockets.add(new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1")));
+      }
+      return sockets.stream().map(socket -> "127.0.0.1:" + socket.getLocalPort()).toList();
+    } finally {
+      for (ServerSocket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+}

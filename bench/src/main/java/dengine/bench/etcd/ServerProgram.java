@@ -1,0 +1,100 @@
+package dengine.bench.etcd;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// What differs between the two servers: how a node starts, and how its heap is measured.
+sealed interface ServerProgram {
+
+  String name();
+
+  /// The command line of a node.
+  ///
+  /// @param node its place in the lists of addresses
+  List<String> command(int node, Path data, List<String> clients, List<String> peers);
+
+  /// The bytes of a node's heap that are in use after a full collection.
+  long liveHeap(long pid, String address) throws IOException;
+
+  /// `dengine server` with its defaults.
+  record Dengine(String launcher) implements ServerProgram {
+    @Override
+    public String name() {
+      return "d-engine";
+    }
+
+    @Override
+    public List<String> command(int node, Path data, List<String> clients, List<String> peers) {
+      return List.of(
+          launcher,
+          "server",
+          "--node-id=" + (node + 1),
+          "--listen=" + clients.get(node),
+          "--initial-cluster=" + members("", clients),
+          "--dir=" + data);
+    }
+
+    @Override
+    public long liveHeap(long pid, String address) throws IOException {
+      String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+      Process histogram =
+          new ProcessBuilder(jcmd, Long.toString(pid), "GC.class_histogram").start();
+      return number("Total +\\d+ +(\\d+)", histogram.getInputStream());
+    }
+  }
+
+  /// etcd with its defaults, but room for all versions of the large values that a run writes.
+  record Etcd(String binary) implements ServerProgram {
+    @Override
+    public String name() {
+      return "etcd";
+    }
+
+    @Override
+    public List<String> command(int node, Path data, List<String> clients, List<String> peers) {
+      return List.of(
+          binary,
+          "--name=" + (node + 1),
+          "--data-dir=" + data,
+          "--listen-client-urls=http://" + clients.get(node),
+          "--advertise-client-urls=http://" + clients.get(node),
+          "--listen-peer-urls=http://" + peers.get(node),
+          "--initial-advertise-peer-urls=http://" + peers.get(node),
+          "--initial-cluster=" + members("http://", peers),
+          "--quota-backend-bytes=" + (8L << 30),
+          "--log-level=error",
+          "--enable-pprof");
+    }
+
+    @Override
+    public long liveHeap(long pid, String address) throws IOException {
+      URI profile = URI.create("http://" + address + "/debug/pprof/heap?gc=1&debug=1");
+      return number("# HeapAlloc = (\\d+)", profile.toURL().openStream());
+    }
+  }
+
+  private static String members(String scheme, List<String> addresses) {
+    return IntStream.range(0, addresses.size())
+        .mapToObj(i -> (i + 1) + "=" + scheme + addresses.get(i))
+        .collect(Collectors.joining(","));
+  }
+
+  private static long number(String pattern, InputStream text) throws IOException {
+    try (text) {
+      Matcher found =
+          Pattern.compile(pattern).matcher(new String(text.readAllBytes(), StandardCharsets.UTF_8));
+      if (!found.find()) {
+        throw new IOException("the server's report of its heap has no line like " + pattern);
+      }
+      return Long.parseLong(found.group(1));
+    }
+  }
+}
