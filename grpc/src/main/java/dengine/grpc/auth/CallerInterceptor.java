@@ -1,16 +1,20 @@
 package dengine.grpc.auth;
 
+import dengine.api.DEngineException;
+import dengine.api.NotLeaderException;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
 import dengine.kv.access.Token;
+import dengine.proto.client.RaftClientServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -68,7 +72,10 @@ public final class CallerInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     if (!engine.hasCaughtUp() && !isForFindingTheCluster(call)) {
-      return end(call, Status.UNAVAILABLE.withDescription("the node is starting; try again"));
+      // Clients of the original ask the next node only after the status of a missing leader.
+      return isOfTheOriginal(call.getMethodDescriptor())
+          ? end(call, new NotLeaderException(0, ""))
+          : end(call, Status.UNAVAILABLE.withDescription("the node is starting; try again"));
     }
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (!trust.isAdmitted(session)) {
@@ -87,6 +94,11 @@ public final class CallerInterceptor implements ServerInterceptor {
           audited.context(), audited, headers, (one, its) -> intercept(one, its, next));
     }
     return intercept(call, headers, next);
+  }
+
+  private static boolean isOfTheOriginal(MethodDescriptor<?, ?> method) {
+    return method.getType() == MethodDescriptor.MethodType.UNARY
+        && RaftClientServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
   }
 
   /// Nodes and operators ask for these before there is a leader, and learn no data by them.
@@ -124,13 +136,16 @@ public final class CallerInterceptor implements ServerInterceptor {
             .isPresent();
     if (!permitted) {
       String purpose = right.map(MethodRight::purpose).orElse("call " + method);
-      StatusRuntimeException refusal =
-          WireError.of(now.refusal(caller, purpose)).asDetailedStatus();
-      Metadata trailers = refusal.getTrailers();
-      call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
-      return new ServerCall.Listener<>() {};
+      return end(call, now.refusal(caller, purpose));
     }
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
+  }
+
+  private static <Q> ServerCall.Listener<Q> end(ServerCall<Q, ?> call, DEngineException why) {
+    StatusRuntimeException refusal = WireError.of(why).asDetailedStatus();
+    Metadata trailers = refusal.getTrailers();
+    call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
+    return new ServerCall.Listener<>() {};
   }
 
   private static <Q> ServerCall.Listener<Q> end(ServerCall<Q, ?> call, Status status) {
