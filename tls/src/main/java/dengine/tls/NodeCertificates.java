@@ -1,6 +1,8 @@
 package dengine.tls;
 
 import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import java.nio.file.Path;
@@ -22,6 +24,16 @@ public final class NodeCertificates implements AutoCloseable {
 
   /// Under this name a session keeps the verdict on its certificate, which takes long to find.
   private static final String OF_CLIENT = "dengine.client";
+
+  /// HTTP/2 is served for gRPC only, whose clients offer nothing else. Those that offer both, such
+  /// as curl, want JSON.
+  private static final ApplicationProtocolConfig PROTOCOLS =
+      new ApplicationProtocolConfig(
+          ApplicationProtocolConfig.Protocol.ALPN,
+          ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+          ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+          ApplicationProtocolNames.HTTP_1_1,
+          ApplicationProtocolNames.HTTP_2);
 
   private final NodeTls settings;
   private final Reloaded<Contexts> contexts;
@@ -64,10 +76,13 @@ public final class NodeCertificates implements AutoCloseable {
         // somebody speaks as one.
         TlsContexts.build(
             GrpcSslContexts.configure(
-                TlsContexts.server(own)
-                    .trustManager(Authorities.of(Stream.of(clients, peers).distinct().toList()))
-                    .clientAuth(
-                        settings.clientCertificates() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL))),
+                    TlsContexts.server(own)
+                        .trustManager(Authorities.of(Stream.of(clients, peers).distinct().toList()))
+                        .clientAuth(
+                            settings.clientCertificates()
+                                ? ClientAuth.REQUIRE
+                                : ClientAuth.OPTIONAL))
+                .applicationProtocolConfig(PROTOCOLS)),
         TlsContexts.build(TlsContexts.server(own)),
         TlsContexts.client(own, trust),
         trust,

@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.engine.spi.Transport.Receiver;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Transport;
@@ -305,7 +306,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     direct.add(definition);
   }
 
-  /// Serves connections in the clear that speak HTTP/1.1.
+  /// Serves connections that speak HTTP/1.1, in the clear or by TLS.
   ///
   /// @param handler of one connection; gets whole requests
   public void serveHttp(Supplier<ChannelHandler> handler) {

@@ -1,5 +1,7 @@
 package dengine.grpc.peer;
 
+import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
@@ -12,6 +14,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -19,8 +22,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Connections in the clear: gRPC, and HTTP/1.1 for those who have no gRPC, if somebody serves
-/// that. The first bytes tell them apart.
+/// What arrives in the clear or has been decrypted: gRPC, and HTTP/1.1 for those who have no gRPC,
+/// if somebody serves that. The first bytes tell them apart.
 final class PlainNegotiator implements ProtocolNegotiator {
 
   /// How every connection of HTTP/2 begins (RFC 9113, 3.4).
@@ -85,7 +88,9 @@ final class PlainNegotiator implements ProtocolNegotiator {
         context.pipeline().addAfter(context.name(), null, next);
         // gRPC sends this through the pipeline when a connection is made, and its handlers wait for
         // it; these were not there yet.
-        context.fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+        context.fireUserEventTriggered(
+            InternalProtocolNegotiationEvent.withAttributes(
+                InternalProtocolNegotiationEvent.getDefault(), attributes(context)));
       } else {
         // Each goes right behind this one, so the last comes first.
         context.pipeline().addAfter(context.name(), null, new CloseGuard());
@@ -96,6 +101,16 @@ final class PlainNegotiator implements ProtocolNegotiator {
         context.pipeline().addAfter(context.name(), null, new HttpServerCodec());
       }
       context.pipeline().remove(this);
+    }
+
+    /// Services learn from the session whose certificate the connection has.
+    private static Attributes attributes(ChannelHandlerContext context) {
+      SslHandler tls = context.pipeline().get(SslHandler.class);
+      return tls == null
+          ? Attributes.EMPTY
+          : Attributes.newBuilder()
+              .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession())
+              .build();
     }
 
     private static boolean isHttp2(ByteBuf in) {

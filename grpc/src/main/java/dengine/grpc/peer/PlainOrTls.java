@@ -5,9 +5,7 @@ import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.tls.NodeCertificates;
 import dengine.tls.TlsDetector;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
-import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
-import io.grpc.netty.InternalProtocolNegotiators;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -15,7 +13,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Serves gRPC by TLS, and in the clear as well while the node permits that. Each connection gets
+/// Serves by TLS, and in the clear as well while the node permits that. Each connection gets
 /// the certificates that are current when it is made.
 final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator {
 
@@ -30,7 +28,7 @@ final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator 
 
   private final InternalProtocolNegotiator.ProtocolNegotiator inTheClear;
 
-  /// @param inTheClear for connections that speak no TLS, where that is permitted
+  /// @param inTheClear gets the bytes of a connection, decrypted if it speaks TLS
   PlainOrTls(
       NodeCertificates certificates, InternalProtocolNegotiator.ProtocolNegotiator inTheClear) {
     this.inTheClear = inTheClear;
@@ -87,8 +85,9 @@ final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator 
 
     @Override
     protected void tls(ChannelHandlerContext context) {
-      goOn(context, InternalProtocolNegotiators.serverTls(certificates.forServices()));
-      SslHandler handler = context.pipeline().get(SslHandler.class);
+      SslHandler handler = certificates.forServices().newHandler(context.alloc());
+      goOn(context);
+      context.pipeline().addAfter(context.name(), null, handler);
       var _ =
           handler
               .handshakeFuture()
@@ -109,18 +108,14 @@ final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator 
     protected void plain(ChannelHandlerContext context) {
       if (certificates.mode().acceptsPlain()) {
         done();
-        goOn(context, inTheClear);
+        goOn(context);
       } else {
         RefusalInTheClear.addAfter(context);
       }
     }
 
-    private void goOn(
-        ChannelHandlerContext context, InternalProtocolNegotiator.ProtocolNegotiator chosen) {
-      context.pipeline().addAfter(context.name(), null, chosen.newHandler(grpc));
-      // gRPC sends this through the pipeline when a connection is made, and its handlers wait for
-      // it; these were not there yet.
-      context.fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+    private void goOn(ChannelHandlerContext context) {
+      context.pipeline().addAfter(context.name(), null, inTheClear.newHandler(grpc));
     }
   }
 }
