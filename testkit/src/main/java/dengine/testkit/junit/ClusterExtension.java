@@ -4,6 +4,7 @@ import dengine.client.GrpcClient;
 import dengine.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,9 +37,9 @@ final class ClusterExtension
 
   private static final Duration HEARTBEAT = Duration.ofMillis(40);
 
-  private record Started(Path directory, Cluster cluster, GrpcClient client) {
+  private record Started(Path directory, Cluster cluster, GrpcClient client, boolean etcd) {
 
-    static Started of(int nodes) throws IOException {
+    static Started of(int nodes, boolean etcd) throws IOException {
       if (nodes < 1 || nodes > MOST_NODES) {
         throw new IllegalArgumentException("nodes = " + nodes + ", permitted: 1 to " + MOST_NODES);
       }
@@ -47,11 +48,15 @@ final class ClusterExtension
       try {
         cluster =
             Cluster.of(nodes)
-                .config(config -> config.withRaft(config.raft().withTiming(ELECTION, HEARTBEAT)))
+                .config(
+                    config ->
+                        (etcd ? config.withHistory(config.history()) : config)
+                            .withRaft(config.raft().withTiming(ELECTION, HEARTBEAT)))
                 .withPorts()
                 .start(directory);
         cluster.awaitLeader();
-        return new Started(directory, cluster, GrpcClient.connect(cluster.endpoints()));
+
+        return new Started(directory, cluster, GrpcClient.connect(cluster.endpoints()), etcd);
       } catch (RuntimeException | Error failure) {
         // It would go on beside all other tests of this JVM.
         if (cluster != null) {
@@ -79,6 +84,12 @@ final class ClusterExtension
     }
 
     private @Nullable Object as(Class<?> type) {
+      if (etcd && type == URI[].class) {
+        return cluster.etcdEndpoints().toArray(URI[]::new);
+      }
+      if (etcd && type == URI.class) {
+        return cluster.etcdEndpoints().getFirst();
+      }
       return Stream.of(cluster, client).filter(type::isInstance).findFirst().orElse(null);
     }
   }
@@ -99,7 +110,9 @@ final class ClusterExtension
     DengineCluster wanted =
         AnnotationSupport.findAnnotation(context.getElement(), DengineCluster.class).orElse(null);
     if (wanted != null) {
-      context.getStore(NAMESPACE).put(context.getUniqueId(), Started.of(wanted.nodes()));
+      context
+          .getStore(NAMESPACE)
+          .put(context.getUniqueId(), Started.of(wanted.nodes(), wanted.etcd()));
     }
   }
 

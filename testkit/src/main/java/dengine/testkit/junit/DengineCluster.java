@@ -35,4 +35,12 @@ public @interface DengineCluster {
 
   /// How many nodes it has, 1 to 9.
   int nodes() default 3;
+
+  /// Whether the cluster stands in for an etcd. Tests then get its endpoints as a parameter of type
+  /// `URI[]`, or one of them as a `URI`, and every node keeps its history from the first write on.
+  ///
+  /// ```java
+  /// io.etcd.jetcd.Client.builder().endpoints(endpoints).build()
+  /// ```
+  boolean etcd() default false;
 }

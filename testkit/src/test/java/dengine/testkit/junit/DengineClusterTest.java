@@ -3,8 +3,11 @@ package dengine.testkit.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Client;
+import dengine.api.KeyRange;
+import dengine.api.RangeQuery;
 import dengine.client.GrpcClient;
 import dengine.testkit.cluster.Cluster;
+import java.net.URI;
 import java.time.Duration;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -72,5 +75,15 @@ class DengineClusterTest {
     void itIsTheSame(Cluster cluster) {
       assertThat(cluster.nodes()).hasSize(3);
     }
+  }
+
+  @Test
+  @DengineCluster(nodes = 1, etcd = true)
+  void standsInForAnEtcd(URI[] endpoints, URI one, Cluster cluster, Client client) {
+    long first = client.put("k", "first");
+    client.put("k", "second");
+
+    assertThat(endpoints).containsExactlyElementsOf(cluster.etcdEndpoints()).contains(one);
+    assertThat(client.query(RangeQuery.of(KeyRange.all()).at(first)).entries()).hasSize(1);
   }
 }
