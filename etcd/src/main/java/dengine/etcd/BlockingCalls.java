@@ -6,6 +6,7 @@ import dengine.kv.access.Caller;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -65,6 +66,15 @@ final class BlockingCalls {
                   }
                 });
     call.setOnCancelHandler(thread::interrupt);
+    call.setOnCloseHandler(thread::interrupt);
+    call.setOnReadyHandler(() -> LockSupport.unpark(thread));
     thread.start();
+  }
+
+  /// Waits until the caller has read what was sent, or has gone. For the thread of the call.
+  static void awaitReady(ServerCallStreamObserver<?> call) {
+    while (!call.isReady() && !Thread.currentThread().isInterrupted()) {
+      LockSupport.park(call);
+    }
   }
 }

@@ -2,6 +2,7 @@ package dengine.etcd;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
+import dengine.api.CompactedException;
 import dengine.api.Condition;
 import dengine.api.Condition.Comparison;
 import dengine.api.Entry;
@@ -9,6 +10,7 @@ import dengine.api.KeyRange;
 import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.RangeQuery.Order;
+import dengine.api.RangeResult;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.Watch;
@@ -27,8 +29,8 @@ import dengine.proto.etcd.ResignRequest;
 import dengine.proto.etcd.ResignResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.Optional;
 
 /// Elections of etcd's clients.
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
@@ -42,7 +44,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   }
 
   private static StatusRuntimeException notLeader() {
-    return EtcdErrors.error(Status.INVALID_ARGUMENT, "election: not leader");
+    return EtcdErrors.error(Status.UNKNOWN, "election: not leader");
   }
 
   @Override
@@ -83,6 +85,9 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   }
 
   private static Condition isHeld(LeaderKey leader) {
+    if (leader.getKey().isEmpty()) {
+      throw EtcdErrors.error(Status.UNKNOWN, "\"leader\" field must be provided");
+    }
     return Condition.createRevision(
         ProtoValues.bytes(leader.getKey()), Comparison.EQUAL, leader.getRev());
   }
@@ -105,12 +110,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     return KeyRange.prefix(WaitingKeys.below(ProtoValues.bytes(request.getName()), ""));
   }
 
-  private static Optional<Entry> leader(Client client, LeaderRequest request) {
-    return client
-        .query(RangeQuery.of(candidates(request)).orderBy(Order.CREATE_REVISION).limit(1))
-        .entries()
-        .stream()
-        .findFirst();
+  private static RangeQuery oldest(LeaderRequest request) {
+    return RangeQuery.of(candidates(request)).orderBy(Order.CREATE_REVISION).limit(1);
   }
 
   private LeaderResponse response(Entry leader) {
@@ -125,30 +126,46 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     calls.run(
         caller,
         client ->
-            leader(client, request)
+            client.query(oldest(request)).entries().stream()
+                .findFirst()
                 .map(this::response)
-                .orElseThrow(
-                    () -> EtcdErrors.error(Status.INVALID_ARGUMENT, "election: no leader")));
+                .orElseThrow(() -> EtcdErrors.error(Status.UNKNOWN, "election: no leader")));
   }
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
-    calls.stream(
-        caller,
-        (client, stream) -> {
-          try (Watch watch = client.watchPrefix(candidates(request).from())) {
-            long told = 0;
-            while (!stream.isCancelled()) {
-              Optional<Entry> leader = leader(client, request);
-              if (leader.isPresent() && leader.get().keyValue().modRevision() != told) {
-                told = leader.get().keyValue().modRevision();
-                stream.onNext(response(leader.get()));
-              }
-              if (watch.next() instanceof WatchEvent.Canceled) {
-                throw EtcdErrors.error(Status.UNAVAILABLE, "etcdserver: watch canceled");
-              }
-            }
+    calls.stream(caller, (client, stream) -> follow(client, request, stream));
+  }
+
+  /// Reads the leader at the revision of each change, so that no proclamation is left out.
+  private void follow(
+      Client client, LeaderRequest request, ServerCallStreamObserver<LeaderResponse> stream) {
+    var _ = context.history().begin().join();
+    try (Watch watch = client.watchPrefix(candidates(request).from())) {
+      RangeResult found = client.query(oldest(request));
+      long first = found.revision();
+      long told = 0;
+      while (!stream.isCancelled()) {
+        for (Entry leader : found.entries()) {
+          if (leader.keyValue().modRevision() != told) {
+            told = leader.keyValue().modRevision();
+            BlockingCalls.awaitReady(stream);
+            stream.onNext(response(leader));
           }
-        });
+        }
+        WatchEvent event = watch.next();
+        if (event instanceof WatchEvent.Canceled) {
+          throw EtcdErrors.error(Status.UNAVAILABLE, "etcdserver: watch canceled");
+        }
+        if (event instanceof WatchEvent.Change && event.revision() > first) {
+          try {
+            found = client.query(oldest(request).at(event.revision()));
+          } catch (CompactedException forgotten) {
+            found = client.query(oldest(request));
+            first = found.revision();
+          }
+        }
+      }
+    }
   }
 }

@@ -1,5 +1,7 @@
 package dengine.etcd;
 
+import static dengine.etcd.EtcdErrors.precondition;
+
 import com.google.protobuf.ByteString;
 import dengine.api.Auth;
 import dengine.api.KeyRange;
@@ -56,10 +58,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Users and roles, as etcd's clients manage them. They are the node's own; what etcd calls the
 /// role `root` is our [Role#ADMIN].
@@ -68,19 +73,15 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
   private static final String ROOT = "root";
 
   private final EtcdContext context;
-  private final AdminCalls calls;
+  private final OperatorCalls calls;
   private final CallerAware engine;
   private final SignIns signIns;
 
   EtcdAuthService(EtcdContext context, AdminCalls calls, CallerAware engine, SignIns signIns) {
     this.context = context;
-    this.calls = calls;
+    this.calls = new OperatorCalls(calls);
     this.engine = engine;
     this.signIns = signIns;
-  }
-
-  private static StatusRuntimeException precondition(String text) {
-    return EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: " + text);
   }
 
   private static StatusRuntimeException invalid(String text) {
@@ -111,6 +112,29 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     calls.read(caller, _ -> read.apply(engine.authAs(who)), done -> done);
   }
 
+  /// Reads what administrators may see, and the users whom it concerns.
+  private <R> void readOwn(
+      StreamObserver<R> caller, Predicate<User> concerns, Function<Auth, R> read) {
+    Caller who = CallerInterceptor.ofThisCall();
+    read(
+        caller,
+        auth -> {
+          boolean isOwn =
+              auth.users().stream().filter(one -> one.name().equals(who.user())).anyMatch(concerns);
+          if (!isOwn && !engine.rules().isAdministrator(who)) {
+            throw EtcdErrors.permissionDenied();
+          }
+          return read.apply(auth);
+        });
+  }
+
+  /// While users have to sign in, the user `root` and its role stay.
+  private static void keepRoot(Auth auth, String... names) {
+    if (Stream.of(names).allMatch(ROOT::equals) && auth.isEnabled()) {
+      throw invalid("invalid auth management");
+    }
+  }
+
   private static User user(Auth auth, String name) {
     if (name.isEmpty()) {
       throw invalid("user name is empty");
@@ -125,7 +149,8 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     if (name.isEmpty()) {
       throw invalid("role name is empty");
     }
-    if (ours(name).equals(Role.ADMIN)) {
+    // Not by our name: in etcd `admin` is a role like any other, and grants nothing by itself.
+    if (name.equals(ROOT)) {
       return new Role(Role.ADMIN, List.of(Permission.prefix(Permission.Access.READ_WRITE, "")));
     }
     return auth.roles().stream()
@@ -178,10 +203,11 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     calls.read(
         caller,
         _ -> {
-          AccessRules rules = engine.rules();
-          if (!rules.isEnabled()) {
+          // A linearizable read: the password may just have been changed at another node.
+          if (!engine.authAs(Caller.NOBODY).isEnabled()) {
             throw precondition("authentication is not enabled");
           }
+          AccessRules rules = engine.rules();
           try {
             char[] password = request.getPassword().toCharArray();
             Caller who = signIns.signIn(request.getName(), password, origin, rules);
@@ -223,14 +249,16 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> caller) {
-    read(
+    readOwn(
         caller,
+        user -> user.name().equals(request.getName()),
         auth ->
             AuthUserGetResponse.newBuilder()
                 .setHeader(context.header())
                 .addAllRoles(
                     user(auth, request.getName()).roles().stream()
                         .map(EtcdAuthService::theirs)
+                        .sorted()
                         .toList())
                 .build());
   }
@@ -251,7 +279,10 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
       AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> caller) {
     change(
         caller,
-        auth -> auth.removeUser(user(auth, request.getName()).name()),
+        auth -> {
+          keepRoot(auth, request.getName());
+          auth.removeUser(user(auth, request.getName()).name());
+        },
         AuthUserDeleteResponse.newBuilder().setHeader(context.header()).build());
   }
 
@@ -286,6 +317,7 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     change(
         caller,
         auth -> {
+          keepRoot(auth, request.getName(), request.getRole());
           User user = user(auth, request.getName());
           if (!user.roles().contains(ours(request.getRole()))) {
             throw precondition("role is not granted to the user");
@@ -321,13 +353,15 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> caller) {
-    read(
+    readOwn(
         caller,
+        user -> user.roles().contains(ours(request.getRole())),
         auth ->
             AuthRoleGetResponse.newBuilder()
                 .setHeader(context.header())
                 .addAllPerm(
                     role(auth, request.getRole()).permissions().stream()
+                        .sorted(Comparator.comparing(Permission::keys))
                         .map(EtcdAuthService::permission)
                         .toList())
                 .build());
@@ -342,11 +376,11 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
                   case WRITE -> dengine.proto.etcd.Permission.Type.WRITE;
                   case READ_WRITE -> dengine.proto.etcd.Permission.Type.READWRITE;
                 })
-            .setKey(ProtoValues.byteString(one.keys()));
+            .setKey(
+                one.keys().length() == 0 ? KvMessages.ZERO : ProtoValues.byteString(one.keys()));
     if (one.prefix()) {
       KeyRange range = KeyRange.prefix(one.keys());
-      message.setRangeEnd(
-          range.to().map(ProtoValues::byteString).orElse(ByteString.copyFrom(new byte[1])));
+      message.setRangeEnd(range.to().map(ProtoValues::byteString).orElse(KvMessages.ZERO));
     }
     return message.build();
   }
@@ -373,10 +407,26 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     change(
         caller,
         auth -> {
+          keepRoot(auth, request.getRole());
           Role role = role(auth, request.getRole());
-          auth.removeRole(request.getRole().equals(ROOT) ? ROOT : role.name());
+          if (role.name().equals(Role.ADMIN)) {
+            removeRoot(auth);
+          } else {
+            auth.removeRole(role.name());
+          }
         },
         AuthRoleDeleteResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  private static void removeRoot(Auth auth) {
+    List<User> holders =
+        auth.users().stream().filter(user -> user.roles().contains(Role.ADMIN)).toList();
+    holders.forEach(user -> auth.revoke(user.name(), Role.ADMIN));
+    if (auth.roles().stream().anyMatch(role -> role.name().equals(ROOT))) {
+      auth.removeRole(ROOT);
+    } else if (holders.isEmpty()) {
+      throw precondition("role name not found");
+    }
   }
 
   /// A permission for one key or for a prefix: others cannot be given here.
@@ -384,9 +434,11 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     if (end.isEmpty()) {
       return new Permission(access, ProtoValues.bytes(key), false);
     }
+    if (end.equals(KvMessages.ZERO) && (key.isEmpty() || key.equals(KvMessages.ZERO))) {
+      return Permission.prefix(access, "");
+    }
     KeyRange range = KvMessages.range(key, end);
-    boolean all = range.equals(KeyRange.all()) || range.from().length() == 0;
-    if (!all && !range.equals(KeyRange.prefix(range.from()))) {
+    if (!range.equals(KeyRange.prefix(range.from()))) {
       throw invalid("d-engine gives permissions for single keys and for prefixes only");
     }
     return new Permission(access, range.from(), true);

@@ -82,6 +82,24 @@ final class EtcdErrors {
     return error(Status.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid");
   }
 
+  static StatusRuntimeException tooLarge() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: request is too large");
+  }
+
+  static StatusRuntimeException permissionDenied() {
+    return error(Status.PERMISSION_DENIED, PERMISSION_DENIED);
+  }
+
+  static StatusRuntimeException precondition(String text) {
+    return error(Status.FAILED_PRECONDITION, "etcdserver: " + text);
+  }
+
+  /// Whether the engine has refused a request for the value of this field.
+  static boolean isAbout(Throwable failure, String field) {
+    return cause(failure) instanceof InvalidRequestException invalid
+        && String.valueOf(invalid.getMessage()).startsWith(field + " = ");
+  }
+
   /// A failure with one of etcd's texts.
   static StatusRuntimeException error(Status code, String text) {
     return code.withDescription(text).asRuntimeException();
@@ -89,10 +107,7 @@ final class EtcdErrors {
 
   /// The failure of a call as etcd would report it.
   static StatusRuntimeException of(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = cause(failure);
     return switch (cause) {
       case StatusRuntimeException known -> known;
       case DEngineException known -> of(known);
@@ -112,7 +127,10 @@ final class EtcdErrors {
           denied.isSignInNeeded()
               ? error(Status.INVALID_ARGUMENT, "etcdserver: user name is empty")
               : error(Status.PERMISSION_DENIED, PERMISSION_DENIED);
-      case InvalidRequestException _ -> error(Status.INVALID_ARGUMENT, message);
+      case InvalidRequestException _ ->
+          isAbout(failure, "request bytes") || isAbout(failure, "value bytes")
+              ? tooLarge()
+              : error(Status.INVALID_ARGUMENT, message);
       case QuotaExceededException _ ->
           error(Status.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
       case RateLimitedException _ ->
@@ -126,5 +144,11 @@ final class EtcdErrors {
       case ClosedException _, EngineStoppedException _ ->
           error(Status.UNAVAILABLE, "etcdserver: server stopped");
     };
+  }
+
+  private static Throwable cause(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
   }
 }

@@ -3,6 +3,7 @@ package dengine.etcd;
 import dengine.embedded.EmbeddedEngine;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,7 +17,7 @@ import java.io.UncheckedIOException;
 /// }
 /// ```
 ///
-/// Close it before the engine. It speaks in the clear; `dengine server` speaks TLS, too.
+/// Close it before the engine. It speaks TLS as the engine does, with the same certificates.
 public final class EtcdServer implements AutoCloseable {
 
   private final GrpcTransport transport;
@@ -39,10 +40,11 @@ public final class EtcdServer implements AutoCloseable {
               .withRoomFor(
                   engine.config().raft().maxMessageBytes(),
                   engine.config().limits().maxRequestBytes());
-      GrpcTransport transport = GrpcTransport.listen(options);
+      GrpcTransport transport =
+          GrpcTransport.listen(options, PeerSecurity.of(engine.config().tls()));
       // Clients reconnect at once when a node returns, and "not implemented" ends their watches.
       transport.expectServices(true);
-      EtcdServices services = EtcdServices.on(transport, engine, ServiceOptions.DEFAULT);
+      EtcdServices services = new EtcdServices(transport, engine, ServiceOptions.DEFAULT, false);
       transport.expectServices(false);
       return new EtcdServer(transport, services);
     } catch (IOException e) {

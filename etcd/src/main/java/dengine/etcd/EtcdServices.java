@@ -23,6 +23,8 @@ import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /// The services of etcd's third protocol on a node, beside ours and on the same data. Every node
 /// serves them: what the leader has to decide, it passes on.
@@ -37,7 +39,16 @@ public final class EtcdServices implements AutoCloseable {
   /// For administrators, as soon as users have to sign in.
   private static final Set<String> ADMINISTRATION =
       Set.of(
-          "MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote", "MoveLeader", "Snapshot");
+          "MemberAdd",
+          "MemberRemove",
+          "MemberUpdate",
+          "MemberPromote",
+          "MoveLeader",
+          "Snapshot",
+          "Hash",
+          "HashKV",
+          "Defragment",
+          "Downgrade");
 
   static {
     for (ServiceDescriptor service : JsonRoutes.SERVICES) {
@@ -52,16 +63,23 @@ public final class EtcdServices implements AutoCloseable {
     if (name.equals("Authenticate") || name.equals("AuthStatus")) {
       return Level.ANYBODY;
     }
+    if (name.equals("UserGet") || name.equals("RoleGet")) {
+      return Level.USER; // their own, which the service checks
+    }
     return ADMINISTRATION.contains(name) || service.equals(AuthGrpc.getServiceDescriptor())
         ? Level.ADMINISTRATOR
         : Level.USER;
   }
 
   private final AdminCalls calls;
-  private final LastingCalls lasting = new LastingCalls();
+  private final LastingCalls lasting;
   private final List<ScheduledFuture<?>> timers;
 
-  private EtcdServices(GrpcTransport transport, EmbeddedEngine engine, ServiceOptions options) {
+  /// @param onePort whether all members serve clients at the address at which they serve each other
+  EtcdServices(
+      GrpcTransport transport, EmbeddedEngine engine, ServiceOptions options, boolean onePort) {
+    BooleanSupplier hasLeader = () -> engine.node().role().leader() != 0;
+    this.lasting = new LastingCalls(hasLeader);
     EmbeddedClient client = engine.client().viaLeader();
     ServiceActivity.Counter counter = new ServiceActivity.Counter();
     EtcdContext context =
@@ -73,23 +91,8 @@ public final class EtcdServices implements AutoCloseable {
             new HistoryStart(engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
     WatchService watches = new WatchService(context, client);
-    BlockingCalls blocking = new BlockingCalls(client::as);
-    List<BindableService> services =
-        List.of(
-            new KvService(context),
-            new LeaseService(context),
-            watches,
-            LeaderForwarding.around(
-                new ClusterService(context, calls, transport.address()),
-                engine.node(),
-                transport,
-                client::rules),
-            new MaintenanceService(context, calls),
-            new EtcdAuthService(context, calls, client, new SignIns(System::nanoTime)),
-            new LockService(context, blocking),
-            new ElectionService(context, blocking));
     List<BindableService> guarded =
-        services.stream()
+        Stream.concat(Stream.of(watches), services(context, client, calls, transport, onePort))
             .map(RemoteAddressInterceptor::around)
             .map(service -> ClientServices.guard(service, client, transport))
             .map(EtcdStatusInterceptor::around)
@@ -97,25 +100,48 @@ public final class EtcdServices implements AutoCloseable {
             .toList();
     guarded.forEach(transport::registerDirect);
     JsonRoutes routes = new JsonRoutes(guarded);
-    transport.serveHttp(() -> new JsonGateway(routes, () -> engine.node().role().leader() != 0));
+    transport.serveHttp(() -> new JsonGateway(routes, hasLeader));
     client.whenRulesChange(watches::checkRights);
     this.timers =
         transport.executor() instanceof ScheduledExecutorService timer
             ? List.of(
+                every(engine.config().raft().electionTimeout(), lasting::checkLeader, timer),
                 every(PROGRESS, watches::notifyProgress, timer),
                 every(SPREAD, watches::spreadHistory, timer))
             : List.of();
   }
 
-  private static ScheduledFuture<?> every(
-      Duration time, Runnable task, ScheduledExecutorService timer) {
-    return timer.scheduleAtFixedRate(task, time.toSeconds(), time.toSeconds(), TimeUnit.SECONDS);
+  private static Stream<BindableService> services(
+      EtcdContext context,
+      EmbeddedClient client,
+      AdminCalls calls,
+      GrpcTransport transport,
+      boolean onePort) {
+    LeaseRights leases = new LeaseRights(context.store(), client::rules);
+    BlockingCalls blocking = new BlockingCalls(client::as);
+    BindableService members =
+        new ClusterService(context, calls, client, transport.address(), onePort).withSchemes();
+    return Stream.of(
+        new KvService(context, leases),
+        new LeaseService(context, leases, client.async()),
+        onePort
+            ? LeaderForwarding.around(members, context.node(), transport, client::rules)
+            : members,
+        new MaintenanceService(context, calls),
+        new EtcdAuthService(context, calls, client, new SignIns(System::nanoTime)),
+        new LockService(context, blocking),
+        new ElectionService(context, blocking));
   }
 
-  /// Adds the services to a port of the node.
+  private static ScheduledFuture<?> every(
+      Duration time, Runnable task, ScheduledExecutorService timer) {
+    return timer.scheduleAtFixedRate(task, time.toNanos(), time.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /// Adds the services to the port that the node has as a member.
   public static EtcdServices on(
       GrpcTransport transport, EmbeddedEngine engine, ServiceOptions options) {
-    return new EtcdServices(transport, engine, options);
+    return new EtcdServices(transport, engine, options, true);
   }
 
   @Override

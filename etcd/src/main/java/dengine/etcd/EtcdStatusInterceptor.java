@@ -39,7 +39,7 @@ final class EtcdStatusInterceptor implements ServerInterceptor {
 
   private static Status etcds(Status status, boolean hasToken) {
     String text = status.getDescription();
-    if (status.isOk() || text == null || text.startsWith(PREFIX) || text.startsWith("election:")) {
+    if (status.isOk() || text == null || text.startsWith(PREFIX)) {
       return status;
     }
     return switch (status.getCode()) {
@@ -49,6 +49,7 @@ final class EtcdStatusInterceptor implements ServerInterceptor {
               : Status.INVALID_ARGUMENT.withDescription(PREFIX + "user name is empty");
       case PERMISSION_DENIED ->
           Status.PERMISSION_DENIED.withDescription(EtcdErrors.PERMISSION_DENIED);
+      case UNKNOWN -> status; // of locks and elections
       default -> status.withDescription(PREFIX + text);
     };
   }

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 /// handled by the hub's task, as everything else here.
 final class EtcdWatchStream implements StreamObserver<WatchRequest> {
 
-  /// Most watches of one stream.
-  private static final int MOST_WATCHES = 10_000;
+  /// Most requests of one stream that wait for the hub; further ones are not read.
+  private static final int MOST_WAITING = 32;
 
   /// Larger responses are sent in parts, to clients that ask for that.
   private static final int FRAGMENT_BYTES = 1 << 20;
@@ -56,6 +56,9 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     this.whenClosed = whenClosed;
     caller.setOnReadyHandler(hub::wake);
     caller.setOnCancelHandler(() -> hub.run(this::close));
+    caller.setOnCloseHandler(() -> hub.run(this::close));
+    caller.disableAutoRequest();
+    caller.request(MOST_WAITING);
   }
 
   @Override
@@ -67,6 +70,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     if (over) {
       return;
     }
+    caller.request(1);
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> {
@@ -74,6 +78,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
         if (watch != null) {
           hub.remove(watch);
           caller.onNext(response(watch.id, hub.revision()).setCanceled(true).build());
+          reportProgress();
         }
       }
       case PROGRESS_REQUEST -> {
@@ -129,9 +134,9 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     if (id != 0 && watches.containsKey(id)) {
       return "mvcc: duplicate watch ID provided on the WatchStream";
     }
-    return watches.size() < MOST_WATCHES
+    return hub.hasRoomFor(keys)
         ? ""
-        : "etcdserver: too many watches of one stream, permitted: " + MOST_WATCHES;
+        : "etcdserver: too many watches, permitted: as many as fit a sixteenth of the heap";
   }
 
   /// As elsewhere, but an empty key begins with the least one here.
@@ -151,16 +156,11 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     return caller.isReady();
   }
 
-  /// Sends the events of one revision.
-  ///
-  /// @return false if the client still has to read earlier ones, and none was sent
-  boolean send(EtcdWatch watch, long revision, List<Event> events) {
-    if (!caller.isReady()) {
-      return false;
-    }
+  /// Sends the events of whole revisions, up to this one.
+  void send(EtcdWatch watch, long revision, List<Event> events) {
     if (!watch.inFragments) {
       caller.onNext(response(watch.id, revision).addAllEvents(events).build());
-      return true;
+      return;
     }
     List<Event> part = new ArrayList<>();
     int bytes = 0;
@@ -174,7 +174,6 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
       bytes += event.getSerializedSize();
     }
     caller.onNext(response(watch.id, revision).addAllEvents(part).build());
-    return true;
   }
 
   /// Ends a watch whose next changes are forgotten.

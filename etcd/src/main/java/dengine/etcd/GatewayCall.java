@@ -9,11 +9,14 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
-/// A call of a gRPC method with one request that did not arrive by gRPC. The connection's event
+/// A call of a gRPC method that did not arrive by gRPC. The connection's event
 /// loop starts it and gets the answers; the service may answer on any thread.
 final class GatewayCall<Q, R> extends ServerCall<Q, R> {
 
@@ -33,22 +36,30 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
   private Listener<Q> listener = new Listener<>() {};
   private volatile boolean cancelled;
 
+  /// Bytes of responses on their way to the event loop, which the connection does not count yet.
+  private final AtomicLong queued = new AtomicLong();
+
   GatewayCall(ServerMethodDefinition<Q, R> method, Channel connection, Answers answers) {
     this.method = method;
     this.connection = connection;
     this.answers = answers;
-    this.attributes =
-        Attributes.newBuilder()
-            .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress())
-            .build();
+    Attributes.Builder known =
+        Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress());
+    SslHandler tls = connection.pipeline().get(SslHandler.class);
+    if (tls != null) {
+      known.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession());
+    }
+    this.attributes = known.build();
   }
 
-  /// Starts the call. A stream of requests stays open behind the first, as in etcd.
-  void start(Metadata headers, Message request) {
+  /// Starts the call with all its requests.
+  void start(Metadata headers, List<Message> requests) {
     listener = method.getServerCallHandler().startCall(this, headers);
     if (!cancelled) {
-      listener.onMessage(
-          method.getMethodDescriptor().parseRequest(request.toByteString().newInput()));
+      for (Message request : requests) {
+        listener.onMessage(
+            method.getMethodDescriptor().parseRequest(request.toByteString().newInput()));
+      }
       listener.onHalfClose();
       listener.onReady();
     }
@@ -81,7 +92,18 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    connection.eventLoop().execute(() -> answers.message(encoded));
+    queued.addAndGet(encoded.length);
+    connection.eventLoop().execute(() -> pass(encoded));
+  }
+
+  private void pass(byte[] response) {
+    if (cancelled) {
+      return;
+    }
+    answers.message(response);
+    if (queued.addAndGet(-response.length) == 0 && isReady()) {
+      ready();
+    }
   }
 
   @Override
@@ -100,7 +122,7 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
 
   @Override
   public boolean isReady() {
-    return connection.isWritable();
+    return queued.get() < connection.bytesBeforeUnwritable();
   }
 
   @Override

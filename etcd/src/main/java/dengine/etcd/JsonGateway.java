@@ -5,8 +5,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import dengine.etcd.JsonRoutes.Route;
-import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
@@ -27,6 +27,7 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
@@ -37,11 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// the client has gone.
 final class JsonGateway extends ChannelDuplexHandler {
 
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
-  private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
+
   private static final String VERSION =
       "{\"etcdserver\":\"3.5.0\",\"etcdcluster\":\"3.5.0\",\"storage\":\"3.5.0\"}";
 
@@ -90,7 +89,8 @@ final class JsonGateway extends ChannelDuplexHandler {
       return;
     }
     choosing = true;
-    while (!busy && !waiting.isEmpty()) {
+    // Answers must not pile up for a client that does not read them.
+    while (!busy && !waiting.isEmpty() && context.channel().isWritable()) {
       FullHttpRequest request = waiting.remove();
       busy = true;
       try {
@@ -108,22 +108,14 @@ final class JsonGateway extends ChannelDuplexHandler {
   private void handle(ChannelHandlerContext context, FullHttpRequest request) {
     keepsAlive = HttpUtil.isKeepAlive(request);
     begun = false;
+    if (request.decoderResult().isFailure()) {
+      keepsAlive = false;
+      fail(context, Status.INVALID_ARGUMENT.withDescription("Bad Request"));
+      return;
+    }
     String path = new QueryStringDecoder(request.uri()).path();
     if (request.method().equals(HttpMethod.GET)) {
-      switch (path) {
-        case "/version" -> answer(context, HttpResponseStatus.OK, VERSION);
-        case "/health" -> {
-          if (hasLeader.getAsBoolean()) {
-            answer(context, HttpResponseStatus.OK, "{\"health\":\"true\",\"reason\":\"\"}");
-          } else {
-            answer(
-                context,
-                HttpResponseStatus.SERVICE_UNAVAILABLE,
-                "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}");
-          }
-        }
-        default -> fail(context, Status.NOT_FOUND.withDescription("Not Found"));
-      }
+      get(context, path);
       return;
     }
     Optional<Route> route = routes.find(path);
@@ -131,33 +123,41 @@ final class JsonGateway extends ChannelDuplexHandler {
       fail(context, Status.NOT_FOUND.withDescription("Not Found"));
       return;
     }
-    Message message;
+    List<Message> messages;
     try {
-      Message.Builder builder = route.get().request().newBuilderForType();
-      String text = request.content().toString(StandardCharsets.UTF_8);
-      if (!text.isBlank()) {
-        PARSER.merge(text, builder);
-      }
-      message = builder.build();
-    } catch (InvalidProtocolBufferException invalid) {
-      fail(
-          context,
-          Status.INVALID_ARGUMENT.withDescription("no valid JSON: " + invalid.getMessage()));
+      messages = JsonRequests.messages(request, route.get());
+    } catch (StatusRuntimeException refused) {
+      fail(context, refused.getStatus());
       return;
-    }
-    Metadata headers = new Metadata();
-    String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
-    if (token != null) {
-      headers.put(TOKEN, token);
     }
     GatewayCall<?, ?> started =
         new GatewayCall<>(route.get().method(), context.channel(), answers(context, route.get()));
     call = started;
-    started.start(headers, message);
+    started.start(JsonRequests.headers(request), messages);
+  }
+
+  private void get(ChannelHandlerContext context, String path) {
+    switch (path) {
+      case "/version" -> answer(context, HttpResponseStatus.OK, VERSION);
+      case "/health", "/readyz", "/livez" -> {
+        if (path.equals("/livez") || hasLeader.getAsBoolean()) {
+          answer(context, HttpResponseStatus.OK, "{\"health\":\"true\",\"reason\":\"\"}");
+        } else {
+          answer(
+              context,
+              HttpResponseStatus.SERVICE_UNAVAILABLE,
+              "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}");
+        }
+      }
+      default -> fail(context, Status.NOT_FOUND.withDescription("Not Found"));
+    }
   }
 
   private GatewayCall.Answers answers(ChannelHandlerContext context, Route route) {
     return new GatewayCall.Answers() {
+      // Sent when the call is over, because the next request begins then.
+      private String only = "{}";
+
       @Override
       public void message(byte[] response) {
         try {
@@ -165,7 +165,7 @@ final class JsonGateway extends ChannelDuplexHandler {
           if (route.isStream()) {
             stream(context, "{\"result\":" + json + "}\n");
           } else {
-            answer(context, HttpResponseStatus.OK, json);
+            only = json;
           }
         } catch (InvalidProtocolBufferException e) {
           throw new IllegalStateException(e);
@@ -185,6 +185,8 @@ final class JsonGateway extends ChannelDuplexHandler {
           }
           var _ = context.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
           end(context);
+        } else {
+          answer(context, HttpResponseStatus.OK, only);
         }
       }
     };
@@ -266,6 +268,7 @@ final class JsonGateway extends ChannelDuplexHandler {
     if (present != null && context.channel().isWritable()) {
       present.ready();
     }
+    next(context);
   }
 
   @Override

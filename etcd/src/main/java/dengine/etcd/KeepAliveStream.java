@@ -2,23 +2,34 @@ package dengine.etcd;
 
 import dengine.proto.etcd.LeaseKeepAliveRequest;
 import dengine.proto.etcd.LeaseKeepAliveResponse;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 
 /// One client's renewals of leases. Each gets its answer as soon as it is known.
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
+  /// Most renewals of one stream that are under way; further ones are not read.
+  private static final int MOST_WAITING = 1024;
+
   private final EtcdContext context;
-  private final LeaseRenewals renewals;
-  private final StreamObserver<LeaseKeepAliveResponse> caller;
+  private final LongFunction<CompletableFuture<Long>> renewals;
+  private final ServerCallStreamObserver<LeaseKeepAliveResponse> caller;
   private int waiting;
   private boolean ended;
   private boolean over;
 
   KeepAliveStream(
-      EtcdContext context, LeaseRenewals renewals, StreamObserver<LeaseKeepAliveResponse> caller) {
+      EtcdContext context,
+      LongFunction<CompletableFuture<Long>> renewals,
+      ServerCallStreamObserver<LeaseKeepAliveResponse> caller) {
     this.context = context;
     this.renewals = renewals;
     this.caller = caller;
+    caller.setOnCancelHandler(() -> {});
+    caller.disableAutoRequest();
+    caller.request(MOST_WAITING);
   }
 
   @Override
@@ -29,11 +40,12 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
     var _ =
         renewals
-            .renew(id)
+            .apply(id)
             .whenComplete(
                 (seconds, failure) -> {
                   if (failure == null) {
                     send(id, seconds);
+                    caller.request(1);
                   } else {
                     fail(failure);
                   }

@@ -17,7 +17,7 @@ import dengine.proto.etcd.ResponseHeader;
 final class KvMessages {
 
   /// As the end of a range it means that there is none; as its beginning, the least key.
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private KvMessages() {}
 

@@ -2,11 +2,14 @@ package dengine.etcd;
 
 import dengine.api.AsyncClient;
 import dengine.api.InvalidRequestException;
+import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.kv.Limits;
+import dengine.kv.access.Caller;
 import dengine.proto.etcd.CompactionRequest;
 import dengine.proto.etcd.CompactionResponse;
 import dengine.proto.etcd.DeleteRangeRequest;
@@ -17,20 +20,25 @@ import dengine.proto.etcd.PutResponse;
 import dengine.proto.etcd.RangeRequest;
 import dengine.proto.etcd.RangeResponse;
 import dengine.proto.etcd.RangeStreamResponse;
+import dengine.proto.etcd.RequestOp;
+import dengine.proto.etcd.ResponseHeader;
 import dengine.proto.etcd.TxnRequest;
 import dengine.proto.etcd.TxnResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /// Keys and values, as etcd's clients ask for them.
 final class KvService extends KVGrpc.KVImplBase {
 
   private final EtcdContext context;
+  private final LargeRanges large;
+  private final LeaseRights leases;
 
-  KvService(EtcdContext context) {
+  KvService(EtcdContext context, LeaseRights leases) {
+    this.leases = leases;
     this.context = context;
+    this.large = new LargeRanges(context);
   }
 
   @Override
@@ -43,24 +51,17 @@ final class KvService extends KVGrpc.KVImplBase {
   }
 
   private CompletableFuture<RangeResult> read(AsyncClient client, RangeRequest request) {
-    if (request.getRevision() <= 0) {
-      return client.query(KvMessages.query(request));
-    }
+    RangeQuery query = KvMessages.query(request);
     return client
-        .query(KvMessages.query(request))
-        .handle(
-            (result, failure) -> {
-              if (failure == null) {
-                return result;
-              }
-              // A past revision is refused for one reason only, if the request itself is valid.
-              if (request.getRevision() > context.store().revision()) {
-                throw EtcdErrors.futureRevision();
-              }
-              throw failure instanceof CompletionException known
-                  ? known
-                  : new CompletionException(failure);
-            });
+        .query(query)
+        .exceptionallyCompose(
+            failure ->
+                LargeRanges.isTooLarge(failure)
+                    ? large.read(client, query)
+                    : CompletableFuture.failedFuture(
+                        EtcdErrors.isAbout(failure, "revision")
+                            ? EtcdErrors.futureRevision()
+                            : failure));
   }
 
   @Override
@@ -77,17 +78,24 @@ final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
     AsyncClient client = context.clients().forCall();
     if (request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease()) {
       context.answer(
           caller,
-          () -> client.commit(new Transaction(List.of(), TxnMessages.put(request), List.of())),
+          () -> {
+            leases.check(who, request.getLease());
+            return client.commit(new Transaction(List.of(), TxnMessages.put(request), List.of()));
+          },
           result -> TxnMessages.put(context.header(result.revision()), request, result));
       return;
     }
     context.answer(
         caller,
-        () -> put(client, request),
+        () -> {
+          leases.check(who, request.getLease());
+          return put(client, request);
+        },
         revision -> PutResponse.newBuilder().setHeader(context.header(revision)).build());
   }
 
@@ -105,32 +113,43 @@ final class KvService extends KVGrpc.KVImplBase {
   @Override
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> caller) {
     AsyncClient client = context.clients().forCall();
+    TxnRequest alone =
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request))
+            .build();
     context.answer(
         caller,
-        () -> client.commit(new Transaction(List.of(), TxnMessages.delete(request), List.of())),
-        result -> TxnMessages.delete(context.header(result.revision()), request, result));
+        () -> transact(client, alone, PastRanges.NONE),
+        done ->
+            done.getResponses(0).getResponseDeleteRange().toBuilder()
+                .setHeader(done.getHeader())
+                .build());
   }
-
-  private record Committed(TransactionResult result, PastRanges past) {}
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
     AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () ->
-            PastRanges.read(request, range -> read(client, range))
-                .thenCompose(
-                    past ->
-                        commit(client, TxnMessages.transaction(request, past))
-                            .thenApply(
-                                result -> {
-                                  past.check(request, result);
-                                  return new Committed(result, past);
-                                })),
-        done ->
-            TxnMessages.response(
-                context.header(done.result.revision()), request, done.result, done.past));
+        () -> {
+          leases.check(who, request);
+          return PastRanges.read(request, range -> read(client, range))
+              .thenCompose(past -> transact(client, request, past));
+        },
+        done -> done);
+  }
+
+  private CompletableFuture<TxnResponse> transact(
+      AsyncClient client, TxnRequest request, PastRanges past) {
+    return commit(client, TxnMessages.transaction(request, past))
+        .thenCompose(
+            result -> {
+              past.check(request, result);
+              ResponseHeader header = context.header(result.revision());
+              return large.complete(
+                  client, request, TxnMessages.response(header, request, result, past));
+            });
   }
 
   private static CompletableFuture<TransactionResult> commit(

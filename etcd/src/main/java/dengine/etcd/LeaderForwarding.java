@@ -82,9 +82,10 @@ final class LeaderForwarding implements ServerInterceptor {
   private Optional<String> leader() {
     NodeStatus status = node.status();
     Membership members = status.configuration().membership();
-    String leader = members.member(status.leader()).address();
-    boolean onePort = members.member(node.id()).address().equals(transport.address());
-    return leader.isEmpty() || !onePort ? Optional.empty() : Optional.of(leader);
+    return Optional.of(status.leader())
+        .filter(id -> id != 0)
+        .map(id -> members.member(id).address())
+        .filter(address -> !address.isEmpty());
   }
 
   /// The leader sees the certificate of this node, so it gets the caller by a token.

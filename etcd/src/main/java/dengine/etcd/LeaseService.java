@@ -4,8 +4,11 @@ import dengine.api.AsyncClient;
 import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
+import dengine.api.PermissionDeniedException;
 import dengine.api.TimeToLive;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.kv.access.Caller;
 import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrantResponse;
 import dengine.proto.etcd.LeaseGrpc;
@@ -20,6 +23,7 @@ import dengine.proto.etcd.LeaseTimeToLiveResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,10 +35,13 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   private final EtcdContext context;
   private final LeaseRenewals renewals;
+  private final LeaseRights rights;
 
-  LeaseService(EtcdContext context) {
+  LeaseService(EtcdContext context, LeaseRights rights, AsyncClient engine) {
     this.context = context;
-    this.renewals = new LeaseRenewals(ids -> context.clients().forMillis(0).lease(ids));
+    this.rights = rights;
+    // One entry has the renewals of many users, so their rights are checked before.
+    this.renewals = new LeaseRenewals(engine::lease);
   }
 
   @Override
@@ -88,10 +95,20 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> caller) {
-    if (caller instanceof ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
-      call.setOnCancelHandler(() -> {});
+    if (!(caller instanceof ServerCallStreamObserver<LeaseKeepAliveResponse> call)) {
+      throw new IllegalArgumentException("not a server's call: " + caller);
     }
-    return new KeepAliveStream(context, renewals, caller);
+    Caller who = CallerInterceptor.ofThisCall();
+    return new KeepAliveStream(context, id -> renew(who, id), call);
+  }
+
+  private CompletableFuture<Long> renew(Caller who, long id) {
+    try {
+      rights.check(who, id);
+    } catch (PermissionDeniedException denied) {
+      return CompletableFuture.failedFuture(denied);
+    }
+    return renewals.renew(id);
   }
 
   @Override
@@ -115,7 +132,10 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       return response.setTTL(-1).build();
     }
     LeaseStatus lease = found.getFirst();
-    response.setTTL(lease.remaining().toSeconds()).setGrantedTTL(lease.timeToLive().toSeconds());
+    // Some time has always passed, even if no entry has moved the clock of the cluster.
+    response
+        .setTTL((lease.remaining().toMillis() - 1) / 1000)
+        .setGrantedTTL(lease.timeToLive().toSeconds());
     if (request.getKeys()) {
       lease.keys().forEach(key -> response.addKeys(ProtoValues.byteString(key)));
     }
@@ -131,7 +151,9 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
         leases -> {
           LeaseLeasesResponse.Builder response =
               LeaseLeasesResponse.newBuilder().setHeader(context.header());
-          for (LeaseStatus lease : leases) {
+          // As in etcd, those that end first come first.
+          for (LeaseStatus lease :
+              leases.stream().sorted(Comparator.comparing(LeaseStatus::remaining)).toList()) {
             response.addLeases(
                 dengine.proto.etcd.LeaseStatus.newBuilder().setID(lease.id()).build());
           }

@@ -1,6 +1,7 @@
 package dengine.etcd;
 
 import dengine.api.ClusterMember;
+import dengine.api.KeyRange;
 import dengine.engine.NodeStatus;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.SnapshotStore;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32C;
 
 /// What operators ask an etcd node for.
 final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
@@ -36,11 +38,11 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   static final String VERSION = "3.5.0";
 
   private final EtcdContext context;
-  private final AdminCalls calls;
+  private final OperatorCalls calls;
 
   MaintenanceService(EtcdContext context, AdminCalls calls) {
     this.context = context;
-    this.calls = calls;
+    this.calls = new OperatorCalls(calls);
   }
 
   @Override
@@ -74,6 +76,11 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   /// The one alarm that there can be is the node's own, and it ends when there is room again.
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> caller) {
+    if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
+      caller.onError(
+          EtcdErrors.error(Status.UNIMPLEMENTED, "etcdserver: only a node raises an alarm"));
+      return;
+    }
     Capacity capacity = context.node().capacity();
     AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(context.header());
     if (request.getAction() == AlarmRequest.AlarmAction.GET
@@ -88,6 +95,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   /// There is nothing to do: the store compacts itself.
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> caller) {
+    System.getLogger(MaintenanceService.class.getName())
+        .log(
+            System.Logger.Level.INFO,
+            "event=defragment-skipped reason=\"the store frees space by itself\"");
     caller.onNext(DefragmentResponse.newBuilder().setHeader(context.header()).build());
     caller.onCompleted();
   }
@@ -106,51 +117,57 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> caller) {
-    calls.read(
-        caller,
-        _ -> {
-          long revision = context.store().revision();
-          if (request.getRevision() > revision) {
-            throw EtcdErrors.futureRevision();
-          }
-          if (request.getRevision() > 0 && request.getRevision() < revision) {
-            // The hash is that of the present state.
-            throw EtcdErrors.compacted();
-          }
-          long floor = context.store().history().floor();
-          return HashKVResponse.newBuilder()
-              .setHeader(context.header(revision))
-              .setHash(hash())
-              .setHashRevision(revision)
-              .setCompactRevision(floor == Long.MAX_VALUE ? revision : floor)
-              .build();
-        },
-        done -> done);
+    calls.read(caller, _ -> hashAt(request.getRevision()), done -> done);
+  }
+
+  /// Of the records at a revision, not of those before: nodes remember more or less of them.
+  private HashKVResponse hashAt(long wanted) {
+    var _ = context.history().begin().join();
+    long now = context.store().revision();
+    if (wanted > now) {
+      throw EtcdErrors.futureRevision();
+    }
+    long revision = wanted > 0 ? wanted : now;
+    CRC32C hash = new CRC32C();
+    LargeRanges.visit(
+        context.store(),
+        KeyRange.all(),
+        revision,
+        entry -> hash.update(KvMessages.record(entry).toByteArray()));
+    return HashKVResponse.newBuilder()
+        .setHeader(context.header(now))
+        .setHash((int) hash.getValue())
+        .setHashRevision(revision)
+        .setCompactRevision(Math.min(revision, context.store().history().floor()))
+        .build();
   }
 
   /// Sends a file of etcd's own store, as its tools expect.
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> caller) {
     AtomicLong left = new AtomicLong();
-    calls.save(
-        caller,
-        piece ->
-            SnapshotResponse.newBuilder()
-                .setBlob(piece)
-                .setRemainingBytes(left.addAndGet(-piece.size()))
-                .build(),
-        (admin, out) -> {
-          var _ = admin.createSnapshot();
-          Path file = storeFile();
-          try {
-            left.set(Files.size(file));
-            Files.copy(file, out);
-          } finally {
-            Files.deleteIfExists(file);
-          }
-          return digest ->
-              SnapshotResponse.newBuilder().setBlob(digest).setVersion(VERSION).build();
-        });
+    calls
+        .own()
+        .save(
+            caller,
+            piece ->
+                SnapshotResponse.newBuilder()
+                    .setBlob(piece)
+                    .setVersion(VERSION)
+                    .setRemainingBytes(left.addAndGet(-piece.size()))
+                    .build(),
+            (admin, out) -> {
+              var _ = admin.createSnapshot();
+              Path file = storeFile();
+              try {
+                left.set(Files.size(file));
+                Files.copy(file, out);
+              } finally {
+                Files.deleteIfExists(file);
+              }
+              return digest ->
+                  SnapshotResponse.newBuilder().setBlob(digest).setVersion(VERSION).build();
+            });
   }
 
   private Path storeFile() {

@@ -1,17 +1,18 @@
 package dengine.etcd;
 
+import dengine.api.Entry;
 import dengine.api.RangeResult;
 import dengine.api.TransactionResult;
+import dengine.kv.Limits;
 import dengine.proto.etcd.RangeRequest;
 import dengine.proto.etcd.RequestOp;
 import dengine.proto.etcd.TxnRequest;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -26,16 +27,20 @@ final class PastRanges {
 
   private final Map<RangeRequest, RangeResult> found = new HashMap<>();
   private final Map<RangeRequest, RuntimeException> failed = new HashMap<>();
+  private long bytes;
 
   private PastRanges() {}
 
   /// Reads the past ranges of both branches.
   static CompletableFuture<PastRanges> read(
       TxnRequest request, Function<RangeRequest, CompletableFuture<RangeResult>> reader) {
-    Set<RangeRequest> wanted = new HashSet<>();
+    List<RangeRequest> wanted = new ArrayList<>();
     collect(request, wanted);
     if (wanted.isEmpty()) {
       return CompletableFuture.completedFuture(NONE);
+    }
+    if (wanted.size() > Limits.MOST_PARTS) {
+      throw EtcdErrors.tooManyOperations();
     }
     PastRanges past = new PastRanges();
     return CompletableFuture.allOf(
@@ -45,7 +50,7 @@ final class PastRanges {
         .thenApply(_ -> past);
   }
 
-  private static void collect(TxnRequest request, Set<RangeRequest> wanted) {
+  private static void collect(TxnRequest request, List<RangeRequest> wanted) {
     for (List<RequestOp> branch : List.of(request.getSuccessList(), request.getFailureList())) {
       for (RequestOp one : branch) {
         if (isPast(one.getRequestRange())) {
@@ -63,6 +68,12 @@ final class PastRanges {
   private synchronized PastRanges add(
       RangeRequest range, @Nullable RangeResult result, @Nullable Throwable failure) {
     if (result != null) {
+      for (Entry entry : result.entries()) {
+        bytes += KvMessages.record(entry).getSerializedSize();
+      }
+      if (bytes > LargeRanges.MOST_BYTES) {
+        throw EtcdErrors.tooLarge();
+      }
       found.put(range, result);
     } else {
       failed.put(

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Transactions in etcd's protocol. What is to be returned of earlier records is read by an
 /// operation of its own, right before the one that changes them.
@@ -94,7 +95,28 @@ final class TxnMessages {
         : Condition.all(KvMessages.range(compare.getKey(), compare.getRangeEnd()), condition);
   }
 
+  /// Whether the reads for `prev_kv` make a branch longer than the engine permits. Its halves are
+  /// then transactions of their own.
+  private static boolean isHalved(List<RequestOp> requests) {
+    return 2 * requests.size() > Limits.MOST_OPERATIONS
+        && requests.stream()
+            .anyMatch(
+                one -> one.getRequestPut().getPrevKv() || one.getRequestDeleteRange().getPrevKv());
+  }
+
+  private static List<TxnRequest> halves(List<RequestOp> requests) {
+    int middle = requests.size() / 2;
+    return Stream.of(requests.subList(0, middle), requests.subList(middle, requests.size()))
+        .map(half -> TxnRequest.newBuilder().addAllSuccess(half).build())
+        .toList();
+  }
+
   private static List<Operation> operations(List<RequestOp> requests) {
+    if (isHalved(requests)) {
+      return halves(requests).stream()
+          .<Operation>map(half -> new Operation.Nested(transaction(half)))
+          .toList();
+    }
     List<Operation> operations = new ArrayList<>();
     for (RequestOp request : requests) {
       switch (request.getRequestCase()) {
@@ -107,9 +129,7 @@ final class TxnMessages {
         case REQUEST_DELETE_RANGE -> operations.addAll(delete(request.getRequestDeleteRange()));
         case REQUEST_TXN ->
             operations.add(new Operation.Nested(transaction(request.getRequestTxn())));
-        case REQUEST_NOT_SET -> {
-          // etcd passes over it, too.
-        }
+        case REQUEST_NOT_SET -> throw EtcdErrors.keyNotFound(); // as etcd says it
       }
     }
     return operations;
@@ -161,7 +181,7 @@ final class TxnMessages {
     return lease == 0 ? Optional.empty() : Optional.of(TimeToLive.of(lease));
   }
 
-  static List<Operation> delete(DeleteRangeRequest request) {
+  private static List<Operation> delete(DeleteRangeRequest request) {
     KeyRange keys = KvMessages.range(request.getKey(), request.getRangeEnd());
     Operation delete = Operation.delete(keys);
     return request.getPrevKv()
@@ -178,12 +198,6 @@ final class TxnMessages {
   /// The response to a put that is a transaction of its own.
   static PutResponse put(ResponseHeader header, PutRequest request, TransactionResult result) {
     return new Results(header, result, PastRanges.NONE).put(header, request);
-  }
-
-  /// The response to a deletion.
-  static DeleteRangeResponse delete(
-      ResponseHeader header, DeleteRangeRequest request, TransactionResult result) {
-    return new Results(header, result, PastRanges.NONE).delete(header, request);
   }
 
   /// The results of one transaction, which are taken one after the other.
@@ -214,6 +228,13 @@ final class TxnMessages {
           TxnResponse.newBuilder().setHeader(header).setSucceeded(result.succeeded());
       List<RequestOp> done =
           result.succeeded() ? request.getSuccessList() : request.getFailureList();
+      if (isHalved(done)) {
+        for (TxnRequest half : halves(done)) {
+          response.addAllResponses(
+              new Results(inner, nested.next(), past).response(half).getResponsesList());
+        }
+        return response.build();
+      }
       for (RequestOp one : done) {
         ResponseOp.Builder answer = ResponseOp.newBuilder();
         switch (one.getRequestCase()) {

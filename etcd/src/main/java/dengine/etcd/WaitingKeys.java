@@ -16,6 +16,7 @@ import dengine.api.TransactionResult;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
+import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -94,8 +95,9 @@ record WaitingKeys(Client client) {
       }
       awaitEnd(before.getFirst().keyValue());
     }
-    if (client.get(place.key).isEmpty()) {
-      throw EtcdErrors.leaseNotFound();
+    // A key of this name that was made anew stands at the end of the queue.
+    if (client.get(place.key).filter(own -> own.createRevision() == place.created).isEmpty()) {
+      throw EtcdErrors.error(Status.UNKNOWN, "mutex: session is expired");
     }
   }
 

@@ -38,6 +38,15 @@ final class WatchHub {
   /// Changes that one watch that is behind looks at before the others have their turn.
   private static final int MOST_AT_A_TIME = 10_000;
 
+  /// A watch that is behind gets further revisions in one response until it has this many bytes.
+  private static final int BATCH_BYTES = 64 << 10;
+
+  /// Most bytes of all watches together.
+  private static final long MOST_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
+  /// What a watch takes beside its keys.
+  private static final int WATCH_BYTES = 500;
+
   private static final System.Logger LOGGER = System.getLogger(WatchHub.class.getName());
 
   private final KeyValueStore store;
@@ -50,6 +59,7 @@ final class WatchHub {
   private final Set<EtcdWatch> ofRanges = new LinkedHashSet<>();
   private final Set<EtcdWatch> behind = new LinkedHashSet<>();
   private int synced;
+  private long bytes;
 
   /// The last change that all synced watches have; null while there are none.
   private @Nullable Change position;
@@ -90,6 +100,15 @@ final class WatchHub {
     return revision;
   }
 
+  /// Whether there is memory for another watch. For the task.
+  boolean hasRoomFor(KeyRange keys) {
+    return bytes + bytesOf(keys) <= MOST_BYTES;
+  }
+
+  private static long bytesOf(KeyRange keys) {
+    return (long) WATCH_BYTES + keys.from().length() + keys.to().map(Bytes::length).orElse(0);
+  }
+
   /// Begins a watch. For the task.
   ///
   /// @param from first revision whose changes it gets; 0 for the next one
@@ -102,6 +121,7 @@ final class WatchHub {
     } else {
       sync(watch);
     }
+    bytes += bytesOf(watch.keys);
     count();
   }
 
@@ -120,6 +140,7 @@ final class WatchHub {
 
   /// Ends a watch. For the task.
   void remove(EtcdWatch watch) {
+    bytes -= bytesOf(watch.keys);
     if (!behind.remove(watch)) {
       unsync(watch);
     }
@@ -148,9 +169,10 @@ final class WatchHub {
     watches = synced + behind.size();
   }
 
-  /// Whether a watch has all changes so far. For the task.
+  /// Whether a watch may be told that it has all changes so far. Not one that begins later, as
+  /// after it came from a node that was ahead: its client would go back. For the task.
   boolean isSynced(EtcdWatch watch) {
-    return watch.cursor == null;
+    return watch.cursor == null && watch.from <= revision + 1;
   }
 
   private void round() {
@@ -163,9 +185,11 @@ final class WatchHub {
   }
 
   private void work() {
+    // Only those that came before the delivery: a new watch must not get what was written before.
+    int due = tasks.size();
     deliver();
-    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-      task.run();
+    for (int i = 0; i < due; i++) {
+      tasks.remove().run();
     }
     for (EtcdWatch watch : List.copyOf(behind)) {
       catchUp(watch);
@@ -177,12 +201,14 @@ final class WatchHub {
 
   /// Delivers all new changes to the synced watches.
   private void deliver() {
+    // First, or it could be that of a snapshot which the next line has not seen.
+    long upTo = history.published();
     if (history.generation() != generation) {
       // A snapshot has replaced the store: what lies in between is unknown.
       generation = history.generation();
       compactedAll(history.oldestChanges());
     }
-    long upTo = history.published();
+
     Change last = position;
     while (last != null) {
       Change next = last.next();
@@ -205,7 +231,9 @@ final class WatchHub {
       position = last;
       events.forEach(
           (watch, all) -> {
-            if (!watch.stream.send(watch, at, all)) {
+            if (watch.stream.isReady()) {
+              watch.stream.send(watch, at, all);
+            } else {
               unsync(watch);
               watch.from = at;
               watch.cursor = before;
@@ -263,6 +291,10 @@ final class WatchHub {
       // It has changed since, or was removed.
       Optional<Entry> then = history.find(change.key(), change.revision());
       now = then == null ? at(store, change) : then.orElse(null);
+      if (now == null || now.keyValue().modRevision() != change.revision()) {
+        // If the version is forgotten, the history has answered with a later one.
+        history.require(change.revision());
+      }
     }
     if (now != null) {
       return Event.newBuilder().setKv(KvMessages.record(now)).build();
@@ -297,49 +329,56 @@ final class WatchHub {
 
   /// Delivers changes of the past to a watch that is behind.
   private void catchUp(EtcdWatch watch) {
-    Change cursor = watch.cursor;
-    int looked = 0;
     try {
-      while (cursor != null && watch.stream.isReady()) {
-        // What comes next must still be known.
-        history.requireChanges(Math.min(watch.from, revision + 1));
-        Change next = cursor.next();
-        if (next == null || next.revision() > revision) {
-          behind.remove(watch);
-          watch.from = revision + 1;
-          sync(watch);
-          watch.stream.reportProgress();
-          break;
-        }
-        if (looked > MOST_AT_A_TIME) {
-          round.request();
-          return;
-        }
-        long at = next.revision();
-        Map<EtcdWatch, List<Event>> events = new HashMap<>();
-        while (next != null && next.revision() == at) {
-          if (watch.keys.contains(next.key())) {
-            add(watch, next, new Event[1], events);
-          }
-          cursor = next;
-          next = next.next();
-          looked++;
-        }
-        List<Event> own = events.get(watch);
-        if (own != null) {
-          boolean _ = watch.stream.send(watch, at, own);
-        }
-        watch.cursor = cursor;
-        watch.from = at + 1;
+      // What comes next must still be known.
+      history.requireChanges(watch.from);
+      Change cursor = watch.cursor;
+      if (cursor == null || !watch.stream.isReady()) {
+        return;
       }
-      if (cursor != null && watch.cursor != null) {
-        history.requireChanges(watch.from);
+      if (sendBatch(watch, cursor)) {
+        round.request();
+      } else {
+        sync(watch);
+        behind.remove(watch);
+        watch.stream.reportProgress();
       }
     } catch (CompactedException gone) {
       remove(watch);
       watch.stream.compacted(watch, gone.oldestRevision());
     }
-    count();
+  }
+
+  /// Sends the whole revisions that follow a change, in one response.
+  ///
+  /// @return whether the watch is still behind
+  private boolean sendBatch(EtcdWatch watch, Change cursor) {
+    List<Event> events = new ArrayList<>();
+    Change last = cursor;
+    Change next = last.next();
+    long size = 0;
+    for (int looked = 0; next != null && next.revision() <= revision; looked++) {
+      if (next.revision() > last.revision() && (looked > MOST_AT_A_TIME || size > BATCH_BYTES)) {
+        break;
+      }
+      if (watch.keys.contains(next.key())) {
+        Event event = event(store, next);
+        if (watch.wants(event)) {
+          events.add(watch.withPrevious ? withPrevious(event, next) : event);
+          size += events.getLast().getSerializedSize();
+        }
+      }
+      last = next;
+      next = next.next();
+    }
+    boolean more = next != null && next.revision() <= revision;
+    long reached = more ? last.revision() : revision;
+    if (!events.isEmpty()) {
+      watch.stream.send(watch, reached, events);
+    }
+    watch.cursor = last;
+    watch.from = reached + 1;
+    return more;
   }
 
   /// One watch of a client. All but its constants belongs to the hub's task.

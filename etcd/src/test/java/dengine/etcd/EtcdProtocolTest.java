@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dengine.api.Bytes;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
+import dengine.kv.VersionHistory;
 import dengine.proto.etcd.AuthEnableRequest;
 import dengine.proto.etcd.AuthGrpc;
 import dengine.proto.etcd.AuthRoleAddRequest;
@@ -19,9 +22,12 @@ import dengine.proto.etcd.DeleteRangeRequest;
 import dengine.proto.etcd.DeleteRangeResponse;
 import dengine.proto.etcd.ElectionGrpc;
 import dengine.proto.etcd.Event;
+import dengine.proto.etcd.HashKVRequest;
+import dengine.proto.etcd.HashKVResponse;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.KeyValue;
 import dengine.proto.etcd.LeaderRequest;
+import dengine.proto.etcd.LeaderResponse;
 import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrantResponse;
 import dengine.proto.etcd.LeaseGrpc;
@@ -29,6 +35,7 @@ import dengine.proto.etcd.LeaseRevokeRequest;
 import dengine.proto.etcd.LeaseTimeToLiveRequest;
 import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.LockRequest;
+import dengine.proto.etcd.MaintenanceGrpc;
 import dengine.proto.etcd.MemberListRequest;
 import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.PutResponse;
@@ -51,6 +58,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +85,11 @@ final class EtcdProtocolTest {
 
   @BeforeEach
   void start() {
-    engine = EmbeddedEngine.start(directory);
+    start(EngineConfig.of(directory));
+  }
+
+  private void start(EngineConfig config) {
+    engine = EmbeddedEngine.start(config);
     server = EtcdServer.start(engine, "127.0.0.1:0");
     channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
     kv = KVGrpc.newBlockingStub(channel);
@@ -245,7 +258,7 @@ final class EtcdProtocolTest {
     var status =
         leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(77).setKeys(true).build());
     assertThat(status.getKeysList()).containsExactly(utf8("l"));
-    assertThat(status.getTTL()).isBetween(590L, 600L);
+    assertThat(status.getTTL()).isBetween(590L, 599L);
     assertThat(kv.range(RangeRequest.newBuilder().setKey(utf8("l")).build()).getKvs(0).getLease())
         .isEqualTo(77);
     assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(77).build()))
@@ -282,6 +295,14 @@ final class EtcdProtocolTest {
       WatchResponse next = arrived.poll(20, TimeUnit.SECONDS);
       assertThat(next).isNotNull();
       return next;
+    }
+
+    List<Event> events(int number) throws InterruptedException {
+      List<Event> events = new ArrayList<>();
+      while (events.size() < number) {
+        events.addAll(next().getEventsList());
+      }
+      return events;
     }
 
     long create(WatchCreateRequest.Builder request) throws InterruptedException {
@@ -338,12 +359,12 @@ final class EtcdProtocolTest {
     }
     long past = watches.create(watchPrefix("w/").setStartRevision(revision));
 
-    for (int i = 0; i < 51; i++) {
-      WatchResponse next = watches.next();
-      assertThat(next.getWatchId()).isEqualTo(past);
-      assertThat(next.getEvents(0).getKv().getModRevision())
-          .isEqualTo(next.getHeader().getRevision());
-    }
+    WatchResponse all = watches.next();
+    assertThat(all.getWatchId()).isEqualTo(past);
+    assertThat(all.getEventsList())
+        .extracting(event -> event.getKv().getModRevision())
+        .hasSize(51)
+        .isSorted();
     put("w/live", "1");
     assertThat(watches.next().getEvents(0).getKv().getKey()).isEqualTo(utf8("w/live"));
     watches.requests.onNext(
@@ -385,15 +406,17 @@ final class EtcdProtocolTest {
     long revision = put("w/a", "1").getHeader().getRevision();
     put("w/a", "2");
     stop();
-    start();
+    start(EngineConfig.of(directory).withHistory(VersionHistory.Bounds.DEFAULT));
 
     Watches watches = new Watches();
     watches.create(watchPrefix("w/").setStartRevision(revision).setPrevKv(true));
     put("w/a", "3");
 
-    assertThat(watches.next().getEvents(0).getKv().getValue()).isEqualTo(utf8("1"));
-    assertThat(watches.next().getEvents(0).getPrevKv().getValue()).isEqualTo(utf8("1"));
-    assertThat(watches.next().getEvents(0).getKv().getValue()).isEqualTo(utf8("3"));
+    List<Event> events = watches.events(3);
+    assertThat(events)
+        .extracting(event -> event.getKv().getValue().toStringUtf8())
+        .containsExactly("1", "2", "3");
+    assertThat(events.get(1).getPrevKv().getValue()).isEqualTo(utf8("1"));
   }
 
   @Test
@@ -454,7 +477,7 @@ final class EtcdProtocolTest {
     LeaderRequest ask = LeaderRequest.newBuilder().setName(utf8("boss")).build();
     assertThat(elections.leader(ask).getKv().getValue()).isEqualTo(utf8("ada"));
     var _ = elections.resign(ResignRequest.newBuilder().setLeader(won.getLeader()).build());
-    assertThatThrownBy(() -> elections.leader(ask)).hasMessageContaining("election: no leader");
+    assertThatThrownBy(() -> elections.leader(ask)).hasMessage("UNKNOWN: election: no leader");
   }
 
   @Test
@@ -483,5 +506,117 @@ final class EtcdProtocolTest {
                 AuthGrpc.newBlockingStub(channel)
                     .authEnable(AuthEnableRequest.getDefaultInstance()))
         .hasMessage("FAILED_PRECONDITION: etcdserver: root user does not exist");
+  }
+
+  @Test
+  void aRangeOfManyMegabytesComesWhole() {
+    for (int i = 0; i < 6; i++) {
+      put("big/" + i, "v".repeat(900_000));
+    }
+    KVGrpc.KVBlockingStub roomy = kv.withMaxInboundMessageSize(16 << 20);
+    RangeRequest all = prefix("big/").build();
+
+    RangeResponse read =
+        roomy.range(
+            all.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(5).build());
+    TxnResponse within =
+        roomy.txn(
+            TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(all))
+                .build());
+    DeleteRangeResponse deleted =
+        roomy.deleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(all.getKey())
+                .setRangeEnd(all.getRangeEnd())
+                .setPrevKv(true)
+                .build());
+
+    assertThat(keys(read.getKvsList()))
+        .containsExactly("big/5", "big/4", "big/3", "big/2", "big/1");
+    assertThat(read.getCount()).isEqualTo(6);
+    assertThat(within.getResponses(0).getResponseRange().getKvsCount()).isEqualTo(6);
+    assertThat(deleted.getPrevKvsCount()).isEqualTo(6);
+  }
+
+  @Test
+  void aTransactionOfTheGreatestLengthReturnsWhatWasBefore() {
+    put("k127", "before");
+    TxnRequest.Builder longest = TxnRequest.newBuilder();
+    for (int i = 0; i < 128; i++) {
+      longest.addSuccess(op(putOf("k" + i, "v").setPrevKv(true)));
+    }
+
+    TxnResponse done = kv.txn(longest.build());
+
+    assertThat(done.getResponses(127).getResponsePut().getPrevKv().getValue())
+        .isEqualTo(utf8("before"));
+  }
+
+  @Test
+  void aValueThatIsTooLargeIsRefusedInEtcdsWords() {
+    assertThatThrownBy(() -> put("k", "v".repeat(1_600_000)))
+        .hasMessage("INVALID_ARGUMENT: etcdserver: request is too large");
+  }
+
+  @Test
+  void theHashOfARevisionStaysTheSame() {
+    var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+    put("a", "1");
+    HashKVResponse before = maintenance.hashKV(HashKVRequest.getDefaultInstance());
+
+    put("a", "2");
+
+    HashKVRequest then = HashKVRequest.newBuilder().setRevision(before.getHashRevision()).build();
+    assertThat(maintenance.hashKV(then).getHash())
+        .isEqualTo(before.getHash())
+        .isNotEqualTo(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHash());
+  }
+
+  @Test
+  void progressTakesNoWatchBackBeforeItsStart() throws Exception {
+    Watches watches = new Watches();
+    long id = watches.create(watchPrefix("w/").setStartRevision(1_000_000));
+
+    watches.requests.onNext(
+        WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build());
+    watches.requests.onNext(
+        WatchRequest.newBuilder()
+            .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+            .build());
+
+    assertThat(watches.next().getCanceled()).isTrue();
+  }
+
+  @Test
+  void anObserverSeesEveryProclamation() {
+    put("boss/1", "first");
+    Iterator<LeaderResponse> seen =
+        ElectionGrpc.newBlockingStub(channel)
+            .observe(LeaderRequest.newBuilder().setName(utf8("boss")).build());
+    assertThat(seen.next().getKv().getVersion()).isEqualTo(1);
+
+    for (int i = 0; i < 50; i++) {
+      var _ = engine.client().async().put(Bytes.of("boss/1"), Bytes.of("next"));
+    }
+
+    for (int i = 0; i < 50; i++) {
+      assertThat(seen.next().getKv().getVersion()).isEqualTo(i + 2);
+    }
+  }
+
+  @Test
+  void aCandidateWhoseKeyWasMadeAnewHasLostItsPlace() {
+    WaitingKeys keys = new WaitingKeys(engine.client());
+    Bytes name = Bytes.of("job");
+    WaitingKeys.Place lost = keys.enter(name, 0, Bytes.EMPTY);
+
+    long _ = engine.client().delete(lost.key());
+    keys.awaitTurn(name, keys.enter(name, 0, Bytes.EMPTY));
+    var _ = keys.enter(name, lost.lease(), Bytes.EMPTY);
+
+    assertThatThrownBy(() -> keys.awaitTurn(name, lost)).hasMessageContaining("session is expired");
   }
 }

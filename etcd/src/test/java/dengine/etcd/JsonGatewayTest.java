@@ -2,6 +2,7 @@ package dengine.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.api.Bytes;
 import dengine.embedded.EmbeddedEngine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,8 +18,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -124,6 +127,54 @@ final class JsonGatewayTest {
           .isEqualTo(200);
       assertThat(lines.nextLine())
           .contains("{\"result\":", "\"events\":[{\"kv\":{\"key\":\"Zm9v\"");
+    }
+  }
+
+  @Test
+  void everyRequestOfAStreamIsAnswered() throws Exception {
+    assertThat(post("/v3/lease/keepalive", "{\"ID\":1}\n{\"ID\":2}\n").body().lines()).hasSize(2);
+  }
+
+  @Test
+  void aRequestOfCountlessValuesIsNotParsed() throws Exception {
+    assertThat(post("/v3/kv/txn", "{\"other\":[" + "{},".repeat(50_000) + "{}]}").body())
+        .contains("request is too large");
+  }
+
+  @Test
+  void aPageOfAnotherSiteCannotWrite() throws Exception {
+    HttpRequest put =
+        to("/v3/kv/put")
+            .header("Sec-Fetch-Site", "cross-site")
+            .POST(BodyPublishers.ofString("{\"key\":\"Zm9v\"}"))
+            .build();
+
+    assertThat(http.send(put, BodyHandlers.ofString()).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void aWatchThatIsFarBehindMissesNothing() throws Exception {
+    assertThat(post("/v3/kv/put", "{\"key\":\"Zm9v\"}").statusCode()).isEqualTo(200);
+    long from = engine.client().put("foo", "second");
+    Bytes value = Bytes.of("v".repeat(40_000));
+    IntStream.range(0, 200)
+        .mapToObj(_ -> engine.client().async().put(Bytes.of("foo"), value))
+        .toList()
+        .forEach(CompletableFuture::join);
+    String create = "{\"create_request\":{\"key\":\"Zm9v\",\"start_revision\":" + from + "}}";
+
+    HttpResponse<Stream<String>> watch =
+        http.send(
+            to("/v3/watch").POST(BodyPublishers.ofString(create)).build(), BodyHandlers.ofLines());
+
+    Pattern version = Pattern.compile("\"version\":\"([0-9]+)\"");
+    try (Stream<String> lines = watch.body()) {
+      assertThat(
+              lines
+                  .flatMap(line -> version.matcher(line).results())
+                  .map(found -> Integer.valueOf(found.group(1)))
+                  .takeWhile(seen -> seen < 202))
+          .isEqualTo(IntStream.range(2, 202).boxed().toList());
     }
   }
 }

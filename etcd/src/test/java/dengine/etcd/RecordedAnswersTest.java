@@ -10,6 +10,8 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.proto.etcd.DeleteRangeRequest;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.LeaseGrpc;
+import dengine.proto.etcd.LeaseLeasesResponse;
+import dengine.proto.etcd.LeaseStatus;
 import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.ResponseHeader;
 import dengine.proto.etcd.ResponseOp;
@@ -27,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -132,6 +135,17 @@ final class RecordedAnswersTest {
         (Message) answer.getField(answer.getDescriptorForType().findFieldByName("header"));
     if (expected.startsWith("header:{revision:" + (writes.size() + 1) + "}")) {
       writes.add(((ResponseHeader) header).getRevision());
+    }
+    if (answer instanceof LeaseLeasesResponse list) {
+      // Their order depends on the time; they were recorded by number.
+      answer =
+          list.toBuilder()
+              .clearLeases()
+              .addAllLeases(
+                  list.getLeasesList().stream()
+                      .sorted(Comparator.comparingLong(LeaseStatus::getID))
+                      .toList())
+              .build();
     }
     return translate(answer, this::etcds, true);
   }

@@ -1,8 +1,10 @@
 package dengine.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
+import dengine.api.CompactedException;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.KvStore;
@@ -37,5 +39,21 @@ final class WatchHubTest {
       events++;
     }
     assertThat(events).isEqualTo(3);
+  }
+
+  @Test
+  void aForgottenChangeIsNotReportedWithALaterValue() {
+    KvStore store = new KvStore(Limits.DEFAULT, new ExpiryBudget(1, 0, 1));
+    VersionHistory history = new VersionHistory(new VersionHistory.Bounds(2, 1 << 20, 1_000_000));
+    history.switchOn();
+    store.keepHistory(history);
+    TestBatch.apply(store, new Command.Put(Bytes.of("a"), Bytes.of("first"), 0));
+    Change first = history.changeBefore(1);
+
+    for (int i = 0; i < 5; i++) {
+      TestBatch.apply(store, new Command.Put(Bytes.of("a"), Bytes.of("later"), 0));
+    }
+
+    assertThatThrownBy(() -> WatchHub.event(store, first)).isInstanceOf(CompactedException.class);
   }
 }

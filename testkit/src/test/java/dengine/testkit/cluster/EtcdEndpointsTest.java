@@ -1,6 +1,7 @@
 package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dengine.proto.etcd.AuthEnableRequest;
@@ -16,6 +17,9 @@ import dengine.proto.etcd.MemberListRequest;
 import dengine.proto.etcd.MemberRemoveRequest;
 import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.RangeRequest;
+import dengine.proto.etcd.WatchCreateRequest;
+import dengine.proto.etcd.WatchGrpc;
+import dengine.proto.etcd.WatchRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
@@ -24,6 +28,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,5 +142,29 @@ final class EtcdEndpointsTest {
                 .memberRemove(MemberRemoveRequest.newBuilder().setID(added).build())
                 .getMembersList())
         .hasSize(3);
+  }
+
+  @Test
+  void aWatchThatRequiresALeaderEndsAtANodeThatIsCutOff() throws Exception {
+    Metadata required = new Metadata();
+    required.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    int node = cluster.awaitLeader();
+    var watches =
+        WatchGrpc.newBlockingV2Stub(channels.get(node - 1))
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(required));
+    var watch = watches.watch();
+    var _ =
+        watch.write(
+            WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("k")))
+                .build());
+    assertThat(watch.read().getCreated()).isTrue();
+
+    cluster.isolate(node);
+
+    assertThatThrownBy(() -> watch.read(20, TimeUnit.SECONDS))
+        .hasMessage("UNAVAILABLE: etcdserver: no leader");
+    assertThatThrownBy(() -> watches.watch().read())
+        .hasMessage("UNAVAILABLE: etcdserver: no leader");
   }
 }
