@@ -79,14 +79,18 @@ public abstract class NumberedConformance extends LeaseConformance {
     return copy;
   }
 
+  /// The first attempt was delayed, and comes when the client has the answer to the second.
   @Test
-  void aWriteWithoutEffectMayBeTriedAgain() {
+  void aSwapThatWasRefusedNeverTakesEffect() {
     grant(store, SESSION, 10_000);
     byte[] swap = new Command.CompareAndSwap(KEY, Optional.of(ONE), TWO).encode();
     assertThat(write(store, 1, 0, swap)).isEqualTo(new Swap(false, 2));
     TestBatch.apply(store, new Command.Put(KEY, ONE));
 
-    assertThat(write(store, 1, 0, swap)).isEqualTo(new Swap(true, 4));
+    for (KeyValueStore each : List.of(store, copy())) {
+      assertThat(write(each, 1, 0, swap)).isEqualTo(new Swap(false, 2));
+      assertThat(version(each)).isEqualTo(1);
+    }
   }
 
   @Test

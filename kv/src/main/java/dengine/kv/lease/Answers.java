@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /// What the numbered writes of one client have brought, until the client says that it knows.
 ///
-/// Only writes with an effect are here: another may as well be tried again. An answer is a revision
-/// and its kind, in one number. What a transaction has read is not kept.
+/// A swap that found another value is here too: a delayed attempt must not succeed after the client
+/// was told that it did not. An answer is a revision and its kind, in one number. Errors are not
+/// kept, nor what a transaction has read.
 final class Answers {
 
   /// Most numbers from the oldest that is still needed to the newest.
@@ -25,6 +26,8 @@ final class Answers {
 
   /// Added to the last two if the transaction has read something.
   private static final long WITH_READS = 2;
+
+  private static final long NOT_SWAPPED = 6;
 
   private static final int FIRST = 16;
 
@@ -90,19 +93,20 @@ final class Answers {
     if (kind == WRITTEN) {
       return revision;
     }
-    return kind == SWAPPED
-        ? new Swap(true, revision)
+    return kind == SWAPPED || kind == NOT_SWAPPED
+        ? new Swap(kind == SWAPPED, revision)
         : kind <= ALTERNATIVE
             ? new TransactionResult(kind == COMMITTED, revision, List.of())
             : new ForgottenReads(kind == COMMITTED + WITH_READS, revision);
   }
 
-  /// Remembers the answer of a write, unless it had no effect.
+  /// Remembers the answer of a write, unless it is an error.
   void remember(long number, Object answer) {
     long packed =
         switch (answer) {
           case Long revision -> revision << KIND_BITS | WRITTEN;
-          case Swap swap when swap.succeeded() -> swap.revision() << KIND_BITS | SWAPPED;
+          case Swap swap ->
+              swap.revision() << KIND_BITS | (swap.succeeded() ? SWAPPED : NOT_SWAPPED);
           case TransactionResult result ->
               result.revision() << KIND_BITS
                   | (result.succeeded() ? COMMITTED : ALTERNATIVE)
