@@ -158,4 +158,16 @@ public abstract class NumberedConformance extends LeaseConformance {
     }
     assertThat(version(store)).isEqualTo(next - 1);
   }
+
+  @Test
+  void numbersAtTheEndOfTheirRangeDamageNoSnapshot() {
+    grant(store, SESSION, 10_000);
+
+    for (long answered : new long[] {Long.MAX_VALUE - 2, Long.MAX_VALUE - 16}) {
+      Object answer = write(store, answered + 1, answered, put(ONE));
+
+      assertThat(version(copy())).isZero();
+      assertThat(answer).isInstanceOf(InvalidRequestException.class);
+    }
+  }
 }

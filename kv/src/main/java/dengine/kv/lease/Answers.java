@@ -18,6 +18,9 @@ final class Answers {
   /// Most numbers from the oldest that is still needed to the newest.
   static final int MOST = 4096;
 
+  /// The highest number that a client can have the answer of: counting on from it cannot overflow.
+  static final long HIGHEST = 1L << 62;
+
   private static final int KIND_BITS = 3;
   private static final long WRITTEN = 0;
   private static final long SWAPPED = 1;
@@ -157,6 +160,9 @@ final class Answers {
     try {
       ByteBuffer in = ByteBuffer.wrap(encoded);
       read.answered = in.getLong();
+      if (read.answered < 0 || read.answered > HIGHEST) {
+        return null;
+      }
       long previous = read.answered;
       while (in.hasRemaining()) {
         long number = in.getLong();
@@ -173,6 +179,6 @@ final class Answers {
     } catch (BufferUnderflowException cutOff) {
       return null;
     }
-    return read.answered < 0 ? null : read;
+    return read;
   }
 }

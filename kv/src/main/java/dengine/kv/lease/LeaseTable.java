@@ -284,6 +284,10 @@ public final class LeaseTable {
     if (!write.isWrite()) {
       return EncodedCommand.malformed(revision, "no write has this number");
     }
+    if (write.answered() > Answers.HIGHEST) {
+      return new InvalidRequestException(
+          "number of the last answer", write.answered(), "0 to " + Answers.HIGHEST);
+    }
     Lease session = live(write.session(), time, store);
     if (session == null) {
       return NotFoundException.session(write.session());
