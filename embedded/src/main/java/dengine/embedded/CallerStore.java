@@ -156,7 +156,9 @@ record CallerStore(
       return plain;
     }
     requireMembersOfThisRelease();
-    return new NumberedCommand(which.session(), which.number(), which.answered(), plain).encode();
+    long owner = caller == null ? 0 : NumberedCommand.ownerOf(caller.user());
+    return new NumberedCommand(which.session(), which.number(), which.answered(), owner, plain)
+        .encode();
   }
 
   /// The command with its caller, if the rules may have to decide about it.

@@ -3,6 +3,7 @@ package dengine.embedded;
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.LeaseRequest;
@@ -243,6 +244,9 @@ final class EmbeddedAsyncClient implements AsyncClient {
             future.completeExceptionally(refused);
           } else if (result instanceof ForgottenReads known) {
             future.completeExceptionally(forgotten(known));
+          } else if (!type.isInstance(result)) {
+            future.completeExceptionally(
+                new InvalidRequestException("another kind of write has this number already"));
           } else {
             future.complete(type.cast(result));
           }

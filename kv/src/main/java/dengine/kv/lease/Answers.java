@@ -42,9 +42,16 @@ final class Answers {
 
   private long digest;
 
+  /// Whose writes these are, see [NumberedCommand#owner].
+  final long owner;
+
+  Answers(long owner) {
+    this.owner = owner;
+  }
+
   /// A number that depends on all answers; 0 if there are none.
   long digest() {
-    return digest + mix(answered, 0);
+    return digest + mix(answered, owner);
   }
 
   private static long mix(long number, long answer) {
@@ -139,10 +146,15 @@ final class Answers {
     }
   }
 
-  /// The stored form: the last known number, and number and answer of each that is kept.
+  /// The stored form: the owner if there is one, the last known number, and number and answer of
+  /// each that is kept.
   byte[] encode() {
     int count = (int) Arrays.stream(slots).filter(answer -> answer != 0).count();
-    ByteBuffer out = ByteBuffer.allocate(Long.BYTES + count * 2 * Long.BYTES).putLong(answered);
+    ByteBuffer out = ByteBuffer.allocate(((owner == 0 ? 1 : 2) + 2 * count) * Long.BYTES);
+    if (owner != 0) {
+      out.putLong(owner);
+    }
+    out.putLong(answered);
     for (long number = answered + 1; number <= answered + slots.length; number++) {
       long answer = slots[(int) (number & (slots.length - 1))];
       if (answer != 0) {
@@ -156,11 +168,12 @@ final class Answers {
   ///
   /// @return null if these bytes are not exactly that
   static @Nullable Answers decode(byte[] encoded) {
-    Answers read = new Answers();
+    ByteBuffer in = ByteBuffer.wrap(encoded);
+    boolean hasOwner = encoded.length > 0 && encoded.length % (2 * Long.BYTES) == 0;
+    Answers read = new Answers(hasOwner ? in.getLong() : 0);
     try {
-      ByteBuffer in = ByteBuffer.wrap(encoded);
       read.answered = in.getLong();
-      if (read.answered < 0 || read.answered > HIGHEST) {
+      if (read.answered < 0 || read.answered > HIGHEST || (hasOwner && read.owner == 0)) {
         return null;
       }
       long previous = read.answered;

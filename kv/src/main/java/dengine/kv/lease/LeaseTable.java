@@ -31,7 +31,7 @@ public final class LeaseTable {
   public static final int LEASE_BYTES = 240;
 
   /// Most bytes of [Stored#answers].
-  public static final int MOST_ANSWER_BYTES = Long.BYTES + Answers.MOST * 2 * Long.BYTES;
+  public static final int MOST_ANSWER_BYTES = (1 + Answers.MOST) * 2 * Long.BYTES;
 
   /// And for each of its keys, besides the key.
   private static final int KEY_BYTES = 96;
@@ -135,6 +135,15 @@ public final class LeaseTable {
       return known == null
           ? new Stored(id, ttl, deadline)
           : new Stored(id, ttl, deadline, known.encode());
+    }
+
+    boolean isOpenTo(long owner) {
+      Answers known = answers;
+      return known == null || known.owner == owner;
+    }
+
+    synchronized boolean isOnlyASession() {
+      return answers != null && keys.isEmpty();
     }
 
     long answerBytes() {
@@ -274,7 +283,7 @@ public final class LeaseTable {
   }
 
   /// Applies a numbered write, unless it was applied before: then it gets the answer that it got.
-  /// Its first one makes a lease the session of a client, and each renews it.
+  /// The first one makes a lease the session of its user; each leaves it half its time or more.
   ///
   /// @param execute applies a command
   /// @return also a [NotFoundException] if the session is over, and [ForgottenReads]
@@ -289,7 +298,8 @@ public final class LeaseTable {
           "number of the last answer", write.answered(), "0 to " + Answers.HIGHEST);
     }
     Lease session = live(write.session(), time, store);
-    if (session == null) {
+    // Whoever could use the numbers of another user would have those writes acknowledged, and lost.
+    if (session == null || !session.isOpenTo(write.owner())) {
       return NotFoundException.session(write.session());
     }
     if (session.deadline - time < session.ttl / 2) {
@@ -298,7 +308,8 @@ public final class LeaseTable {
     changed(session.id);
     Answers answers = session.answers;
     if (answers == null) {
-      answers = new Answers();
+      answers = new Answers(write.owner());
+      digest += answers.digest();
       session.answers = answers;
       answerBytes += answers.bytes();
     }
@@ -451,7 +462,7 @@ public final class LeaseTable {
   /// @param time the present cluster time
   public List<LeaseStatus> list(long time) {
     return leases.values().stream()
-        .filter(lease -> lease.answers == null)
+        .filter(lease -> !lease.isOnlyASession())
         .map(lease -> lease.status(time, false))
         .sorted(Comparator.comparingLong(LeaseStatus::id))
         .toList();

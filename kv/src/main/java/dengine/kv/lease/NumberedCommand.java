@@ -2,7 +2,9 @@ package dengine.kv.lease;
 
 import dengine.kv.TransactionCommand;
 import dengine.kv.encoding.BigEndian;
+import dengine.kv.encoding.ByteHash;
 import dengine.kv.encoding.EncodedCommand;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// A write with a number, by which the state machine knows it again: a client that got no answer
@@ -10,19 +12,41 @@ import java.util.Arrays;
 ///
 /// ```
 /// version   1 byte   1
-/// kind      1 byte   9
+/// kind      1 byte   9; 10 with an owner
 /// session   8 bytes  the client's lease
 /// number    8 bytes  1 for the first write of the session
 /// answered  8 bytes  the client has the answers of all numbers up to this one
+/// owner     8 bytes  of kind 10 only
 /// command   the rest, see dengine.kv.Command and dengine.kv.TransactionCommand
 /// ```
 ///
+/// @param owner stands for the user who writes, see [#ownerOf]; 0 for none
 /// @param command the encoded write
-public record NumberedCommand(long session, long number, long answered, byte[] command) {
+public record NumberedCommand(
+    long session, long number, long answered, long owner, byte[] command) {
 
   private static final byte VERSION = 1;
   private static final byte KIND = 9;
+  private static final byte KIND_WITH_OWNER = 10;
   private static final int HEAD_BYTES = 2 + 3 * Long.BYTES;
+
+  /// A write of no user.
+  public NumberedCommand(long session, long number, long answered, byte[] command) {
+    this(session, number, answered, 0, command);
+  }
+
+  /// The number that stands for a user; 0 for the empty name.
+  public static long ownerOf(String user) {
+    if (user.isEmpty()) {
+      return 0;
+    }
+    byte[] name = user.getBytes(StandardCharsets.UTF_8);
+    return ByteHash.of(0, name, 0, name.length) | 1;
+  }
+
+  private static int headBytes(byte kind) {
+    return kind == KIND ? HEAD_BYTES : HEAD_BYTES + Long.BYTES;
+  }
 
   /// Whether the command writes keys. Leases and the rules of access have no numbers.
   boolean isWrite() {
@@ -34,19 +58,26 @@ public record NumberedCommand(long session, long number, long answered, byte[] c
 
   /// The encoded form.
   public byte[] encode() {
-    byte[] encoded = new byte[HEAD_BYTES + command.length];
+    byte kind = owner == 0 ? KIND : KIND_WITH_OWNER;
+    byte[] encoded = new byte[headBytes(kind) + command.length];
     encoded[0] = VERSION;
-    encoded[1] = KIND;
+    encoded[1] = kind;
     BigEndian.LONG.set(encoded, 2, session);
     BigEndian.LONG.set(encoded, 2 + Long.BYTES, number);
     BigEndian.LONG.set(encoded, 2 + 2 * Long.BYTES, answered);
-    System.arraycopy(command, 0, encoded, HEAD_BYTES, command.length);
+    if (owner != 0) {
+      BigEndian.LONG.set(encoded, HEAD_BYTES, owner);
+    }
+    System.arraycopy(command, 0, encoded, headBytes(kind), command.length);
     return encoded;
   }
 
   /// Whether these bytes are a numbered write.
   public static boolean is(byte[] encoded) {
-    return encoded.length > HEAD_BYTES && encoded[0] == VERSION && encoded[1] == KIND;
+    return encoded.length > HEAD_BYTES
+        && encoded[0] == VERSION
+        && (encoded[1] == KIND || encoded[1] == KIND_WITH_OWNER)
+        && encoded.length > headBytes(encoded[1]);
   }
 
   /// Reads a command for which [#is] is true.
@@ -55,12 +86,15 @@ public record NumberedCommand(long session, long number, long answered, byte[] c
         (long) BigEndian.LONG.get(encoded, 2),
         (long) BigEndian.LONG.get(encoded, 2 + Long.BYTES),
         (long) BigEndian.LONG.get(encoded, 2 + 2 * Long.BYTES),
-        Arrays.copyOfRange(encoded, HEAD_BYTES, encoded.length));
+        encoded[1] == KIND ? 0 : (long) BigEndian.LONG.get(encoded, HEAD_BYTES),
+        plain(encoded));
   }
 
   /// The write itself, with or without a number.
   public static byte[] plain(byte[] encoded) {
-    return is(encoded) ? Arrays.copyOfRange(encoded, HEAD_BYTES, encoded.length) : encoded;
+    return is(encoded)
+        ? Arrays.copyOfRange(encoded, headBytes(encoded[1]), encoded.length)
+        : encoded;
   }
 
   @Override
@@ -69,6 +103,7 @@ public record NumberedCommand(long session, long number, long answered, byte[] c
         && that.session == session
         && that.number == number
         && that.answered == answered
+        && that.owner == owner
         && Arrays.equals(that.command, command);
   }
 
