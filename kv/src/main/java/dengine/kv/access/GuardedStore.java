@@ -254,7 +254,11 @@ public final class GuardedStore implements KeyValueStore {
       return request instanceof LeaseRequest.Revoke(long id)
           ? inner.lease(id).map(LeaseStatus::keys).orElse(List.of()).stream()
               .filter(key -> !rules.mayWrite(caller, key))
-              .map(key -> "write " + key + ", which ends with the lease")
+              .map(
+                  key ->
+                      rules.mayRead(caller, key)
+                          ? "write " + key + ", which ends with the lease"
+                          : "write all keys that end with the lease")
               .findFirst()
           : Optional.empty();
     }

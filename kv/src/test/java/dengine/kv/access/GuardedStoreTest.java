@@ -153,7 +153,7 @@ final class GuardedStoreTest {
         .isInstanceOf(PermissionDeniedException.class)
         .hasToString(
             PermissionDeniedException.class.getName()
-                + ": user ada may not write b, which ends with the lease");
+                + ": user ada may not write all keys that end with the lease");
     assertThat(done.result(7)).isEqualTo(List.of());
   }
 
