@@ -26,6 +26,9 @@ final class FakeCluster implements AutoCloseable {
   /// The largest value that servers announce; 0 if they announce none.
   volatile int maxValueBytes;
 
+  /// The largest request that servers announce.
+  volatile int maxRequestBytes = FakeNode.MAX_REQUEST_BYTES;
+
   long revision;
 
   FakeCluster(int size) throws IOException {

@@ -240,7 +240,7 @@ final class FakeNode implements AutoCloseable {
                       .setClusterId(cluster.id)
                       .setNodeId(id)
                       .setMaxInFlight(1000)
-                      .setMaxRequestBytes(MAX_REQUEST_BYTES)
+                      .setMaxRequestBytes(cluster.maxRequestBytes)
                       .setMaxValueBytes(cluster.maxValueBytes))
               .build());
       return new StreamObserver<>() {

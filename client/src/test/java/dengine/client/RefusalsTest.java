@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
+import dengine.api.LeaseRequest;
+import dengine.api.OutcomeUnknownException;
 import dengine.proto.error.ErrorCode;
 import dengine.proto.error.ErrorMetadata;
+import dengine.proto.v1.LeaseResult;
+import dengine.proto.v1.Reply;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,5 +87,60 @@ final class RefusalsTest {
           .isInstanceOf(InvalidRequestException.class);
     }
     assertThat(cluster.node(1).received).hasSize(1);
+  }
+
+  @Test
+  void aWriteThatMayHaveHappenedIsNeverReportedAsRejected() throws Exception {
+    try (FakeCluster single = new FakeCluster(1);
+        GrpcClient patient = patientClientOf(single)) {
+      FakeNode node = single.node(1);
+      node.behaviour = command -> command.hasLease() ? lease() : node.serve(command);
+      while (node.received.stream().allMatch(command -> command.getNumber() == 0)) {
+        patient.put("k", "v");
+      }
+      CountDownLatch arrived = answerNoMore(node);
+      CompletableFuture<Long> write = patient.async().put("k", "v".repeat(2000));
+      arrived.await();
+
+      node.kill();
+      single.maxRequestBytes = 1000;
+      node.start();
+
+      assertThatThrownBy(write::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+  }
+
+  @Test
+  void aRenewalIsSentAgainWhenItsServerDies() throws Exception {
+    try (GrpcClient patient = patientClientOf(cluster)) {
+      CountDownLatch arrived = answerNoMore(cluster.node(1));
+      var renewal = patient.async().lease(new LeaseRequest.Renew(List.of(7L)));
+      arrived.await();
+
+      cluster.node(2).behaviour = command -> lease();
+      cluster.leader = 2;
+      cluster.node(1).kill();
+
+      assertThat(renewal.join()).hasSize(1);
+    }
+  }
+
+  private static GrpcClient patientClientOf(FakeCluster servers) {
+    return GrpcClient.builder(servers.endpoints()).deadline(Duration.ofSeconds(40)).connect();
+  }
+
+  private static CountDownLatch answerNoMore(FakeNode node) {
+    CountDownLatch arrived = new CountDownLatch(1);
+    node.behaviour =
+        command -> {
+          arrived.countDown();
+          return Reply.newBuilder();
+        };
+    return arrived;
+  }
+
+  private static Reply.Builder lease() {
+    return Reply.newBuilder()
+        .setLease(LeaseResult.newBuilder().addLeases(LeaseResult.Lease.newBuilder().setId(7)));
   }
 }

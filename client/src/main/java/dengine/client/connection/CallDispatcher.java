@@ -285,24 +285,18 @@ public final class CallDispatcher implements Endpoint.Owner {
     }
   }
 
-  /// Nothing is to be gained by another attempt, except by one of a numbered write.
+  /// Nothing is to be gained by another attempt, except by one of a write that may be sent again.
   private void refused(Endpoint endpoint, PendingCall<?> call, DEngineException failure) {
     if (!(failure instanceof RejectedException)) {
       routing.avoid(endpoint);
-      if (call.session != 0) {
+      if (call.command.isWrite() && call.mayBeSentAgain()) {
         call.sentBefore = true;
         call.refusals++;
         tryLater(call, Duration.ZERO);
         return;
       }
     }
-    // What refuses this attempt says nothing about an earlier one.
-    fail(
-        call,
-        call.sentBefore
-            ? new OutcomeUnknownException(
-                "the write was sent before, and then refused: " + failure.getMessage(), failure)
-            : failure);
+    fail(call, failure);
   }
 
   private void tryLater(PendingCall<?> call, Duration atLeast) {
@@ -422,7 +416,12 @@ public final class CallDispatcher implements Endpoint.Owner {
 
   private void fail(PendingCall<?> call, DEngineException failure) {
     release(call);
-    call.result.completeExceptionally(failure);
+    // What refuses this attempt says nothing about an earlier one.
+    call.result.completeExceptionally(
+        call.sentBefore && failure instanceof RejectedException
+            ? new OutcomeUnknownException(
+                "the write was sent before, and then refused: " + failure.getMessage(), failure)
+            : failure);
   }
 
   /// Every call ends here, once, before its future completes.

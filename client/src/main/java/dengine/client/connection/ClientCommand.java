@@ -93,6 +93,11 @@ public record ClientCommand<T>(Kind kind, Command message, Function<Reply, T> re
     };
   }
 
+  /// Whether it goes through the log, but does no harm there twice.
+  boolean isIdempotent() {
+    return message.getLease().hasRenew() || message.getLease().hasInspect() || message.hasCompact();
+  }
+
   boolean isWrite() {
     return kind == Kind.WRITE;
   }

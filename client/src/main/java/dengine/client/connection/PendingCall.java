@@ -61,7 +61,7 @@ final class PendingCall<T> {
 
   /// Whether another attempt does no harm although this one may have been carried out.
   boolean mayBeSentAgain() {
-    return session != 0 || !command.isWrite();
+    return session != 0 || !command.isWrite() || command.isIdempotent();
   }
 
   void refused(RejectedException why) {
