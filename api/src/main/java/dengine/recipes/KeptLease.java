@@ -35,6 +35,7 @@ public final class KeptLease implements AutoCloseable {
   // Guarded by `this`.
   private boolean over;
   private boolean lost;
+  private boolean closed;
   private long validUntil;
   private final List<Runnable> listeners = new ArrayList<>();
 
@@ -173,9 +174,11 @@ public final class KeptLease implements AutoCloseable {
   @Override
   public void close() {
     synchronized (this) {
-      if (over) {
+      // Also one that counts as lost: a new leader may have given it more time.
+      if (closed) {
         return;
       }
+      closed = true;
       over = true;
     }
     try {

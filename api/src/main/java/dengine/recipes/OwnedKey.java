@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,7 @@ final class OwnedKey {
   private long validUntil;
   private long renewAt;
   private boolean writing;
+  private @Nullable Future<?> nextTick;
   private final List<Runnable> listeners = new ArrayList<>();
 
   private OwnedKey(
@@ -75,6 +77,7 @@ final class OwnedKey {
             });
     timer.setKeepAliveTime(10, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
+    timer.setRemoveOnCancelPolicy(true);
     return timer;
   }
 
@@ -123,6 +126,16 @@ final class OwnedKey {
     return value;
   }
 
+  /// Whether a record is this key, and not one that was created again.
+  boolean is(KeyValue found) {
+    return found.createRevision() == createRevision && found.key().equals(key);
+  }
+
+  /// A read has not found the key.
+  void gone() {
+    lose(GONE);
+  }
+
   /// Whether the key certainly exists, as far as this machine's clock can tell.
   synchronized boolean isOwned() {
     return state == State.OWNED && System.nanoTime() < validUntil;
@@ -149,8 +162,7 @@ final class OwnedKey {
   void replace(Bytes next) {
     while (!replaceOnce(next)) {
       // An earlier write whose outcome was unknown may have taken effect.
-      Optional<KeyValue> own =
-          client.get(key).filter(found -> found.createRevision() == createRevision);
+      Optional<KeyValue> own = client.get(key).filter(this::is);
       if (own.isEmpty()) {
         lose(GONE);
         throw new ClosedException("the place at " + key);
@@ -203,6 +215,7 @@ final class OwnedKey {
     } else {
       renewAt = System.nanoTime() + Math.max(SHORTEST_PAUSE, ttl.toNanos() / 20);
     }
+    schedule();
   }
 
   private synchronized void renewed(long sentAt) {
@@ -211,11 +224,15 @@ final class OwnedKey {
     renewAt = sentAt + lifetime / 3;
   }
 
+  /// Replaces the next tick: while a write is under way, that is only due when all is too late.
   private synchronized void schedule() {
+    if (nextTick != null) {
+      nextTick.cancel(false);
+    }
     if (state == State.OWNED) {
       long due = writing ? validUntil : Math.min(renewAt, validUntil);
       long pause = Math.max(SHORTEST_PAUSE, due - System.nanoTime());
-      var unused = TIMER.schedule(this::tick, pause, TimeUnit.NANOSECONDS);
+      nextTick = TIMER.schedule(this::tick, pause, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -270,7 +287,7 @@ final class OwnedKey {
             .get(key)
             .thenAccept(
                 found -> {
-                  Optional<KeyValue> own = found.filter(k -> k.createRevision() == createRevision);
+                  Optional<KeyValue> own = found.filter(this::is);
                   if (own.isPresent()) {
                     synchronized (this) {
                       value = own.get().value();
@@ -309,6 +326,7 @@ final class OwnedKey {
         return;
       }
       state = State.GIVEN_UP;
+      schedule();
       notifyAll();
     }
     remove(client, key);

@@ -20,8 +20,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /// Programs that wait for the same thing, in the order in which they came: each has an [OwnedKey]
 /// below a prefix, and those with the lowest create revisions have their turn. Who waits for a
@@ -105,7 +107,13 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
   /// Empty if the cluster cannot say now. The wait goes on: it may outlast many failures.
   private Optional<Ahead> lookAhead(OwnedKey own) {
     try {
-      return Optional.of(ahead(own.createRevision()));
+      Ahead line = ahead(own.createRevision() + 1);
+      // Without its key it would take a turn that nobody else knows of.
+      if (line.keys.stream().noneMatch(own::is)) {
+        own.gone();
+      }
+      return Optional.of(
+          new Ahead(line.revision, line.keys.stream().filter(key -> !own.is(key)).toList()));
     } catch (RejectedException failure) {
       refuseIfLasting(failure);
       return Optional.empty();
@@ -137,6 +145,12 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
     }
     WatchOptions after = WatchOptions.DEFAULT.from(ahead.get().revision + 1);
     List<KeyValue> keys = ahead.get().keys;
+    // As long as those right before it are there, they alone fill all places.
+    Set<Bytes> nearest =
+        keys.stream()
+            .skip(Math.max(0, keys.size() - places))
+            .map(KeyValue::key)
+            .collect(Collectors.toSet());
     try (Watch watch =
         places == 1
             ? client.watch(keys.get(keys.size() - 1).key(), after)
@@ -147,7 +161,10 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
         over =
             watch
                 .poll(Duration.ofNanos(Math.max(1, slice)))
-                .filter(e -> e instanceof WatchEvent.Delete || e instanceof WatchEvent.Canceled)
+                .filter(
+                    e ->
+                        (e instanceof WatchEvent.Delete gone && nearest.contains(gone.key()))
+                            || e instanceof WatchEvent.Canceled)
                 .isPresent();
       }
     } catch (ClosedException ended) {
