@@ -114,6 +114,17 @@ public final class AuditLog {
       return cause == null ? "ok" : cause.getClass().getSimpleName().replace("Exception", "");
     }
 
+    private static Stream<Bytes> keys(Transaction transaction) {
+      return Stream.concat(
+          transaction.conditions().stream().map(Condition::key),
+          Stream.concat(transaction.operations().stream(), transaction.alternatives().stream())
+              .flatMap(
+                  one ->
+                      one instanceof Operation.Nested(Transaction nested)
+                          ? keys(nested)
+                          : Stream.of(one.key())));
+    }
+
     private static String text(List<Bytes> keys) {
       return String.join(",", keys.stream().limit(MOST_KEYS).map(Audited::text).toList())
           + (keys.size() > MOST_KEYS ? ",and " + (keys.size() - MOST_KEYS) + " more" : "");
@@ -150,14 +161,7 @@ public final class AuditLog {
 
     @Override
     public CompletableFuture<TransactionResult> commit(Transaction transaction) {
-      List<Bytes> keys =
-          Stream.concat(
-                  transaction.conditions().stream().map(Condition::key),
-                  Stream.concat(
-                          transaction.operations().stream(), transaction.alternatives().stream())
-                      .map(Operation::key))
-              .distinct()
-              .toList();
+      List<Bytes> keys = keys(transaction).distinct().toList();
       return audited("transaction", text(keys), client.commit(transaction));
     }
 

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
+import dengine.api.Operation;
 import dengine.api.PermissionDeniedException;
 import dengine.kv.access.AccessRules;
+import dengine.api.Transaction;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.SignInRequest;
@@ -145,5 +147,15 @@ final class AuditLogTest {
             AuditedCall.subject(
                 SignInRequest.newBuilder().setUser("ada").setPassword("secret").build()))
         .isEqualTo("\"ada\"");
+  }
+
+  @Test
+  void keysOfNestedTransactionsAreNamed() {
+    AsyncClient client = AuditLog.around(answering(CompletableFuture.completedFuture(7L)), ADA, "");
+    Transaction inner = Transaction.of(Operation.put("a", "1"), Operation.delete("b"));
+
+    var _ = client.commit(Transaction.of(new Operation.Nested(inner)));
+
+    assertThat(lines.getLast()).contains("what=\"a\",\"b\" ");
   }
 }
