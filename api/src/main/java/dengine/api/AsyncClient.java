@@ -2,6 +2,7 @@ package dengine.api;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,6 +23,12 @@ public interface AsyncClient {
   default AsyncClient numbered(WriteNumber number) {
     throw new UnsupportedOperationException(
         "this client numbers its writes by itself, or not at all");
+  }
+
+  /// This client with calls that work on every node, see `EmbeddedClient.viaLeader`. A client over
+  /// the network finds the leader in any case, and returns itself.
+  default AsyncClient viaLeader() {
+    return this;
   }
 
   /// See [Client#put(Bytes, Bytes)].
@@ -51,6 +58,26 @@ public interface AsyncClient {
   /// See [Client#commit].
   default CompletableFuture<TransactionResult> commit(Transaction transaction) {
     throw new UnsupportedOperationException("this client has no transactions");
+  }
+
+  /// See [Client#putAll].
+  default CompletableFuture<Long> putAll(Map<Bytes, Bytes> values) {
+    return commit(Transaction.putting(values)).thenApply(TransactionResult::revision);
+  }
+
+  /// See [Client#deleteRange].
+  default CompletableFuture<Long> deleteRange(KeyRange keys) {
+    return commit(Transaction.of(Operation.delete(keys))).thenApply(done -> done.removed().get(0));
+  }
+
+  /// See [Client#timeLeft(Bytes)].
+  default CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
+    throw new UnsupportedOperationException("this client cannot tell the time that a key has left");
+  }
+
+  /// See [Client#timeLeft(String)].
+  default CompletableFuture<Optional<Duration>> timeLeft(String key) {
+    return timeLeft(Bytes.of(key));
   }
 
   /// See [Client#compareAndSwap(Bytes, Optional, Bytes)].
@@ -174,6 +201,16 @@ public interface AsyncClient {
   /// See [Client#watchPrefix(String, WatchOptions)] and [#watch(Bytes, WatchOptions)].
   default CompletableFuture<Watch> watchPrefix(String prefix, WatchOptions options) {
     return watchPrefix(Bytes.of(prefix), options);
+  }
+
+  /// See [Client#watchRange(KeyRange)] and [#watch(Bytes, WatchOptions)].
+  default CompletableFuture<Watch> watchRange(KeyRange keys) {
+    return watchRange(keys, WatchOptions.DEFAULT);
+  }
+
+  /// See [Client#watchRange(KeyRange, WatchOptions)] and [#watch(Bytes, WatchOptions)].
+  default CompletableFuture<Watch> watchRange(KeyRange keys, WatchOptions options) {
+    throw new UnsupportedOperationException("this client cannot watch ranges");
   }
 
   /// See [Client#members].

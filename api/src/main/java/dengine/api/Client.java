@@ -2,6 +2,7 @@ package dengine.api;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// The key-value store, with blocking calls. `EmbeddedClient` and `GrpcClient` behave alike, so an
@@ -88,6 +89,33 @@ public interface Client extends AutoCloseable {
   /// @throws InvalidRequestException also while a member runs a release without transactions
   default TransactionResult commit(Transaction transaction) {
     throw new UnsupportedOperationException("this client has no transactions");
+  }
+
+  /// Stores up to 128 values at one revision: a [Transaction] without conditions.
+  ///
+  /// @return the revision of the writes
+  default long putAll(Map<Bytes, Bytes> values) {
+    return commit(Transaction.putting(values)).revision();
+  }
+
+  /// Removes all keys of a range at one revision: a [Transaction] without conditions.
+  ///
+  /// @return how many keys there were
+  default long deleteRange(KeyRange keys) {
+    return commit(Transaction.of(Operation.delete(keys))).removed().get(0);
+  }
+
+  /// How long a key has to live, by its own time to live or by its lease. Costs as much as a write,
+  /// because the cluster's time is known in the log only.
+  ///
+  /// @return empty if the key is permanent, or does not exist
+  default Optional<Duration> timeLeft(Bytes key) {
+    throw new UnsupportedOperationException("this client cannot tell the time that a key has left");
+  }
+
+  /// How long a key has to live; see [#timeLeft(Bytes)].
+  default Optional<Duration> timeLeft(String key) {
+    return timeLeft(Bytes.of(key));
   }
 
   /// Stores a value if the present one is as expected. See also [#putIfAbsent(Bytes, Bytes)] and
@@ -249,6 +277,16 @@ public interface Client extends AutoCloseable {
   /// Watches all keys below a prefix; see [#watchPrefix(Bytes, WatchOptions)].
   default Watch watchPrefix(String prefix, WatchOptions options) {
     return watchPrefix(Bytes.of(prefix), options);
+  }
+
+  /// Watches all keys of a range, from now on; see [Watch].
+  default Watch watchRange(KeyRange keys) {
+    return watchRange(keys, WatchOptions.DEFAULT);
+  }
+
+  /// Watches all keys of a range; it fails as [#watchPrefix(Bytes, WatchOptions)] does.
+  default Watch watchRange(KeyRange keys, WatchOptions options) {
+    throw new UnsupportedOperationException("this client cannot watch ranges");
   }
 
   /// The members of the cluster as the answering node knows them.

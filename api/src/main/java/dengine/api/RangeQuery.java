@@ -1,5 +1,7 @@
 package dengine.api;
 
+import java.util.Optional;
+
 /// A read of a range of keys, all at one revision:
 ///
 /// ```java
@@ -90,6 +92,27 @@ public record RangeQuery(
   /// This query at a past revision.
   public RangeQuery at(long past) {
     return new RangeQuery(keys, limit, past, content, order, descending, changed, policy);
+  }
+
+  /// The query for the entries that follow a result of this one, at the same revision; empty if
+  /// there are none. If anything is written meanwhile, it needs nodes that keep a history.
+  ///
+  /// @throws InvalidRequestException unless the order is that of keys
+  public Optional<RangeQuery> after(RangeResult page) {
+    if (order != Order.KEY) {
+      throw new InvalidRequestException("order of a query that is continued", order, "KEY");
+    }
+    if (!page.more() || page.entries().isEmpty()) {
+      return Optional.empty();
+    }
+    Bytes last = page.entries().get(page.entries().size() - 1).key();
+    KeyRange rest =
+        descending
+            ? KeyRange.of(keys.from(), last)
+            : new KeyRange(KeyRange.only(last).to().orElseThrow(), keys.to());
+    long same = revision == 0 ? page.revision() : revision;
+    return Optional.of(
+        new RangeQuery(rest, limit, same, content, order, descending, changed, policy));
   }
 
   /// This query without values.

@@ -1,6 +1,7 @@
 package dengine.api;
 
 import java.util.List;
+import java.util.Map;
 
 /// Operations on several keys that take place together: all at one revision, or none. Nobody sees
 /// one without the others, and nothing happens between the conditions and the operations.
@@ -34,6 +35,16 @@ public record Transaction(
   /// A transaction that does this in any case.
   public static Transaction of(Operation... operations) {
     return new Transaction(List.of(), List.of(operations), List.of());
+  }
+
+  /// A transaction that does this in any case: a batch that was collected step by step.
+  public static Transaction of(List<Operation> operations) {
+    return new Transaction(List.of(), operations, List.of());
+  }
+
+  static Transaction putting(Map<Bytes, Bytes> values) {
+    return of(
+        values.entrySet().stream().map(e -> Operation.put(e.getKey(), e.getValue())).toList());
   }
 
   /// This transaction with what it does if all conditions are true.

@@ -14,6 +14,7 @@ import dengine.cli.kv.GetCommand;
 import dengine.cli.kv.LeaseCommand;
 import dengine.cli.kv.PutCommand;
 import dengine.cli.kv.ScanCommand;
+import dengine.cli.kv.TtlCommand;
 import dengine.cli.kv.TxnCommand;
 import dengine.cli.kv.WatchCommand;
 import dengine.cli.recipes.ElectCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.ScopeType;
       ScanCommand.class,
       WatchCommand.class,
       LeaseCommand.class,
+      TtlCommand.class,
       CompactCommand.class,
       LockCommand.class,
       ElectCommand.class,

@@ -5,6 +5,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.LeaseRequest;
@@ -172,6 +173,17 @@ record AsyncGrpcClient(
             .setPrefix(prefix)
             .build();
     return watches.watch(what, options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Watch> watchRange(KeyRange keys, WatchOptions options) {
+    WatchKeysRequest what = WatchKeysRequest.newBuilder().setRange(QueryCommand.wire(keys)).build();
+    return watches.watch(what, options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
+    return submit(QueryCommand.timeLeft(key));
   }
 
   @Override

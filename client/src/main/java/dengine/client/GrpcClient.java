@@ -7,8 +7,10 @@ import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
+import dengine.api.Leases;
 import dengine.api.Lifecycle;
 import dengine.api.Member;
 import dengine.api.OutcomeUnknownException;
@@ -183,6 +185,12 @@ public final class GrpcClient implements Client {
   }
 
   @Override
+  public Leases leases() {
+    refuseInCallback();
+    return new Leases(async);
+  }
+
+  @Override
   public long compact(long revision) {
     return await(() -> async.compact(revision), true);
   }
@@ -216,6 +224,16 @@ public final class GrpcClient implements Client {
   }
 
   @Override
+  public Watch watchRange(KeyRange keys, WatchOptions options) {
+    return awaitBegin(() -> async.watchRange(keys, options));
+  }
+
+  @Override
+  public Optional<Duration> timeLeft(Bytes key) {
+    return await(() -> async.timeLeft(key), false);
+  }
+
+  @Override
   public List<Member> members() {
     return await(() -> async.members(), false);
   }
@@ -235,11 +253,15 @@ public final class GrpcClient implements Client {
     dispatcher.close();
   }
 
-  private <T> T await(Supplier<CompletableFuture<T>> call, boolean write) {
+  private void refuseInCallback() {
     if (dispatcher.isOwnThread()) {
       throw new IllegalStateException(
           "a blocking call in a callback would wait for itself; use async() there");
     }
+  }
+
+  private <T> T await(Supplier<CompletableFuture<T>> call, boolean write) {
+    refuseInCallback();
     try {
       return call.get().get();
     } catch (ExecutionException e) {
@@ -265,6 +287,7 @@ public final class GrpcClient implements Client {
     private Duration deadline = ClientOptions.DEFAULT.deadline();
     private boolean unary = ClientOptions.DEFAULT.unary();
     private boolean numbered = ClientOptions.DEFAULT.numbered();
+    private boolean spread = ClientOptions.DEFAULT.spread();
     private int maxInFlight = ClientOptions.DEFAULT.maxInFlight();
     private long maxInFlightBytes = ClientOptions.DEFAULT.maxInFlightBytes();
     private @Nullable ClientLoop loop;
@@ -312,6 +335,15 @@ public final class GrpcClient implements Client {
     /// [OutcomeUnknownException]. Then this client begins no session in the cluster.
     public Builder withoutNumbers() {
       numbered = false;
+      return this;
+    }
+
+    /// Sends linearizable reads to all servers in turn. Each asks the leader how far it must be,
+    /// and answers itself: that takes a round trip more, and spares the leader the lookups and the
+    /// answers. A server that cannot answer within half a second is left out for five seconds, and
+    /// the leader answers instead.
+    public Builder spreadReads() {
+      spread = true;
       return this;
     }
 
@@ -381,6 +413,7 @@ public final class GrpcClient implements Client {
               deadline,
               unary,
               numbered,
+              spread,
               maxInFlight,
               maxInFlightBytes,
               defaults.connectTimeout(),

@@ -150,7 +150,7 @@ final class FakeNode implements AutoCloseable {
         case COMPARE_AND_SWAP -> swap(command);
         // As a server of the first release, so no write gets a number.
         case LEASE -> refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
-        case TRANSACTION, QUERY, COMPACT ->
+        case TRANSACTION, QUERY, COMPACT, TIME_LEFT ->
             throw new UnsupportedOperationException("no test here does that");
         case GET -> Reply.newBuilder().setGet(get(command.getGet().getKey()));
         case GET_MANY -> Reply.newBuilder().setGetMany(getMany(command.getGetMany().getKeysList()));

@@ -3,6 +3,7 @@ package dengine.embedded;
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
@@ -80,7 +81,7 @@ record CallerStore(
 
   /// The same store with commands that the leader gets, whichever node that is.
   CallerStore viaLeader() {
-    return new CallerStore(store, node, watches, gate, caller, Route.VIA_LEADER);
+    return new CallerStore(store, node, watches, gate, caller, Route.VIA_LEADER, number);
   }
 
   boolean hasCaughtUp() {
@@ -260,11 +261,15 @@ record CallerStore(
 
   RangeResult query(RangeQuery query) {
     RangeResult found = store.query(query);
-    AccessRules rules = store.rules();
-    if (caller != null && !rules.mayReadAll(caller, query.keys())) {
-      throw rules.refusal(caller, "read all keys of " + query.keys());
-    }
+    checkReadAll(query.keys());
     return found;
+  }
+
+  /// As of the last entry that was applied.
+  Optional<Duration> timeLeft(Bytes key) {
+    long millis = store.timeLeft(key);
+    checkRead(key);
+    return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
   }
 
   List<LeaseStatus> leases() {
@@ -278,7 +283,9 @@ record CallerStore(
 
   /// Begins a watch, which ends when the caller loses the right.
   CompletableFuture<Watch> watch(Watched what, WatchOptions options) {
-    if (what.prefix()) {
+    if (what.range().isPresent()) {
+      checkReadAll(what.range().get());
+    } else if (what.prefix()) {
       checkReadAll(what.bytes());
     } else {
       checkRead(what.bytes());
@@ -291,6 +298,9 @@ record CallerStore(
 
   private boolean mayWatch(Caller asking, Watched what) {
     AccessRules rules = store.rules();
+    if (what.range().isPresent()) {
+      return rules.mayReadAll(asking, what.range().get());
+    }
     return what.prefix()
         ? rules.mayReadAll(asking, what.bytes())
         : rules.mayRead(asking, what.bytes());
@@ -309,6 +319,13 @@ record CallerStore(
     AccessRules rules = store.rules();
     if (caller != null && !rules.mayReadAll(caller, prefix)) {
       throw rules.refusal(caller, "read all keys that begin with \"" + prefix + '"');
+    }
+  }
+
+  private void checkReadAll(KeyRange keys) {
+    AccessRules rules = store.rules();
+    if (caller != null && !rules.mayReadAll(caller, keys)) {
+      throw rules.refusal(caller, "read all keys of " + keys);
     }
   }
 }

@@ -4,6 +4,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.LeaseRequest;
@@ -69,6 +70,12 @@ final class EmbeddedAsyncClient implements AsyncClient {
   @Override
   public AsyncClient atLeast(long revision) {
     return new EmbeddedAsyncClient(node, store, cluster, errors, deadline, scope, revision);
+  }
+
+  @Override
+  public AsyncClient viaLeader() {
+    return new EmbeddedAsyncClient(
+        node, store.viaLeader(), cluster, errors, deadline, scope, leastRevision);
   }
 
   @Override
@@ -190,6 +197,42 @@ final class EmbeddedAsyncClient implements AsyncClient {
     } catch (DEngineException invalid) {
       return CompletableFuture.failedFuture(invalid);
     }
+  }
+
+  @Override
+  public CompletableFuture<Watch> watchRange(KeyRange keys, WatchOptions options) {
+    return watch(
+        () -> {
+          store.limits().checkRange(keys);
+          return Watched.range(keys);
+        },
+        options);
+  }
+
+  @Override
+  public CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
+    CompletableFuture<Optional<Duration>> left = new CompletableFuture<>();
+    Supplier<CompletableFuture<Optional<Duration>>> lookup = () -> local(() -> store.timeLeft(key));
+    // An entry that does nothing brings the store to the present time.
+    var _ =
+        propose(
+                () -> {
+                  store.limits().checkKey(key);
+                  return store.encode(Transaction.of());
+                },
+                TransactionResult.class)
+            .whenComplete(
+                (_, failure) -> {
+                  if (failure == null) {
+                    pass(left, lookup);
+                  } else {
+                    left.completeExceptionally(
+                        failure instanceof OutcomeUnknownException unknown
+                            ? NodeErrors.ofRead(unknown)
+                            : failure);
+                  }
+                });
+    return left;
   }
 
   @Override

@@ -7,9 +7,11 @@ import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.Member;
+import dengine.api.OutcomeUnknownException;
 import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
@@ -232,6 +234,24 @@ public final class EmbeddedClient implements Client, CallerAware {
     scope.requireOpen();
     limits().checkPrefix(prefix);
     return awaitBegin(store.watch(Watched.prefix(prefix), options));
+  }
+
+  @Override
+  public Watch watchRange(KeyRange keys, WatchOptions options) {
+    scope.requireOpen();
+    limits().checkRange(keys);
+    return awaitBegin(store.watch(Watched.range(keys), options));
+  }
+
+  @Override
+  public Optional<Duration> timeLeft(Bytes key) {
+    limits().checkKey(key);
+    try {
+      var _ = commit(Transaction.of()); // brings the store to the present time
+    } catch (OutcomeUnknownException unknown) {
+      throw NodeErrors.ofRead(unknown);
+    }
+    return store.timeLeft(key);
   }
 
   @Override

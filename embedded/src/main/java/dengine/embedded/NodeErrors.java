@@ -49,6 +49,11 @@ final class NodeErrors {
     return exception;
   }
 
+  /// The error of a read that went through the log: whatever became of it, it changed nothing.
+  static ClusterUnavailableException ofRead(OutcomeUnknownException unknown) {
+    return new ClusterUnavailableException(String.valueOf(unknown.getMessage()), unknown);
+  }
+
   private LongAdder counter(DEngineException exception) {
     return switch (exception) {
       case RateLimitedException _ -> overloaded;

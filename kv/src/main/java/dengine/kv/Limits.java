@@ -176,8 +176,10 @@ public record Limits(
   ///
   /// @throws InvalidRequestException if either is too long
   public void checkRange(KeyRange keys) {
-    checkFrom(keys.from());
-    // One byte more: the end behind a single key is that key with a zero byte.
+    // One byte more: what comes right behind a key is that key with a zero byte.
+    if (keys.from().length() > maxKeyBytes + 1) {
+      checkFrom(keys.from());
+    }
     if (keys.to().isPresent() && keys.to().get().length() > maxKeyBytes + 1) {
       throw new InvalidRequestException(
           "bytes of the end", keys.to().get().length(), "0 to " + (maxKeyBytes + 1) + KEY_SETTING);

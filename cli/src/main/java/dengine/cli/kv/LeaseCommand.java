@@ -176,13 +176,15 @@ public final class LeaseCommand {
   private static Table table(List<LeaseStatus> leases) {
     Table table = new Table("LEASE", "TTL", "REMAINING");
     for (LeaseStatus lease : leases) {
-      Duration left = lease.remaining();
       table.row(
-          LeaseId.text(lease.id()),
-          Durations.text(lease.timeToLive()),
-          Durations.text(left.toSeconds() > 0 ? left.truncatedTo(ChronoUnit.SECONDS) : left));
+          LeaseId.text(lease.id()), Durations.text(lease.timeToLive()), rounded(lease.remaining()));
     }
     return table;
+  }
+
+  /// A remaining time for people to read.
+  static String rounded(Duration left) {
+    return Durations.text(left.toSeconds() > 0 ? left.truncatedTo(ChronoUnit.SECONDS) : left);
   }
 
   private static Map<String, @Nullable Object> json(LeaseStatus lease) {

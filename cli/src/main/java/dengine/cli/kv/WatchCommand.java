@@ -3,11 +3,13 @@ package dengine.cli.kv;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.DEngineException;
+import dengine.api.KeyRange;
 import dengine.api.Scan;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.cli.context.CommandContext;
+import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
@@ -41,6 +43,12 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Option(names = "--prefix", description = "Watch all keys that begin with KEY.")
   boolean prefix;
+
+  @Option(
+      names = "--end",
+      paramLabel = "KEY",
+      description = "Watch all keys from the first KEY up to this one, which is left out.")
+  @Nullable String end;
 
   @Option(
       names = "--from",
@@ -79,6 +87,9 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (prefix && end != null) {
+      throw new CommandException(ExitCode.USAGE, "give --prefix or --end, not both");
+    }
     SignalHandling signals = SignalHandling.onSignal(context.out()::flush);
     try {
       return cluster.withClient(context, this::print);
@@ -87,11 +98,18 @@ public final class WatchCommand implements Callable<Integer> {
     }
   }
 
+  private Watch begin(Client client, Bytes wanted, WatchOptions options) {
+    if (end != null) {
+      return client.watchRange(KeyRange.of(wanted, format.encoding.decode(end)), options);
+    }
+    return prefix ? client.watchPrefix(wanted, options) : client.watch(wanted, options);
+  }
+
   private int print(Client client) {
     Bytes wanted = format.encoding.decode(key);
     WatchOptions options = WatchOptions.DEFAULT.from(from);
     WatchOptions asked = previous ? options.withPreviousValues() : options;
-    try (Watch watch = prefix ? client.watchPrefix(wanted, asked) : client.watch(wanted, asked)) {
+    try (Watch watch = begin(client, wanted, asked)) {
       if (from > 0) {
         hintAtFutureRevision(client, wanted);
       }

@@ -64,6 +64,17 @@ final class LeaseCommandTest {
   }
 
   @Test
+  void theTimeThatAKeyHasLeftIsShown() {
+    shell.run("put", "brief", "v", "--ttl", "1h");
+    shell.run("put", "permanent", "v");
+
+    assertThat(shell.run("ttl", "brief", "-o", "value")).isZero();
+
+    assertThat(Long.parseLong(shell.out.strip())).isBetween(3_000_000L, 3_600_000L);
+    assertThat(shell.run("ttl", "permanent")).isEqualTo(1);
+  }
+
+  @Test
   void leasesAreShownInHexadecimal() {
     assertThat(shell.run("lease", "grant", "90s", "--id", "ABC")).isZero();
     assertThat(shell.out).isEqualTo("LEASE  TTL\nabc    90s\n");

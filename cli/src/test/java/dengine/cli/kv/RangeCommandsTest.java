@@ -107,4 +107,15 @@ final class RangeCommandsTest {
     assertThat(shell.err).contains("revision = 1000000, permitted: 0 to ");
     assertThat(shell.run("get", "past/1", "--revision", "-1")).isEqualTo(3);
   }
+
+  @Test
+  void aWatchTakesARange() {
+    shell.run("put", "zz-outside", "v");
+    shell.run("put", "zy-inside", "v");
+
+    assertThat(shell.run("watch", "zx", "--end", "zz", "--from", "1", "-n", "1")).isZero();
+
+    assertThat(shell.out).contains("zy-inside");
+    assertThat(shell.run("watch", "zx", "--end", "zz", "--prefix")).isEqualTo(2);
+  }
 }

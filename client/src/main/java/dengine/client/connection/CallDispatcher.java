@@ -157,7 +157,7 @@ public final class CallDispatcher implements Endpoint.Owner {
   }
 
   private void route(PendingCall<?> call) {
-    Endpoint endpoint = routing.pick(call.command.kind()).orElse(null);
+    Endpoint endpoint = pick(call).orElse(null);
     if (endpoint == null) {
       Optional<String> denied = routing.refusal();
       if (denied.isPresent()) {
@@ -173,6 +173,17 @@ public final class CallDispatcher implements Endpoint.Owner {
     } else {
       endpoint.send(call);
     }
+  }
+
+  private Optional<Endpoint> pick(PendingCall<?> call) {
+    boolean spreads =
+        options.spread()
+            && !options.unary()
+            && call.refusals == 0
+            && call.command.isLinearizableRead();
+    Optional<Endpoint> follower = spreads ? routing.nextFollower() : Optional.empty();
+    call.spread = follower.isPresent();
+    return call.spread ? follower : routing.pick(call.command.kind());
   }
 
   private void flushAll() {
@@ -221,7 +232,7 @@ public final class CallDispatcher implements Endpoint.Owner {
       failed(endpoint, call, WireErrors.toException(reply.getFailure(), call.command.isWrite()));
       return;
     }
-    if (call.command.kind() != ClientCommand.Kind.ANY_READ) {
+    if (call.command.kind() != ClientCommand.Kind.ANY_READ && !call.spread) {
       routing.leads(endpoint);
     }
     succeed(call, reply);
@@ -247,6 +258,11 @@ public final class CallDispatcher implements Endpoint.Owner {
   /// Rule A1: a call that was certainly not executed may be sent again, and so may a numbered
   /// write, which the cluster executes once. Anything else is the caller's decision.
   private void failed(Endpoint endpoint, PendingCall<?> call, DEngineException failure) {
+    if (call.spread
+        && (failure instanceof NotLeaderException
+            || failure instanceof ClusterUnavailableException)) {
+      routing.leaveOut(endpoint);
+    }
     if (failure instanceof NotLeaderException refusal) {
       boolean elsewhere =
           routing.followHint(

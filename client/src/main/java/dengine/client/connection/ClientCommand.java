@@ -88,7 +88,17 @@ public record ClientCommand<T>(Kind kind, Command message, Function<Reply, T> re
               new Value("expected bytes", message.getCompareAndSwap().getExpected().size()),
               new Value("value bytes", message.getCompareAndSwap().getValue().size()));
       case TRANSACTION -> TransactionCommand.values(message.getTransaction());
-      case DELETE, GET, GET_MANY, SCAN, QUERY, LEASE, COMPACT, MEMBERS, LEADER, OPERATION_NOT_SET ->
+      case DELETE,
+          GET,
+          GET_MANY,
+          SCAN,
+          QUERY,
+          LEASE,
+          COMPACT,
+          TIME_LEFT,
+          MEMBERS,
+          LEADER,
+          OPERATION_NOT_SET ->
           List.of();
     };
   }
@@ -96,6 +106,20 @@ public record ClientCommand<T>(Kind kind, Command message, Function<Reply, T> re
   /// Whether it goes through the log, but does no harm there twice.
   boolean isIdempotent() {
     return message.getLease().hasRenew() || message.getLease().hasInspect() || message.hasCompact();
+  }
+
+  /// Whether a follower can answer it after asking the leader.
+  boolean isLinearizableRead() {
+    ReadConsistencyPolicy linearizable = wire(ReadPolicy.LINEARIZABLE);
+    return switch (message.getOperationCase()) {
+      case GET -> message.getGet().getPolicy() == linearizable;
+      case GET_MANY -> message.getGetMany().getPolicy() == linearizable;
+      case SCAN -> message.getScan().getPolicy() == linearizable;
+      // Each node has a history of its own, so the past is read at one of them.
+      case QUERY ->
+          message.getQuery().getPolicy() == linearizable && message.getQuery().getRevision() == 0;
+      default -> false;
+    };
   }
 
   boolean isWrite() {

@@ -8,6 +8,7 @@ import java.time.Duration;
 /// @param unary whether commands travel as unary calls of the original's service instead of the
 ///     session stream; slower, for comparison
 /// @param numbered whether writes have numbers, so that they can be sent again
+/// @param spread whether linearizable reads go to all servers in turn
 /// @param maxInFlight most calls in progress in this client
 /// @param maxInFlightBytes most bytes of their commands; a single call may always start
 /// @param connectTimeout longest time until a server must have accepted the session
@@ -24,6 +25,7 @@ public record ClientOptions(
     Duration deadline,
     boolean unary,
     boolean numbered,
+    boolean spread,
     int maxInFlight,
     long maxInFlightBytes,
     Duration connectTimeout,
@@ -38,6 +40,7 @@ public record ClientOptions(
           Duration.ofSeconds(5),
           false,
           true,
+          false,
           100_000,
           256L << 20,
           Duration.ofSeconds(1),

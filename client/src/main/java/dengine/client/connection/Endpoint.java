@@ -68,6 +68,9 @@ final class Endpoint implements SessionStream.Owner {
   /// The server's node id; 0 before its first welcome.
   int nodeId;
 
+  /// From when on it gets its share of linearizable reads, by [ClientLoop#nanoTime].
+  long readsFrom;
+
   private final ClientOptions options;
   private final ClientLoop loop;
   private final Owner owner;
@@ -94,6 +97,7 @@ final class Endpoint implements SessionStream.Owner {
     this.options = options;
     this.loop = loop;
     this.owner = owner;
+    this.readsFrom = loop.nanoTime();
   }
 
   /// Starts connecting.

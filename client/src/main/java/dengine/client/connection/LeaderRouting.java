@@ -32,6 +32,9 @@ public final class LeaderRouting {
   /// For how long no server of the old cluster may answer before its successor counts.
   private static final long REPLACED_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /// For how long a server gets no linearizable reads after it has failed one.
+  private static final long LEFT_OUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   private final ClientOptions options;
   private final ClientLoop loop;
   private final Endpoint.Owner owner;
@@ -50,6 +53,9 @@ public final class LeaderRouting {
 
   /// Index of the server that got the last call without a known leader.
   private int cursor;
+
+  /// Index of the server that got the last of the reads that are spread.
+  private int readCursor;
 
   LeaderRouting(ClientOptions options, ClientLoop loop, Endpoint.Owner owner) {
     this.options = options;
@@ -130,6 +136,25 @@ public final class LeaderRouting {
       preferredReader = next.orElse(null);
     }
     return next;
+  }
+
+  /// The next server in turn for a linearizable read; empty if that is the leader.
+  Optional<Endpoint> nextFollower() {
+    long now = loop.nanoTime();
+    for (int i = 0; i < endpoints.size(); i++) {
+      readCursor = (readCursor + 1) % endpoints.size();
+      Endpoint candidate = endpoints.get(readCursor);
+      if (candidate.isHealthy() && now - candidate.readsFrom >= 0) {
+        return candidate == leader ? Optional.empty() : Optional.of(candidate);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// This server could not answer a linearizable read: it is cut off, behind, or of an earlier
+  /// release.
+  void leaveOut(Endpoint endpoint) {
+    endpoint.readsFrom = loop.nanoTime() + LEFT_OUT_NANOS;
   }
 
   /// The next server in turn, preferably one without overdue answers.

@@ -41,6 +41,9 @@ final class PendingCall<T> {
   /// Whether an attempt was sent whose outcome is unknown.
   boolean sentBefore;
 
+  /// Whether this attempt is a linearizable read that a follower may answer.
+  boolean spread;
+
   /// Whether it has its result.
   boolean ended;
 

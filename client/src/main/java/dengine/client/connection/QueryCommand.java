@@ -14,6 +14,7 @@ import dengine.proto.v1.LeaseResult;
 import dengine.proto.v1.Reply;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Reads of ranges, and requests about leases, on the wire.
@@ -32,7 +33,20 @@ public final class QueryCommand {
         });
   }
 
-  static dengine.proto.v1.KeyRange wire(KeyRange keys) {
+  /// The command that asks how long a key has to live.
+  public static ClientCommand<Optional<Duration>> timeLeft(Bytes key) {
+    return new ClientCommand<>(
+        ClientCommand.Kind.LEADER_READ,
+        Command.newBuilder().setTimeLeft(ClientCommand.wire(key)).build(),
+        reply -> {
+          ClientCommand.expect(reply, Reply.ResultCase.TIME_LEFT_MS);
+          long millis = reply.getTimeLeftMs();
+          return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
+        });
+  }
+
+  /// A range on the wire.
+  public static dengine.proto.v1.KeyRange wire(KeyRange keys) {
     dengine.proto.v1.KeyRange.Builder message =
         dengine.proto.v1.KeyRange.newBuilder().setFrom(ClientCommand.wire(keys.from()));
     keys.to().ifPresent(end -> message.setTo(ClientCommand.wire(end)));

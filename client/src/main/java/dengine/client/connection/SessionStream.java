@@ -56,6 +56,9 @@ final class SessionStream {
   /// A request is sent when it has grown to this many bytes.
   static final int BATCH_BYTES = 256 << 10;
 
+  /// Longest time that a follower gets for a linearizable read.
+  private static final int FOLLOWER_MILLIS = 500;
+
   /// Silence before a ping is sent to a server that has calls to answer.
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -139,6 +142,10 @@ final class SessionStream {
           next.command.message().toBuilder().setId(next.id).setTimeoutMs(millis);
       if (next.session != 0) {
         command.setSession(next.session).setNumber(next.number).setAnswered(owner.answered(next));
+      }
+      if (next.spread) {
+        // A follower that is cut off waits for all the time it gets: the leader needs some too.
+        command.setAnyNode(true).setTimeoutMs(Math.min(FOLLOWER_MILLIS, millis / 2 + 1));
       }
       batch.addCommands(command);
     }

@@ -3,6 +3,7 @@ package dengine.grpc.auth;
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.Condition;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.LeaseRequest;
@@ -140,6 +141,11 @@ public final class AuditLog {
     }
 
     @Override
+    public AsyncClient viaLeader() {
+      return new Audited(client.viaLeader(), caller, origin);
+    }
+
+    @Override
     public AsyncClient numbered(WriteNumber number) {
       return new Audited(client.numbered(number), caller, origin);
     }
@@ -223,6 +229,16 @@ public final class AuditLog {
     @Override
     public CompletableFuture<Watch> watchPrefix(Bytes prefix, WatchOptions options) {
       return audited("watch-prefix", text(prefix), client.watchPrefix(prefix, options));
+    }
+
+    @Override
+    public CompletableFuture<Watch> watchRange(KeyRange keys, WatchOptions options) {
+      return audited("watch-range", quoted(keys.toString()), client.watchRange(keys, options));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
+      return audited("ttl", text(key), client.timeLeft(key));
     }
 
     @Override

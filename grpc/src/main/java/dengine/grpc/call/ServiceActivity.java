@@ -2,6 +2,7 @@ package dengine.grpc.call;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.LeaseRequest;
@@ -83,6 +84,11 @@ public record ServiceActivity(long requests, long writes, long writeNanos, int w
       }
 
       @Override
+      public AsyncClient viaLeader() {
+        return new Counted(client.viaLeader());
+      }
+
+      @Override
       public AsyncClient numbered(WriteNumber number) {
         return new Counted(client.numbered(number));
       }
@@ -159,6 +165,16 @@ public record ServiceActivity(long requests, long writes, long writeNanos, int w
       @Override
       public CompletableFuture<Watch> watchPrefix(Bytes prefix, WatchOptions options) {
         return client.watchPrefix(prefix, options);
+      }
+
+      @Override
+      public CompletableFuture<Watch> watchRange(KeyRange keys, WatchOptions options) {
+        return client.watchRange(keys, options);
+      }
+
+      @Override
+      public CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
+        return read(client.timeLeft(key));
       }
 
       @Override

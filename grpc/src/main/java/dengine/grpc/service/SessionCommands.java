@@ -29,6 +29,7 @@ import dengine.proto.v1.Reply;
 import dengine.proto.v1.ScanKeys;
 import dengine.proto.v1.ScanResult;
 import dengine.proto.v1.SwapResult;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,15 +47,7 @@ record SessionCommands(ServiceOptions options) {
   ///
   /// @throws dengine.api.DEngineException if the command is invalid
   Started<?> start(AsyncClient ofCaller, Command command) {
-    AsyncClient client = ofCaller;
-    if (command.getMinRevision() != 0) {
-      client = client.atLeast(ProtoValues.revision(command.getMinRevision()));
-    }
-    if (command.getNumber() != 0) {
-      client =
-          client.numbered(
-              new WriteNumber(command.getSession(), command.getNumber(), command.getAnswered()));
-    }
+    AsyncClient client = clientFor(ofCaller, command);
     return switch (command.getOperationCase()) {
       case PUT -> new Started<>(put(client, command.getPut()), Replies::revision);
       case DELETE ->
@@ -77,12 +70,31 @@ record SessionCommands(ServiceOptions options) {
           new Started<>(
               client.compact(ProtoValues.revision(command.getCompact().getRevision())),
               Replies::revision);
+      case TIME_LEFT ->
+          new Started<>(
+              client.timeLeft(ProtoValues.bytes(command.getTimeLeft())),
+              (reply, left) -> reply.setTimeLeftMs(left.orElse(Duration.ZERO).toMillis()));
       case MEMBERS -> new Started<>(client.members(), Replies::members);
       case LEADER -> new Started<>(client.leader(), Replies::leader);
       case OPERATION_NOT_SET ->
           throw new InvalidRequestException(
               "command.operation", "absent or unknown", "one this server's version knows");
     };
+  }
+
+  private static AsyncClient clientFor(AsyncClient ofCaller, Command command) {
+    AsyncClient client = ofCaller;
+    if (command.getMinRevision() != 0) {
+      client = client.atLeast(ProtoValues.revision(command.getMinRevision()));
+    }
+    if (command.getNumber() != 0) {
+      client =
+          client.numbered(
+              new WriteNumber(command.getSession(), command.getNumber(), command.getAnswered()));
+    }
+    boolean isRead =
+        command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
+    return command.getAnyNode() && isRead ? client.viaLeader() : client;
   }
 
   private static CompletableFuture<Long> put(AsyncClient client, Put put) {

@@ -424,7 +424,15 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       return switch (command.getOperationCase()) {
         case SCAN, QUERY -> scan;
         case GET, GET_MANY, TRANSACTION -> keys(command) * get;
-        case PUT, DELETE, COMPARE_AND_SWAP, LEASE, COMPACT, MEMBERS, LEADER, OPERATION_NOT_SET ->
+        case PUT,
+            DELETE,
+            COMPARE_AND_SWAP,
+            LEASE,
+            COMPACT,
+            TIME_LEFT,
+            MEMBERS,
+            LEADER,
+            OPERATION_NOT_SET ->
             64;
       };
     }
@@ -438,7 +446,15 @@ final class SessionStream implements StreamObserver<SessionRequest> {
             get = next(get, bytes / keys(command));
           }
         }
-        case PUT, DELETE, COMPARE_AND_SWAP, LEASE, COMPACT, MEMBERS, LEADER, OPERATION_NOT_SET -> {}
+        case PUT,
+            DELETE,
+            COMPARE_AND_SWAP,
+            LEASE,
+            COMPACT,
+            TIME_LEFT,
+            MEMBERS,
+            LEADER,
+            OPERATION_NOT_SET -> {}
       }
     }
 

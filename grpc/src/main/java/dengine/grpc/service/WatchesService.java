@@ -65,6 +65,9 @@ final class WatchesService extends WatchesImplBase {
     WatchOptions options =
         new WatchOptions(
             request.getFromRevision(), request.getPreviousValues(), request.getBufferSize());
+    if (request.hasRange()) {
+      return client.watchRange(RangeMessages.read(request.getRange()), options);
+    }
     Bytes key = ProtoValues.bytes(request.getKey());
     return request.getPrefix() ? client.watchPrefix(key, options) : client.watch(key, options);
   }

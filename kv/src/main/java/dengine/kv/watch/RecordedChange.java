@@ -1,6 +1,7 @@
 package dengine.kv.watch;
 
 import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import dengine.api.WatchEvent;
 import java.util.Arrays;
 import java.util.Optional;
@@ -66,6 +67,15 @@ record RecordedChange(
   boolean hasKey(Bytes wanted) {
     byte[] bytes = wanted.unsafeArray();
     return Arrays.equals(key, keyAt, keyAt + keyLength, bytes, 0, bytes.length);
+  }
+
+  boolean isIn(KeyRange keys) {
+    return compareKey(keys.from()) >= 0 && (keys.to().isEmpty() || compareKey(keys.to().get()) < 0);
+  }
+
+  private int compareKey(Bytes other) {
+    byte[] bytes = other.unsafeArray();
+    return Arrays.compareUnsigned(key, keyAt, keyAt + keyLength, bytes, 0, bytes.length);
   }
 
   boolean hasPrefix(Bytes prefix) {

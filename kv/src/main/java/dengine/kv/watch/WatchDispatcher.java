@@ -200,7 +200,7 @@ final class WatchDispatcher {
   }
 
   private void addFound(StoreWatcher watcher, RecordedChange change) {
-    if (change.revision() >= watcher.from) {
+    if (change.revision() >= watcher.from && watcher.what.isInRange(change)) {
       found.add(watcher);
     }
   }
