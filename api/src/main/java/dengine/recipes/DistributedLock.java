@@ -58,6 +58,12 @@ public final class DistributedLock {
     return new Holding(line.enter(holder));
   }
 
+  /// This lock as a [java.util.concurrent.locks.Lock]. Each call makes another one, which waits for
+  /// the others as for other programs: keep it to enter it again.
+  public ThreadLock forThreads() {
+    return new ThreadLock(this);
+  }
+
   /// Takes the lock if it is free.
   public Optional<Holding> tryLock() {
     return tryLock(Duration.ZERO);

@@ -10,11 +10,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineMetrics;
 import dengine.embedded.MemberAddress;
-import dengine.recipes.DistributedLock;
-import dengine.recipes.Holding;
 import dengine.recipes.KeptLease;
-import dengine.recipes.LeaderElection;
-import dengine.recipes.Leadership;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import dengine.tls.NodeTls;
@@ -69,29 +65,10 @@ final class ManualSnippets {
     return found;
   }
 
-  static void lock(Client client, Store storage, byte[] report) {
-    DistributedLock lock = DistributedLock.of(client, "nightly report");
-    try (Holding held = lock.lock()) {
-      storage.write(report, held.fencingToken());
-    }
-  }
-
-  static void election(Client client, Job work) {
-    LeaderElection election = LeaderElection.of(client, "workers");
-    try (Leadership leads = election.campaign("10.0.0.7:8080")) {
-      leads.onLost(work::stop);
-      work.run();
-    }
-  }
-
   static Client everywhere(EmbeddedEngine engine) {
     Client client = engine.client().viaLeader();
     client.put("greeting", "hello");
     return client;
-  }
-
-  interface Store {
-    void write(byte[] report, long token);
   }
 
   interface Job {

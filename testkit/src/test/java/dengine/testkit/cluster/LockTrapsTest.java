@@ -1,6 +1,7 @@
 package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.AsyncClient;
 import dengine.api.Client;
@@ -18,6 +19,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -167,6 +169,45 @@ final class LockTrapsTest {
     lease.close();
 
     assertThat(client.get("k")).isEmpty();
+  }
+
+  @Test
+  void aLockForThreadsIsReentrantAndBelongsToItsThread() throws Exception {
+    ThreadLock lock = lock(client).forThreads();
+    Thread.currentThread().interrupt();
+
+    lock.lock();
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(lock.tryLock()).isTrue();
+    assertThat(threads.submit(() -> lock.tryLock()).get()).isFalse();
+    assertThatThrownBy(threads.submit(lock::unlock)::get)
+        .hasCauseInstanceOf(IllegalMonitorStateException.class);
+    lock.unlock();
+    assertThat(lock(client).forThreads().tryLock(1, TimeUnit.MILLISECONDS)).isFalse();
+    lock.holding().close();
+    assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+    assertThat(threads.submit(() -> lock.tryLock()).get()).isTrue();
+  }
+
+  @Test
+  void aThreadThatIsInterruptedWhileItWaitsLeavesTheLine() {
+    Holding first = lock(client).lock();
+    Client interrupting =
+        changing(
+            Client.class,
+            client,
+            "watch",
+            watch -> {
+              Thread.currentThread().interrupt();
+              return watch;
+            });
+
+    assertThatThrownBy(lock(interrupting).forThreads()::lockInterruptibly)
+        .isInstanceOf(InterruptedException.class);
+
+    first.close();
+    assertThat(lock(client).holder()).isEmpty();
   }
 
   @Test
