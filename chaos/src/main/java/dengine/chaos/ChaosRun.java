@@ -5,6 +5,7 @@ import dengine.api.RejectedException;
 import dengine.api.Scan;
 import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.cluster.TestClient;
+import dengine.chaos.coordination.CoordinationWorkload;
 import dengine.chaos.nemesis.FaultCounts;
 import dengine.chaos.nemesis.Nemesis;
 import dengine.chaos.watch.WatchVerdict;
@@ -40,6 +41,14 @@ final class ChaosRun {
 
   /// The report says whether the run passed.
   ChaosReport run() throws InterruptedException {
+    try (CoordinationWorkload coordination =
+        new CoordinationWorkload(cluster.connectForCoordination(), options.anomaly, options.seed)) {
+      coordination.start();
+      return runBeside(coordination);
+    }
+  }
+
+  private ChaosReport runBeside(CoordinationWorkload coordination) throws InterruptedException {
     HistoryBudget budget = options.budget();
     RegisterWorkload workload = new RegisterWorkload(options.workload(), budget);
     WatcherFleet watchers =
@@ -50,15 +59,19 @@ final class ChaosRun {
     workload.start(connections);
     Nemesis nemesis = new Nemesis(cluster, faults, workload::answers, options.seed);
     nemesis.start();
-    String lasted = letRun(workload, watchers);
+    String lasted = letRun(workload, watchers, coordination);
     nemesis.stop();
     // Clients go on for a moment: the histories must show that the cluster serves again.
     TimeUnit.MILLISECONDS.sleep(MILLIS_AFTER_FAULTS);
     workload.stop();
     Optional<String> difference;
     WatchVerdict watched;
+    List<String> uncoordinated;
     try (TestClient client = cluster.connect()) {
-      List<String> prefixes = workload.readEverything(client, CONVERGENCE_PATIENCE);
+      uncoordinated = coordination.end();
+      List<String> prefixes =
+          new ArrayList<>(workload.readEverything(client, CONVERGENCE_PATIENCE));
+      prefixes.add(CoordinationWorkload.PREFIX);
       difference = differenceOfNodes(cluster, prefixes);
       watched = watchers.end(client);
     } finally {
@@ -67,8 +80,9 @@ final class ChaosRun {
     }
     List<String> failures = new ArrayList<>(cluster.deaths());
     difference.ifPresent(failures::add);
+    failures.addAll(coordination.missing(options.minKills));
     return ChaosReport.of(options.seed, minimum(), faults, workload, failures)
-        .plus(List.of(lasted), List.of())
+        .plus(List.of(coordination.summary(), lasted), uncoordinated)
         .plus(watched.lines(), watched.failures(options.minEvents, options.minOutcomes));
   }
 
@@ -80,7 +94,8 @@ final class ChaosRun {
   /// and there is time.
   ///
   /// @return for the report: how long that was, and what for
-  private String letRun(RegisterWorkload workload, WatcherFleet watchers)
+  private String letRun(
+      RegisterWorkload workload, WatcherFleet watchers, CoordinationWorkload coordination)
       throws InterruptedException {
     long start = System.nanoTime();
     TimeUnit.SECONDS.sleep(options.seconds);
@@ -89,6 +104,7 @@ final class ChaosRun {
     while (System.nanoTime() < end) {
       List<String> missing = watchers.missing(options.minEvents, options.minOutcomes);
       missing.addAll(minimum().missing(faults, workload.answers()));
+      missing.addAll(coordination.missing(options.minKills));
       if (missing.isEmpty()) {
         break;
       }

@@ -23,6 +23,10 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// A new client that asks one node only.
   TestClient connect(int node);
 
+  /// A new client for every kind of call. Over the network it numbers its writes, and reads at
+  /// followers too.
+  TestClient.Delegating connectForCoordination();
+
   /// Begins a watch at one node; its stream ends with that node. One over
   /// [WatcherProfile.Protocol#ORIGINAL] begins now and does not tell at which revision.
   ///

@@ -3,6 +3,7 @@ package dengine.chaos.cluster;
 import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
+import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.RejectedException;
 import dengine.api.Watch;
@@ -46,6 +47,11 @@ public final class MemoryCluster implements ClusterUnderTest {
   @Override
   public TestClient connect(int node) {
     return new NodeClient(cluster.engine(node).client());
+  }
+
+  @Override
+  public TestClient.Delegating connectForCoordination() {
+    return new LeaderClient();
   }
 
   @Override
@@ -153,6 +159,8 @@ public final class MemoryCluster implements ClusterUnderTest {
         if (client.isPresent()) {
           try {
             return request.apply(client.get());
+          } catch (InvalidRequestException lasting) {
+            throw lasting;
           } catch (RejectedException refused) {
             last = refused;
           } catch (EngineStoppedException killed) {

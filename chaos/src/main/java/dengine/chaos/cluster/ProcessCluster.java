@@ -317,6 +317,11 @@ public final class ProcessCluster implements ClusterUnderTest {
   }
 
   @Override
+  public TestClient.Delegating connectForCoordination() {
+    return new ClusterClient(client(endpoints()).deadline(CLIENT_DEADLINE).spreadReads().connect());
+  }
+
+  @Override
   public EventStream watch(int node, WatcherProfile profile, WatchOptions options) {
     return ServerEventStream.open(endpoint(node), profile, options);
   }

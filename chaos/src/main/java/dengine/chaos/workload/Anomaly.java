@@ -20,7 +20,22 @@ public enum Anomaly {
   REPEATED_EVENT,
 
   /// A watch whose reader was too slow ends without saying so.
-  HIDDEN_OVERFLOW;
+  HIDDEN_OVERFLOW,
+
+  /// Transactions are carried out twice.
+  DOUBLE_TRANSACTION,
+
+  /// A part of each transaction is not carried out.
+  TORN_TRANSACTION,
+
+  /// The watch of a range delivers half of a transaction.
+  TORN_EVENTS,
+
+  /// Leases end before their time.
+  EARLY_LEASE_END,
+
+  /// A lock is given to two at once.
+  DOUBLE_LOCK;
 
   /// Whether watches show this anomaly; otherwise clients do.
   public boolean ofWatches() {
