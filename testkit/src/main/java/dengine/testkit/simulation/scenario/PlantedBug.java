@@ -188,6 +188,8 @@ public enum PlantedBug {
 
   /// The operations of a transaction are applied one by one.
   TRANSACTIONS_ARE_TORN,
+  /// Watches are told only the first write of a transaction.
+  WATCH_TELLS_HALF_A_TRANSACTION,
   /// Conditions are looked at when a transaction is proposed, and not where it is applied.
   CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG,
   /// A write of unknown outcome is sent again, and the answer taken for the answer to the first.
@@ -221,7 +223,9 @@ public enum PlantedBug {
 
   /// Whether it is about transactions.
   public boolean isAboutTransactions() {
-    return this == TRANSACTIONS_ARE_TORN || this == CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG;
+    return this == TRANSACTIONS_ARE_TORN
+        || this == WATCH_TELLS_HALF_A_TRANSACTION
+        || this == CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG;
   }
 
   /// In how many times more runs than others it must be found. One needs an election in the middle

@@ -12,6 +12,7 @@ final class BuggyChangeRecorder implements ChangeRecorder {
 
   private final PlantedBug bug;
   private final ChangeRecorder honest;
+  private long lastWritten;
 
   BuggyChangeRecorder(PlantedBug bug, ChangeRecorder honest) {
     this.bug = bug;
@@ -38,6 +39,10 @@ final class BuggyChangeRecorder implements ChangeRecorder {
       int valueAt,
       int valueLength,
       @Nullable Bytes previous) {
+    if (revision == lastWritten && bug == PlantedBug.WATCH_TELLS_HALF_A_TRANSACTION) {
+      return;
+    }
+    lastWritten = revision;
     boolean chosen = revision % SOME == 0;
     if (chosen && bug == PlantedBug.WATCH_MISSES_A_CHANGE) {
       return;
