@@ -112,6 +112,8 @@ final class RangeCommandsTest {
   void aWatchTakesARange() {
     shell.run("put", "zz-outside", "v");
     shell.run("put", "zy-inside", "v");
+    shell.run("delete", "zz-outside"); // the server is that of all tests here
+    shell.run("delete", "zy-inside");
 
     assertThat(shell.run("watch", "zx", "--end", "zz", "--from", "1", "-n", "1")).isZero();
 

@@ -15,6 +15,7 @@ import dengine.recipes.DistributedLock;
 import dengine.recipes.DistributedSemaphore;
 import dengine.recipes.Holding;
 import dengine.recipes.KeptLease;
+import dengine.recipes.ThreadLock;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
