@@ -12,6 +12,8 @@ import dengine.server.config.ServerConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -120,7 +122,13 @@ final class LeaseCommandTest {
     shell.run("put", "alive", "yes", "--lease", "abc");
     String[] command = {"lease", "keep", "abc", "-e", server.address()};
     try (CommandProcess keeper = CommandProcess.start(folder, command)) {
-      keeper.awaitLine("keeping lease abc");
+      // On a busy machine a process takes longer to start than the lease lasts.
+      try (var meanwhile = Executors.newSingleThreadScheduledExecutor()) {
+        var _ =
+            meanwhile.scheduleWithFixedDelay(
+                () -> client.leases().renew(0xabc), 1, 1, TimeUnit.SECONDS);
+        keeper.awaitLine("keeping lease abc");
+      }
       Duration before = remaining(client);
       await("a renewal").atMost(LONG).until(() -> remaining(client).compareTo(before) > 0);
 
