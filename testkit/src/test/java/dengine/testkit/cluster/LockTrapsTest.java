@@ -2,6 +2,7 @@ package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.AsyncClient;
 import dengine.api.Client;
@@ -243,7 +244,7 @@ final class LockTrapsTest {
     for (int i = 0; i < herd; i++) {
       Future<?> _ = threads.submit(() -> turns.add(take.apply(counted)));
     }
-    Cluster.await("all to wait", () -> watches.get() == herd);
+    await("all to wait").atMost(Duration.ofSeconds(100)).until(() -> watches.get() == herd);
     looks.set(0);
 
     holders.getFirst().close();
