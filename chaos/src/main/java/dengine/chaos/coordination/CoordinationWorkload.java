@@ -22,7 +22,9 @@ public final class CoordinationWorkload implements AutoCloseable {
   /// The keys that all nodes must agree on in the end.
   public static final String PREFIX = TransactionWorkload.ITEMS;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /// Servers that were killed last have yet to start, on a machine that may be busy.
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
   private static final int CLIENTS_OF_EACH = 3;
 

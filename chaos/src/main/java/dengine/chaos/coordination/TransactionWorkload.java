@@ -99,7 +99,7 @@ final class TransactionWorkload {
     }
     RangeQuery query = anyQuery(random);
     // Now and then too early, so that conditions fail also where nobody is quicker.
-    long since = Math.max(1, read(query) + 1 - random.nextInt(2) * random.nextInt(1000));
+    long since = Math.max(1, read(query) + 1 - random.nextInt(2) * random.nextLong(1000));
     Condition unchanged =
         Condition.modRevision(query.keys().from(), Condition.Comparison.LESS, since);
     int number = numbers.incrementAndGet();

@@ -151,6 +151,7 @@ final class LockTrapsTest {
   }
 
   @Test
+  @SuppressWarnings("FutureReturnValueIgnored") // the proxy returns it
   void closingALeaseThatSeemedLostRemovesItsKeys() throws Exception {
     long id = client.leases().grant(LONG).id();
     client.put("k", "v", TimeToLive.of(id));
@@ -174,6 +175,7 @@ final class LockTrapsTest {
   }
 
   @Test
+  @SuppressWarnings("LockNotBeforeTry") // each unlock is looked at
   void aLockForThreadsIsReentrantAndBelongsToItsThread() throws Exception {
     ThreadLock lock = lock(client).forThreads();
     Thread.currentThread().interrupt();
