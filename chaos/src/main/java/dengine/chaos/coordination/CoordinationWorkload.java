@@ -25,7 +25,7 @@ public final class CoordinationWorkload implements AutoCloseable {
   /// Servers that were killed last have yet to start, on a machine that may be busy.
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final int CLIENTS_OF_EACH = 3;
 
   private final TestClient.Delegating cluster;
