@@ -95,8 +95,7 @@ public final class UnaryResponder {
   }
 
   /// The operation, whose result is counted or dropped by the thread that makes it: thousands may
-  // be
-  /// made before the event loop looks at one.
+  /// be made before the event loop looks at one.
   private <T> Supplier<CompletableFuture<T>> counted(
       ServerCallStreamObserver<?> call, Supplier<CompletableFuture<T>> operation) {
     UnreadAnswers.Charge charge = unread.new Charge(RemoteAddressInterceptor.ofThisCall());
