@@ -363,6 +363,12 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
                     role(auth, request.getRole()).permissions().stream()
                         .sorted(Comparator.comparing(Permission::keys))
                         .map(EtcdAuthService::permission)
+                        // As etcd writes "all keys" for this role alone.
+                        .map(
+                            one ->
+                                request.getRole().equals(ROOT)
+                                    ? one.toBuilder().clearKey().build()
+                                    : one)
                         .toList())
                 .build());
   }

@@ -35,6 +35,7 @@ final class LastingCalls implements ServerInterceptor {
 
   private final Set<LastingCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
   private final BooleanSupplier hasLeader;
+  private volatile boolean closed;
 
   /// Belongs to the timer.
   private int checksWithoutLeader;
@@ -63,6 +64,12 @@ final class LastingCalls implements ServerInterceptor {
     LastingCall<Q, R> lasting =
         new LastingCall<>(call, requiresLeader && !method.getType().serverSendsOneMessage());
     calls.add(lasting);
+    if (closed) {
+      // Clients come back at once, while the port is still open.
+      calls.remove(lasting);
+      lasting.end();
+      return new ServerCall.Listener<>() {};
+    }
     return new SimpleForwardingServerCallListener<>(next.startCall(lasting, headers)) {
       @Override
       public void onReady() {
@@ -96,6 +103,7 @@ final class LastingCalls implements ServerInterceptor {
 
   /// Ends them all.
   void close() {
+    closed = true;
     calls.forEach(LastingCall::end);
   }
 

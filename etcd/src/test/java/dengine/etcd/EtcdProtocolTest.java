@@ -7,6 +7,9 @@ import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.TransportOptions;
 import dengine.kv.VersionHistory;
 import dengine.proto.etcd.AuthEnableRequest;
 import dengine.proto.etcd.AuthGrpc;
@@ -618,5 +621,17 @@ final class EtcdProtocolTest {
     var _ = keys.enter(name, lost.lease(), Bytes.EMPTY);
 
     assertThatThrownBy(() -> keys.awaitTurn(name, lost)).hasMessageContaining("session is expired");
+  }
+
+  @Test
+  void aWatchThatArrivesWhileTheNodeStopsIsSentOn() throws Exception {
+    try (GrpcTransport port = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 1, 1))) {
+      channel.shutdownNow();
+      channel = NettyChannelBuilder.forTarget(port.address()).usePlaintext().build();
+
+      EtcdServices.on(port, engine, ServiceOptions.DEFAULT).close();
+
+      assertThat(new Watches().ended.get(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
+    }
   }
 }

@@ -19,6 +19,8 @@ final class ClientPort implements AutoCloseable {
 
   private ClientPort(GrpcTransport transport) {
     this.transport = transport;
+    // Clients reconnect at once when a node returns, and "not implemented" ends their watches.
+    transport.expectServices(true);
   }
 
   /// @param address on loopback; with port 0 a free one
@@ -44,6 +46,7 @@ final class ClientPort implements AutoCloseable {
             engine::status,
             ServiceOptions.DEFAULT);
     etcd = EtcdServices.on(transport, engine, ServiceOptions.DEFAULT);
+    transport.expectServices(false);
   }
 
   @Override
