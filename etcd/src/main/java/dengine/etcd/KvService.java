@@ -32,13 +32,11 @@ import java.util.concurrent.CompletableFuture;
 final class KvService extends KVGrpc.KVImplBase {
 
   private final EtcdContext context;
-  private final LargeRanges large;
   private final LeaseRights leases;
 
   KvService(EtcdContext context, LeaseRights leases) {
     this.leases = leases;
     this.context = context;
-    this.large = new LargeRanges(context);
   }
 
   @Override
@@ -56,12 +54,10 @@ final class KvService extends KVGrpc.KVImplBase {
         .query(query)
         .exceptionallyCompose(
             failure ->
-                LargeRanges.isTooLarge(failure)
-                    ? large.read(client, query)
-                    : CompletableFuture.failedFuture(
-                        EtcdErrors.isAbout(failure, "revision")
-                            ? EtcdErrors.futureRevision()
-                            : failure));
+                CompletableFuture.failedFuture(
+                    EtcdErrors.isAbout(failure, "revision")
+                        ? EtcdErrors.futureRevision()
+                        : failure));
   }
 
   @Override
@@ -143,12 +139,11 @@ final class KvService extends KVGrpc.KVImplBase {
   private CompletableFuture<TxnResponse> transact(
       AsyncClient client, TxnRequest request, PastRanges past) {
     return commit(client, TxnMessages.transaction(request, past))
-        .thenCompose(
+        .thenApply(
             result -> {
               past.check(request, result);
               ResponseHeader header = context.header(result.revision());
-              return large.complete(
-                  client, request, TxnMessages.response(header, request, result, past));
+              return TxnMessages.response(header, request, result, past);
             });
   }
 

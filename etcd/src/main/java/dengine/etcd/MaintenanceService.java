@@ -129,7 +129,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     }
     long revision = wanted > 0 ? wanted : now;
     CRC32C hash = new CRC32C();
-    LargeRanges.visit(
+    RangePages.visit(
         context.store(),
         KeyRange.all(),
         revision,

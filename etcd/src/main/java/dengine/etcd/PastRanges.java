@@ -71,7 +71,7 @@ final class PastRanges {
       for (Entry entry : result.entries()) {
         bytes += KvMessages.record(entry).getSerializedSize();
       }
-      if (bytes > LargeRanges.MOST_BYTES) {
+      if (bytes > Limits.LARGEST_RESPONSE) {
         throw EtcdErrors.tooLarge();
       }
       found.put(range, result);

@@ -69,6 +69,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -512,37 +513,6 @@ final class EtcdProtocolTest {
   }
 
   @Test
-  void aRangeOfManyMegabytesComesWhole() {
-    for (int i = 0; i < 6; i++) {
-      put("big/" + i, "v".repeat(900_000));
-    }
-    KVGrpc.KVBlockingStub roomy = kv.withMaxInboundMessageSize(16 << 20);
-    RangeRequest all = prefix("big/").build();
-
-    RangeResponse read =
-        roomy.range(
-            all.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(5).build());
-    TxnResponse within =
-        roomy.txn(
-            TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestRange(all))
-                .build());
-    DeleteRangeResponse deleted =
-        roomy.deleteRange(
-            DeleteRangeRequest.newBuilder()
-                .setKey(all.getKey())
-                .setRangeEnd(all.getRangeEnd())
-                .setPrevKv(true)
-                .build());
-
-    assertThat(keys(read.getKvsList()))
-        .containsExactly("big/5", "big/4", "big/3", "big/2", "big/1");
-    assertThat(read.getCount()).isEqualTo(6);
-    assertThat(within.getResponses(0).getResponseRange().getKvsCount()).isEqualTo(6);
-    assertThat(deleted.getPrevKvsCount()).isEqualTo(6);
-  }
-
-  @Test
   void aTransactionOfTheGreatestLengthReturnsWhatWasBefore() {
     put("k127", "before");
     TxnRequest.Builder longest = TxnRequest.newBuilder();
@@ -565,6 +535,11 @@ final class EtcdProtocolTest {
   @Test
   void theHashOfARevisionStaysTheSame() {
     var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+    // More than one page lies before the key that changes.
+    IntStream.range(0, 1100)
+        .mapToObj(i -> engine.client().async().put(Bytes.of("" + i), Bytes.EMPTY))
+        .toList()
+        .forEach(CompletableFuture::join);
     put("a", "1");
     HashKVResponse before = maintenance.hashKV(HashKVRequest.getDefaultInstance());
 
