@@ -108,6 +108,23 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
   }
 
   @Test
+  void theHistoryBeginsWithinTheBatchThatAsksForIt() {
+    store.keepHistory(new VersionHistory(VersionHistory.Bounds.DEFAULT));
+    TestBatch batch = new TestBatch(1);
+    batch.add(
+        new Command.Put(AccessRules.KEY, Bytes.wrap(RulesCodec.encode(AccessRules.NONE))).encode());
+    batch.add(new CompactCommand(1).encode());
+    batch.add(new Command.Put(A, ONE).encode());
+    batch.add(new Command.Put(A, TWO).encode());
+
+    store.apply(batch);
+
+    assertThat(store.history().oldestChanges()).as("rules are no change of a key").isOne();
+    assertThat(store.query(ALL.at(2)).entries()).isEmpty();
+    assertThat(store.query(ALL.at(3)).entries()).extracting(Entry::value).containsExactly(ONE);
+  }
+
+  @Test
   void theFutureCannotBeForgotten() {
     remember(store);
     apply(new Command.Put(A, ONE));

@@ -165,6 +165,7 @@ final class BatchWriter {
     }
     if (CompactCommand.is(encoded)) {
       history.compact(Math.min(revision, CompactCommand.decode(encoded).revision()));
+      history.begin(revision, time); // the rest of this batch is kept too
       return revision;
     }
     if (LeaseCommand.is(encoded)) {
@@ -458,7 +459,7 @@ final class BatchWriter {
       byte[] stored = now == null ? null : now.stored();
       Entry before = stored == null ? null : RecordFormat.entry(key, stored, true);
       history.changed(revision, latestTime, key, before, now == null ? 0 : now.deadline());
-    } else {
+    } else if (key.length() > 0) {
       history.forgotten(revision);
     }
   }

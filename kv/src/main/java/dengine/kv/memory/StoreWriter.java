@@ -223,6 +223,7 @@ final class StoreWriter {
     }
     if (CompactCommand.is(encoded)) {
       history.compact(Math.min(revision, CompactCommand.decode(encoded).revision()));
+      history.begin(revision, time); // the rest of this batch is kept too
       return revision;
     }
     if (LeaseCommand.is(encoded)) {
@@ -439,7 +440,9 @@ final class StoreWriter {
 
   private void keepVersion(EncodedCommand key, long revision, byte @Nullable [] before, int at) {
     if (!history.isOn()) {
-      history.forgotten(revision);
+      if (key.keyLength > 0) {
+        history.forgotten(revision);
+      }
       return;
     }
     if (before == null || RecordLayout.isTombstone(before, at)) {
