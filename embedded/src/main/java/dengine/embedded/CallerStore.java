@@ -283,9 +283,7 @@ record CallerStore(
 
   /// Begins a watch, which ends when the caller loses the right.
   CompletableFuture<Watch> watch(Watched what, WatchOptions options) {
-    if (what.range().isPresent()) {
-      checkReadAll(what.range().get());
-    } else if (what.prefix()) {
+    if (what.prefix()) {
       checkReadAll(what.bytes());
     } else {
       checkRead(what.bytes());
@@ -296,11 +294,16 @@ record CallerStore(
         : watches.watch(what, options, () -> mayWatch(asking, what));
   }
 
+  /// The same for a range.
+  CompletableFuture<Watch> watch(KeyRange keys, WatchOptions options) {
+    checkReadAll(keys);
+    Caller asking = caller;
+    return watches.watchRange(
+        keys, options, () -> asking == null || store.rules().mayReadAll(asking, keys));
+  }
+
   private boolean mayWatch(Caller asking, Watched what) {
     AccessRules rules = store.rules();
-    if (what.range().isPresent()) {
-      return rules.mayReadAll(asking, what.range().get());
-    }
     return what.prefix()
         ? rules.mayReadAll(asking, what.bytes())
         : rules.mayRead(asking, what.bytes());

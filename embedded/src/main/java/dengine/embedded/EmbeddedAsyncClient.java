@@ -173,9 +173,8 @@ final class EmbeddedAsyncClient implements AsyncClient {
     return watch(
         () -> {
           store.limits().checkKey(key);
-          return Watched.key(key);
-        },
-        options);
+          return store.watch(Watched.key(key), options);
+        });
   }
 
   @Override
@@ -183,15 +182,14 @@ final class EmbeddedAsyncClient implements AsyncClient {
     return watch(
         () -> {
           store.limits().checkPrefix(prefix);
-          return Watched.prefix(prefix);
-        },
-        options);
+          return store.watch(Watched.prefix(prefix), options);
+        });
   }
 
-  private CompletableFuture<Watch> watch(Supplier<Watched> what, WatchOptions options) {
+  private CompletableFuture<Watch> watch(Supplier<CompletableFuture<Watch>> begin) {
     try {
       scope.requireOpen();
-      CompletableFuture<Watch> watch = store.watch(what.get(), options);
+      CompletableFuture<Watch> watch = begin.get();
       var _ = watch.thenAccept(scope::add);
       return watch;
     } catch (DEngineException invalid) {
@@ -204,9 +202,8 @@ final class EmbeddedAsyncClient implements AsyncClient {
     return watch(
         () -> {
           store.limits().checkRange(keys);
-          return Watched.range(keys);
-        },
-        options);
+          return store.watch(keys, options);
+        });
   }
 
   @Override

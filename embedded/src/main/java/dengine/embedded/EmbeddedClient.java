@@ -240,7 +240,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   public Watch watchRange(KeyRange keys, WatchOptions options) {
     scope.requireOpen();
     limits().checkRange(keys);
-    return awaitBegin(store.watch(Watched.range(keys), options));
+    return awaitBegin(store.watch(keys, options));
   }
 
   @Override

@@ -1,7 +1,9 @@
 package dengine.kv.watch;
 
+import dengine.api.KeyRange;
 import dengine.api.WatchEvent;
 import dengine.api.spi.BufferedWatch;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -24,6 +26,10 @@ final class StoreWatcher implements BufferedWatch.Source {
   }
 
   final Watched what;
+
+  /// If present, only these keys of the prefix are watched.
+  private final Optional<KeyRange> range;
+
   final boolean withPrevious;
 
   /// First revision whose changes the watch gets.
@@ -49,6 +55,7 @@ final class StoreWatcher implements BufferedWatch.Source {
 
   StoreWatcher(
       Watched what,
+      Optional<KeyRange> range,
       boolean withPrevious,
       long from,
       long position,
@@ -58,6 +65,7 @@ final class StoreWatcher implements BufferedWatch.Source {
       BooleanSupplier permitted,
       Owner owner) {
     this.what = what;
+    this.range = range;
     this.withPrevious = withPrevious;
     this.from = from;
     this.position = position;
@@ -93,5 +101,9 @@ final class StoreWatcher implements BufferedWatch.Source {
   public void closed() {
     release();
     owner.closed(this);
+  }
+
+  boolean isInRange(RecordedChange change) {
+    return range.isEmpty() || change.isIn(range.get());
   }
 }

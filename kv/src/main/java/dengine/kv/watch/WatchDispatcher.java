@@ -200,7 +200,7 @@ final class WatchDispatcher {
   }
 
   private void addFound(StoreWatcher watcher, RecordedChange change) {
-    if (change.revision() >= watcher.from && watcher.what.isInRange(change)) {
+    if (change.revision() >= watcher.from && watcher.isInRange(change)) {
       found.add(watcher);
     }
   }
@@ -250,7 +250,9 @@ final class WatchDispatcher {
       endReplaced(watcher, change, watcher.deliveredUpTo);
       return !watcher.hasEnded();
     }
-    if (change.revision() < watcher.from || !watcher.what.includes(change)) {
+    if (change.revision() < watcher.from
+        || !watcher.what.includes(change)
+        || !watcher.isInRange(change)) {
       return true;
     }
     if (!watcher.permitted.getAsBoolean()) {

@@ -1,7 +1,9 @@
 package dengine.kv.watch;
 
+import dengine.api.Bytes;
 import dengine.api.ClosedException;
 import dengine.api.CompactedException;
+import dengine.api.KeyRange;
 import dengine.api.RateLimitedException;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
@@ -10,6 +12,8 @@ import dengine.api.spi.WatchHandles;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -84,6 +88,20 @@ public final class Watches implements AutoCloseable {
   /// @param permitted asked before each event, and after [#checkRights]; must be quick
   public CompletableFuture<Watch> watch(
       Watched what, WatchOptions options, BooleanSupplier permitted) {
+    return watch(what, Optional.empty(), options, permitted);
+  }
+
+  /// The same for all keys of a range. Changes find it by the prefix that its two ends share.
+  public CompletableFuture<Watch> watchRange(
+      KeyRange keys, WatchOptions options, BooleanSupplier permitted) {
+    byte[] from = keys.from().unsafeArray();
+    int differ = Arrays.mismatch(from, keys.to().orElse(Bytes.EMPTY).unsafeArray());
+    Bytes shared = differ < 0 ? keys.from() : Bytes.wrap(Arrays.copyOf(from, differ));
+    return watch(Watched.prefix(shared), Optional.of(keys), options, permitted);
+  }
+
+  private CompletableFuture<Watch> watch(
+      Watched what, Optional<KeyRange> range, WatchOptions options, BooleanSupplier permitted) {
     handles.closeLost();
     if (watchers.incrementAndGet() > limits.maxWatchers()) {
       watchers.decrementAndGet();
@@ -96,30 +114,32 @@ public final class Watches implements AutoCloseable {
     CompletableFuture<Watch> begun = new CompletableFuture<>();
     if (options.previousValues()) {
       history.wantPrevious();
-      history.betweenBatches(() -> begin(what, options, permitted, begun));
+      history.betweenBatches(() -> begin(what, range, options, permitted, begun));
       if (closed) {
         history.close();
       }
     } else {
-      begin(what, options, permitted, begun);
+      begin(what, range, options, permitted, begun);
     }
     return begun;
   }
 
   private void begin(
       Watched what,
+      Optional<KeyRange> range,
       WatchOptions options,
       BooleanSupplier permitted,
       CompletableFuture<Watch> begun) {
     try {
-      begun.complete(begin(what, options, permitted));
+      begun.complete(begin(what, range, options, permitted));
     } catch (CompactedException | ClosedException refused) {
       release(options.previousValues());
       begun.completeExceptionally(refused);
     }
   }
 
-  private Watch begin(Watched what, WatchOptions options, BooleanSupplier permitted) {
+  private Watch begin(
+      Watched what, Optional<KeyRange> range, WatchOptions options, BooleanSupplier permitted) {
     ChangeHistory.Head head = history.head();
     long from = options.fromRevision();
     long position = head.sequence() + 1;
@@ -132,6 +152,7 @@ public final class Watches implements AutoCloseable {
     StoreWatcher watcher =
         new StoreWatcher(
             what,
+            range,
             options.previousValues(),
             from,
             position,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class WatchedPrefixesTest {
@@ -15,6 +16,7 @@ final class WatchedPrefixesTest {
     StoreWatcher watcher =
         new StoreWatcher(
             Watched.prefix(Bytes.of(prefix)),
+            Optional.empty(),
             false,
             1,
             1,
