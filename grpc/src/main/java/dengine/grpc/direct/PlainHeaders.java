@@ -13,11 +13,13 @@ import org.jspecify.annotations.Nullable;
 /// @param deadline when the caller gives up; null for never
 /// @param authorization who calls, if the request says so
 /// @param token the same, as etcd's clients say it
+/// @param hasLeader whether a client of etcd wants a refusal from a node that knows no leader
 /// @param bytes about the memory that the headers take
 record PlainHeaders(
     @Nullable Deadline deadline,
     @Nullable CharSequence authorization,
     @Nullable CharSequence token,
+    @Nullable CharSequence hasLeader,
     int bytes) {
 
   /// Larger headers are left to gRPC, and to the limit of the metadata.
@@ -39,18 +41,20 @@ record PlainHeaders(
   private static final AsciiString AUTHORIZATION = AsciiString.of("authorization");
 
   private static final AsciiString TOKEN = AsciiString.of("token");
+  private static final AsciiString HAS_LEADER = AsciiString.of("hasleader");
 
-  /// Those that change nothing. The last two come from etcd's clients.
+  /// Those that change nothing. The last one comes from etcd's clients.
   private static final List<AsciiString> IGNORED =
       List.of(
           AsciiString.of("user-agent"),
           AsciiString.of("te"),
           AsciiString.of("grpc-accept-encoding"),
-          AsciiString.of("client-api-version"),
-          AsciiString.of("hasleader"));
+          AsciiString.of("client-api-version"));
 
   static final Metadata.Key<String> AUTHORIZATION_KEY =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> HAS_LEADER_KEY =
+      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> TOKEN_KEY =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -61,9 +65,15 @@ record PlainHeaders(
     CharSequence timeout = headers.get(TIMEOUT);
     CharSequence authorization = headers.get(AUTHORIZATION);
     CharSequence token = headers.get(TOKEN);
+    CharSequence hasLeader = headers.get(HAS_LEADER);
     int known =
-        PSEUDO_HEADERS + 1 + (timeout == null ? 0 : 1) + count(authorization) + count(token);
-    int bytes = FIXED_BYTES + length(authorization) + length(token);
+        PSEUDO_HEADERS
+            + 1
+            + (timeout == null ? 0 : 1)
+            + count(authorization)
+            + count(token)
+            + count(hasLeader);
+    int bytes = FIXED_BYTES + length(authorization) + length(token) + length(hasLeader);
     bytes += length(headers.authority()) + length(headers.scheme());
     for (AsciiString ignored : IGNORED) {
       CharSequence value = headers.get(ignored);
@@ -80,13 +90,13 @@ record PlainHeaders(
       return null;
     }
     if (timeout == null) {
-      return new PlainHeaders(null, authorization, token, bytes);
+      return new PlainHeaders(null, authorization, token, hasLeader, bytes);
     }
     long nanos = nanos(timeout);
     return nanos < 0
         ? null
         : new PlainHeaders(
-            Deadline.after(nanos, TimeUnit.NANOSECONDS), authorization, token, bytes);
+            Deadline.after(nanos, TimeUnit.NANOSECONDS), authorization, token, hasLeader, bytes);
   }
 
   private static int count(@Nullable CharSequence value) {
@@ -129,6 +139,9 @@ record PlainHeaders(
     }
     if (token != null) {
       metadata.put(TOKEN_KEY, token.toString());
+    }
+    if (hasLeader != null) {
+      metadata.put(HAS_LEADER_KEY, hasLeader.toString());
     }
     return metadata;
   }

@@ -133,6 +133,7 @@ final class DirectCallTest {
     assertThat(call(client, CallOptions.DEFAULT, bytes(300))).isEqualTo(bytes(300));
     assertThat(direct).isTrue();
     assertThat(received.get(text("token"))).isEqualTo("abc.7");
+    assertThat(received.get(text("hasleader"))).isEqualTo("true");
   }
 
   @Test
