@@ -60,10 +60,14 @@
 
     <!-- What every test JVM gets; modules that start other JVMs or need more heap override it. -->
     <test.jvm.args>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+    <!-- Most tests end before the optimizing compiler pays off. Modules whose tests compute for long take the second. -->
+    <test.tuning>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.tuning>
+    <test.tuning.computing>-XX:+UseSerialGC -Xmn128m</test.tuning.computing>
+    <test.pages/>
     <!-- Test classes that run at a time, each in a JVM of its own. Two where they wait, or need one processor each. -->
     <test.forks>1</test.forks>
     <!-- A test JVM that is still running after this many seconds is killed and the build fails. -->
-    <test.timeout.seconds>900</test.timeout.seconds>
+    <test.timeout.seconds>1800</test.timeout.seconds>
     <!-- Modules for users of older Java set this to false: their tests run on Maven's own Java as well. -->
     <test.on.older.java.skip>true</test.on.older.java.skip>
 
@@ -416,7 +420,7 @@
           <version>3.6.1</version>
           <configuration>
             <enableAssertions>true</enableAssertions>
-            <argLine>${test.jvm.args}</argLine>
+            <argLine>${test.tuning} ${test.pages} ${test.jvm.args}</argLine>
             <forkCount>${test.forks}</forkCount>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
@@ -631,6 +635,19 @@
       </properties>
     </profile>
 
+    <!-- Translating addresses is dear on virtual machines. Where the kernel has no huge pages, Java goes on without. -->
+    <profile>
+      <id>huge-pages</id>
+      <activation>
+        <os>
+          <name>linux</name>
+        </os>
+      </activation>
+      <properties>
+        <test.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</test.pages>
+      </properties>
+    </profile>
+
     <!-- Everything that makes a build slow and strict; -Dfast leaves it out of inner loops. -->
     <profile>
       <id>strict</id>
@@ -816,7 +833,7 @@
                 <configuration>
                   <skip>${test.on.older.java.skip}</skip>
                   <jvm>${java.home}/bin/java</jvm>
-                  <argLine>-Xmx1g</argLine>
+                  <argLine>-XX:TieredStopAtLevel=1 -Xmx1g</argLine>
                   <reportsDirectory>${project.build.directory}/surefire-reports-older-java</reportsDirectory>
                 </configuration>
               </execution>

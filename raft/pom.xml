@@ -15,6 +15,7 @@
   <description>The Raft algorithm as a deterministic state machine: events in, effects out. Needs java.base, nothing else.</description>
 
   <properties>
+    <test.tuning>${test.tuning.computing}</test.tuning>
     <test.forks>2</test.forks>
   </properties>
 

@@ -15,6 +15,7 @@
   <description>Segmented log, vote records and snapshot files on a disk.</description>
 
   <properties>
+    <test.tuning>${test.tuning.computing}</test.tuning>
     <test.forks>2</test.forks>
     <javadoc.internal>dengine.storage.file:dengine.storage.log:dengine.storage.snapshot</javadoc.internal>
   </properties>

@@ -15,6 +15,7 @@
   <description>Simulator, in-process cluster, JUnit extension, conformance suites and history checkers.</description>
 
   <properties>
+    <test.tuning>${test.tuning.computing}</test.tuning>
     <test.forks>2</test.forks>
     <module.name>dengine.testkit</module.name>
   </properties>
