@@ -1,6 +1,5 @@
 package dengine.grpc.peer;
 
-import dengine.engine.spi.Transport.Receiver;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Transport;
