@@ -59,7 +59,7 @@ final class AdminServiceTest {
 
   @Test
   void theMembersAreShownWithWhatIsKnownOfThem() {
-    node.admin.put(3, "127.0.0.1:9083", Standing.LEARNER, true, -5);
+    node.admin.put(3, "127.0.0.1:783", Standing.LEARNER, true, -5);
 
     Membership members = admin.listMembers(ListMembersRequest.getDefaultInstance());
 
@@ -70,7 +70,7 @@ final class AdminServiceTest {
         .isEqualTo(
             ClusterMember.newBuilder()
                 .setId(3)
-                .setAddress("127.0.0.1:9083")
+                .setAddress("127.0.0.1:783")
                 .setStanding(ClusterMember.Standing.STANDING_LEARNER)
                 .setReadOnly(true)
                 .setIncarnation(-5)
@@ -84,7 +84,7 @@ final class AdminServiceTest {
     AddMember.Builder add =
         AddMember.newBuilder()
             .setId(4)
-            .setAddress("127.0.0.1:9084")
+            .setAddress("127.0.0.1:784")
             .setIncarnation(77)
             .setReplaces(2);
     change(ChangeMembersRequest.newBuilder().setAdd(add));
@@ -103,7 +103,7 @@ final class AdminServiceTest {
 
     assertThat(node.admin.asked)
         .containsExactly(
-            "add " + new NewMember(4, "127.0.0.1:9084", false, 77, 2),
+            "add " + new NewMember(4, "127.0.0.1:784", false, 77, 2),
             "promote [3, 4]",
             "demote 2",
             "remove [2, 3]",

@@ -43,7 +43,7 @@ final class JoinTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final PeerSecurity PLAIN = PeerSecurity.of(NodeTls.OFF);
-  private static final NewMember NODE_9 = new NewMember(9, "127.0.0.1:9089", false, 77, 0);
+  private static final NewMember NODE_9 = new NewMember(9, "127.0.0.1:789", false, 77, 0);
 
   private FakeNode leader;
   private FakeNode follower;
@@ -73,7 +73,7 @@ final class JoinTest {
     assertThat(joined.clusterId()).isEqualTo(7);
     assertThat(joined.leader()).isEqualTo(1);
     assertThat(joined.members())
-        .containsEntry(9, "127.0.0.1:9089")
+        .containsEntry(9, "127.0.0.1:789")
         .containsEntry(1, leader.transport.address());
   }
 
@@ -168,7 +168,7 @@ final class JoinTest {
     var _ = join(leader, NODE_9);
     leader.admin.failure =
         new MembershipChangeRefusedException(Reason.CHANGE_IN_PROGRESS, "another change");
-    var _ = join(leader, new NewMember(8, "127.0.0.1:9088", true, 78, 0));
+    var _ = join(leader, new NewMember(8, "127.0.0.1:788", true, 78, 0));
 
     assertThat(leader.admin.asked).hasSize(4);
     assertThat(leader.admin.listMembers().member(8)).map(ClusterMember::readOnly).contains(true);
@@ -193,18 +193,18 @@ final class JoinTest {
 
     var _ = join(follower, NODE_9);
     var _ = join(follower, new NewMember(9, "127.0.0.1:9099", false, 77, 0));
-    var _ = join(follower, new NewMember(9, "127.0.0.1:9089", false, 78, 0));
+    var _ = join(follower, new NewMember(9, "127.0.0.1:789", false, 78, 0));
 
     assertThat(leader.admin.asked)
         .containsExactly(
             "add " + NODE_9,
             "readdress 9 127.0.0.1:9099",
-            "add " + new NewMember(9, "127.0.0.1:9089", false, 78, 0));
+            "add " + new NewMember(9, "127.0.0.1:789", false, 78, 0));
   }
 
   @Test
   void theSettingsOfAnOperatorAreKeptWhenTheNodeJoins() {
-    leader.admin.add(new NewMember(9, "127.0.0.1:9089", false, 0, 2));
+    leader.admin.add(new NewMember(9, "127.0.0.1:789", false, 0, 2));
 
     var _ = join(follower, NODE_9);
 
@@ -223,7 +223,7 @@ final class JoinTest {
         JoinRequest.newBuilder()
             .setNodeId(5)
             .setNodeRole(NodeRole.NODE_ROLE_LEARNER.getNumber())
-            .setAddress("127.0.0.1:9085")
+            .setAddress("127.0.0.1:785")
             .setStatus(NodeStatus.NODE_STATUS_READ_ONLY)
             .build();
 
@@ -242,7 +242,7 @@ final class JoinTest {
 
   @Test
   void joiningWithoutIncarnationOrSeedsIsRefused() {
-    NewMember unknown = new NewMember(9, "127.0.0.1:9089", false, 0, 0);
+    NewMember unknown = new NewMember(9, "127.0.0.1:789", false, 0, 0);
 
     assertThatThrownBy(() -> join(leader, unknown)).hasMessageContaining("incarnation = 0");
     assertThatThrownBy(() -> JoinClient.find(List.of(), PLAIN, LONG))
@@ -263,7 +263,7 @@ final class JoinTest {
                 2,
                 follower.transport.address(),
                 3,
-                "127.0.0.1:9083",
+                "127.0.0.1:783",
                 4,
                 ""));
   }

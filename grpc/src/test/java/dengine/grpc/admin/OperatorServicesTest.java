@@ -50,13 +50,10 @@ final class OperatorServicesTest {
     assertThat(membership.getCurrentLeaderId()).isEqualTo(1);
     assertThat(membership.getNodesList())
         .containsExactly(
-            node(1, "127.0.0.1:9081", NodeRole.NODE_ROLE_LEADER, NodeStatus.NODE_STATUS_ACTIVE),
-            node(2, "127.0.0.1:9082", NodeRole.NODE_ROLE_FOLLOWER, NodeStatus.NODE_STATUS_ACTIVE),
+            node(1, "127.0.0.1:781", NodeRole.NODE_ROLE_LEADER, NodeStatus.NODE_STATUS_ACTIVE),
+            node(2, "127.0.0.1:782", NodeRole.NODE_ROLE_FOLLOWER, NodeStatus.NODE_STATUS_ACTIVE),
             node(
-                3,
-                "127.0.0.1:9083",
-                NodeRole.NODE_ROLE_LEARNER,
-                NodeStatus.NODE_STATUS_PROMOTABLE));
+                3, "127.0.0.1:783", NodeRole.NODE_ROLE_LEARNER, NodeStatus.NODE_STATUS_PROMOTABLE));
   }
 
   @Test
@@ -75,7 +72,7 @@ final class OperatorServicesTest {
     LeaderDiscoveryResponse leader = cluster.discoverLeader(asking(9));
 
     assertThat(leader.getLeaderId()).isEqualTo(1);
-    assertThat(leader.getLeaderAddress()).isEqualTo("127.0.0.1:9081");
+    assertThat(leader.getLeaderAddress()).isEqualTo("127.0.0.1:781");
     assertThat(leader.getTerm()).isEqualTo(3);
     assertThat(code(() -> cluster.discoverLeader(asking(0))))
         .isEqualTo(Status.Code.INVALID_ARGUMENT);

@@ -56,9 +56,9 @@ public final class FakeAdmin implements Admin {
   private long index;
 
   public FakeAdmin() {
-    put(1, "127.0.0.1:9081", Standing.VOTER, false, 0);
-    put(2, "127.0.0.1:9082", Standing.VOTER, false, 0);
-    put(3, "127.0.0.1:9083", Standing.LEARNER, false, 0);
+    put(1, "127.0.0.1:781", Standing.VOTER, false, 0);
+    put(2, "127.0.0.1:782", Standing.VOTER, false, 0);
+    put(3, "127.0.0.1:783", Standing.LEARNER, false, 0);
   }
 
   /// Waits until it was asked for this many operations.

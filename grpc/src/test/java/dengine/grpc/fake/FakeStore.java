@@ -48,7 +48,7 @@ public final class FakeStore implements AsyncClient {
   /// While set, operations do not end until it is completed.
   public volatile CompletableFuture<Void> gate;
 
-  public volatile Optional<Leader> leader = Optional.of(new Leader(1, "127.0.0.1:9081", 3));
+  public volatile Optional<Leader> leader = Optional.of(new Leader(1, "127.0.0.1:781", 3));
 
   /// Whether [#leader] never answers.
   public volatile boolean hangsOnLeader;
@@ -266,9 +266,9 @@ public final class FakeStore implements AsyncClient {
     return run(
         () ->
             List.of(
-                new Member(1, "127.0.0.1:9081", Member.Role.LEADER),
-                new Member(2, "127.0.0.1:9082", Member.Role.FOLLOWER),
-                new Member(3, "127.0.0.1:9083", Member.Role.LEARNER)));
+                new Member(1, "127.0.0.1:781", Member.Role.LEADER),
+                new Member(2, "127.0.0.1:782", Member.Role.FOLLOWER),
+                new Member(3, "127.0.0.1:783", Member.Role.LEARNER)));
   }
 
   @Override

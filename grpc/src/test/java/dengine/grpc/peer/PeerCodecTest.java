@@ -285,7 +285,7 @@ final class PeerCodecTest {
   }
 
   private static String text(Random random) {
-    return List.of("", "127.0.0.1:9081", "größer: 水 🚀", "x".repeat(300)).get(random.nextInt(4));
+    return List.of("", "127.0.0.1:781", "größer: 水 🚀", "x".repeat(300)).get(random.nextInt(4));
   }
 
   private static Message replicate(Random random) {

@@ -86,8 +86,8 @@ final class ClientAndServicesTest {
       assertThat(client.get(key)).isEmpty();
       assertThat(client.members())
           .hasSize(3)
-          .contains(new Member(3, "127.0.0.1:9083", Member.Role.LEARNER));
-      assertThat(client.leader()).contains(new Leader(1, "127.0.0.1:9081", 3));
+          .contains(new Member(3, "127.0.0.1:783", Member.Role.LEARNER));
+      assertThat(client.leader()).contains(new Leader(1, "127.0.0.1:781", 3));
     }
   }
 

@@ -56,7 +56,7 @@ final class SessionStreamTest {
     assertThat(welcome.getNodeId()).isEqualTo(1);
     assertThat(welcome.getClusterId()).isEqualTo(7);
     assertThat(welcome.getLeaderId()).isEqualTo(1);
-    assertThat(welcome.getLeaderAddress()).isEqualTo("127.0.0.1:9081");
+    assertThat(welcome.getLeaderAddress()).isEqualTo("127.0.0.1:781");
     assertThat(welcome.getMaxInFlight()).isEqualTo(100);
     assertThat(welcome.getMaxRequestBytes()).isEqualTo(4 << 20);
   }
