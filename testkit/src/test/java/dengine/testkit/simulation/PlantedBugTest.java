@@ -6,11 +6,13 @@ import dengine.testkit.simulation.scenario.PlantedBug;
 import dengine.testkit.simulation.scenario.RunPlan;
 import dengine.testkit.simulation.workload.StoreWorkload;
 import java.util.Optional;
+import java.util.ResourceBundle;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,8 +26,10 @@ class PlantedBugTest {
 
   private static final int MOST_SEEDS_PER_BUG = 300;
 
-  /// Most bugs show themselves by their effects within a few seeds, or hardly ever.
-  private static final int MOST_BLIND_SEEDS = 40;
+  private static final int HARMLESS_SEEDS = 40;
+
+  /// They spare most of the search. An outdated one only costs time.
+  private static final ResourceBundle KNOWN_SEEDS = ResourceBundle.getBundle("planted-bug-seeds");
 
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
@@ -52,31 +56,24 @@ class PlantedBugTest {
         "OLD_ANSWERS_CONFIRM_NEW_READS"
       })
   void plantedBugIsFound(PlantedBug bug) {
-    Optional<Violation> blind =
-        find(
-            bug,
-            MOST_BLIND_SEEDS,
-            seed -> new Simulation(RunPlan.of(seed).with(bug).blind(), StoreWorkload::new));
-    blind.ifPresent(found -> assertThat(found).hasMessageNotContaining("on disk"));
-    if (blind.isEmpty()) {
-      assertThat(
-              find(
-                  bug,
-                  MOST_SEEDS_PER_BUG,
-                  seed -> new Simulation(RunPlan.of(seed).with(bug), StoreWorkload::new)))
-          .isPresent();
-    }
+    assertThat(find(bug.name(), seed -> RunPlan.of(seed).with(bug), _ -> true)).isPresent();
+  }
+
+  @Test
+  void aLogThatNeverSyncsIsAlsoFoundWithoutALookAtThePlatter() {
+    PlantedBug bug = PlantedBug.LOG_NEVER_SYNCS;
+
+    Optional<Violation> found =
+        find(bug + ".blind", seed -> RunPlan.of(seed).with(bug).blind(), _ -> true);
+
+    assertThat(found.orElseThrow()).hasMessageNotContaining("on disk");
   }
 
   @Test
   void whatBugsAreWrappedInIsNotTakenForOne() {
-    PlantedBug none = PlantedBug.ONLY_THE_WRAPPING;
-    assertThat(
-            find(
-                none,
-                MOST_BLIND_SEEDS,
-                seed -> new Simulation(RunPlan.of(seed).with(none), StoreWorkload::new)))
-        .isEmpty();
+    for (long seed = 1; seed <= HARMLESS_SEEDS; seed++) {
+      assertThat(violation(RunPlan.of(seed).with(PlantedBug.ONLY_THE_WRAPPING))).isEmpty();
+    }
   }
 
   /// Before it can do any harm. Other seeds find the same bugs by what they did to a log.
@@ -90,35 +87,35 @@ class PlantedBugTest {
         "DISK_LIES"
       })
   void brokenPromiseIsFoundOnThePlatter(PlantedBug bug) {
-    LongFunction<Simulation> simulation =
-        seed -> new Simulation(RunPlan.of(seed).with(bug), StoreWorkload::new);
     assertThat(
             find(
-                bug,
-                MOST_SEEDS_PER_BUG,
-                simulation,
+                bug + ".platter",
+                seed -> RunPlan.of(seed).with(bug),
                 found -> found.getMessage().contains("on disk")))
         .isPresent();
   }
 
+  /// Tries the seed that found it last time, then the others. Prints a line for [#KNOWN_SEEDS].
   private static Optional<Violation> find(
-      PlantedBug bug, int most, LongFunction<Simulation> simulation) {
-    return find(bug, most, simulation, _ -> true);
-  }
-
-  private static Optional<Violation> find(
-      PlantedBug bug, int most, LongFunction<Simulation> simulation, Predicate<Violation> counts) {
-    for (long seed = 1; seed <= most; seed++) {
-      try {
-        simulation.apply(seed).run();
-      } catch (Violation found) {
-        System.out.printf(
-            "%s found by seed %d: %s%n", bug, seed, found.getMessage().lines().findFirst().get());
-        if (counts.test(found)) {
-          return Optional.of(found);
-        }
+      String name, LongFunction<RunPlan> plan, Predicate<Violation> counts) {
+    long known = KNOWN_SEEDS.containsKey(name) ? Long.parseLong(KNOWN_SEEDS.getString(name)) : 1;
+    LongStream all = LongStream.rangeClosed(1, MOST_SEEDS_PER_BUG);
+    for (long seed : LongStream.concat(LongStream.of(known), all).distinct().toArray()) {
+      Optional<Violation> found = violation(plan.apply(seed)).filter(counts);
+      if (found.isPresent()) {
+        System.out.printf("planted: %s=%d%n", name, seed);
+        return found;
       }
     }
     return Optional.empty();
+  }
+
+  private static Optional<Violation> violation(RunPlan plan) {
+    try {
+      new Simulation(plan, StoreWorkload::new).run();
+      return Optional.empty();
+    } catch (Violation found) {
+      return Optional.of(found);
+    }
   }
 }
