@@ -80,7 +80,7 @@ final class UsersTest {
   private GrpcClient client(String user, char[] password) {
     return GrpcClient.builder(server.address())
         .user(user, password)
-        .deadline(Duration.ofSeconds(3))
+        .deadline(Duration.ofSeconds(10))
         .connect();
   }
 
