@@ -145,7 +145,7 @@ public final class ClientServices implements AutoCloseable {
             signIns);
     if (client instanceof CallerAware engine) {
       members.add(RemoteAddressInterceptor.around(new AuthService(calls, engine, signIns)));
-      engine.whenRulesChange(() -> network.execute(() -> sessions.checkCallers(engine.rules())));
+      engine.whenRulesChange(() -> sessions.rulesChanged(engine::rules));
     }
     this.forMembers =
         guarded(access, members.stream().map(AuditedCall::around).toArray(BindableService[]::new));

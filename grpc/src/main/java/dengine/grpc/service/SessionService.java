@@ -18,9 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The service `dengine.v1.Session`: opens the sessions of `GrpcClient`, and ends them when the
@@ -95,9 +97,18 @@ final class SessionService extends SessionImplBase {
     return session;
   }
 
+  /// Called by the thread that applies entries, where an exception would stop the node.
+  void rulesChanged(Supplier<AccessRules> rules) {
+    try {
+      network.execute(() -> checkCallers(rules.get()));
+    } catch (RejectedExecutionException closed) {
+      // The transport was closed, and all sessions with it.
+    }
+  }
+
   /// Ends the sessions of those who are no users any more, or have not signed in yet, once their
   /// commands under way are done: their clients open new ones, and sign in for that.
-  void checkCallers(AccessRules rules) {
+  private void checkCallers(AccessRules rules) {
     if (rules.isEnabled()) {
       open.stream().filter(session -> !rules.knows(session.caller())).forEach(SessionStream::drain);
     }
