@@ -56,7 +56,10 @@ final class ClusterExtension
                 .start(directory);
         cluster.awaitLeader();
 
-        return new Started(directory, cluster, GrpcClient.connect(cluster.endpoints()), etcd);
+        // Tests run in cold JVMs on busy machines, where the first call may take many seconds.
+        GrpcClient client =
+            GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(30)).connect();
+        return new Started(directory, cluster, client, etcd);
       } catch (RuntimeException | Error failure) {
         // It would go on beside all other tests of this JVM.
         if (cluster != null) {
