@@ -34,6 +34,7 @@ public final class CrowdMain {
 
   private static final int WRITES = 1000;
   private static final int UNREAD_ANSWERS = 1000;
+  private static final int WATCHES_AT_ONCE = 50;
   private static final int SCANNERS = 20;
   private static final int PAUSE_MILLIS = 100;
   private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -52,6 +53,13 @@ public final class CrowdMain {
 
   /// Arguments: endpoints, number of clients, number of watches.
   public static void main(String[] arguments) throws Exception {
+    // The load must not outlive a run that was killed.
+    var _ =
+        ProcessHandle.current()
+            .parent()
+            .orElseThrow()
+            .onExit()
+            .thenRun(() -> Runtime.getRuntime().halt(1));
     CrowdMain crowd = new CrowdMain();
     crowd.begin(arguments[0], Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
     while (System.in.available() == 0) {
@@ -66,11 +74,15 @@ public final class CrowdMain {
     for (int i = 0; i < size; i++) {
       clients.add(GrpcClient.builder(endpoints).deadline(DEADLINE).connect());
     }
+    // A few at a time: this process would miss its own deadlines if all clients connected at once.
     List<CompletableFuture<Watch>> begun = new ArrayList<>();
     for (int i = 0; i < watched; i++) {
       begun.add(client(i).async().watchPrefix(Bytes.of(FOLDER), WatchOptions.DEFAULT));
+      if (begun.size() == WATCHES_AT_ONCE || i == watched - 1) {
+        begun.forEach(watch -> watches.add(watch.join()));
+        begun.clear();
+      }
     }
-    begun.forEach(watch -> watches.add(watch.join()));
     for (int i = 0; i < Math.max(size, WRITES); i++) {
       write(i);
     }
