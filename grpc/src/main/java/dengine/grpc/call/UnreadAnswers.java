@@ -8,8 +8,6 @@ import dengine.api.Values;
 import dengine.grpc.peer.RequestMemory;
 import java.net.SocketAddress;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the results of unary calls against the [RequestMemory], from when they exist until their
@@ -17,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// reads would otherwise fill the server's memory.
 ///
 /// Any thread. The lock orders a result with the end of its call; small results do not take it.
-final class UnreadAnswers {
+public final class UnreadAnswers {
 
   /// Results up to this size are not counted: the number of calls of a connection bounds them.
   private static final int SMALL_BYTES = 1 << 10;
@@ -25,7 +23,6 @@ final class UnreadAnswers {
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   private final RequestMemory memory;
-  private final Map<@Nullable SocketAddress, Long> byConnection = new HashMap<>();
 
   UnreadAnswers(RequestMemory memory) {
     this.memory = memory;
@@ -52,10 +49,12 @@ final class UnreadAnswers {
         return null;
       }
       large = true; // before `released` is read: one of the two sides sees the other
-      synchronized (byConnection) {
-        long own = byConnection.getOrDefault(connection, 0L);
+      synchronized (UnreadAnswers.this) {
+        long own = memory.unread(connection);
         if (released || !memory.hasRoomBeside(own, size)) {
-          return refusal(result, size, own);
+          boolean read =
+              result instanceof Values || result instanceof Page || result instanceof RangeResult;
+          return refusal(read, size, own, memory);
         }
         count(size);
         return null;
@@ -66,7 +65,7 @@ final class UnreadAnswers {
     void release() {
       released = true;
       if (large) {
-        synchronized (byConnection) {
+        synchronized (UnreadAnswers.this) {
           count(-bytes);
         }
       }
@@ -74,21 +73,18 @@ final class UnreadAnswers {
 
     private void count(long more) {
       bytes += more;
-      memory.hold(more);
-      memory.process(more);
-      if (byConnection.merge(connection, more, Long::sum) == 0) {
-        byConnection.remove(connection);
-      }
+      memory.countUnread(connection, more);
     }
   }
 
-  /// Only a read may be called rejected: anything else has taken effect.
-  private RuntimeException refusal(@Nullable Object result, long size, long own) {
+  /// What a caller gets instead of an answer for which there is no room. Only a read may be called
+  /// rejected: anything else has taken effect.
+  public static RuntimeException refusal(boolean read, long size, long own, RequestMemory memory) {
     String why =
         ("no room for an answer of %d bytes: %d bytes wait to be read on this connection, and all"
                 + " clients share %d (a part of the heap); make fewer large calls at a time")
             .formatted(size, own, memory.limit());
-    return result instanceof Values || result instanceof Page || result instanceof RangeResult
+    return read
         ? new RateLimitedException(why, RETRY_AFTER)
         : new OutcomeUnknownException("the call was carried out, but there is " + why);
   }

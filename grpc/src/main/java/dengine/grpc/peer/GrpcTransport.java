@@ -34,6 +34,7 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,6 +59,9 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   private static final System.Logger LOGGER = System.getLogger(GrpcTransport.class.getName());
   private static final long CLOSE_GRACE_MILLIS = 1000;
 
+  /// How long a client may keep memory without progress while others need it.
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+
   /// Beyond this HTTP/2 ends the connection with all calls on it, so it lies far above what
   /// [MetadataLimitInterceptor] permits.
   private static final int LARGEST_METADATA = 1 << 20;
@@ -65,7 +69,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   private final TransportOptions options;
   private final PeerSecurity security;
   private final EventLoopGroup loops;
-  private final RequestMemory requestMemory = new RequestMemory();
+  private final RequestMemory requestMemory;
   private final InboundPacer pacer;
   private final ServiceRegistry services = new ServiceRegistry();
   private final DirectMethods direct = new DirectMethods();
@@ -88,17 +92,23 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
 
   /// With a class that Netty 4.1 has too: many applications bring that version along.
   @SuppressWarnings("deprecation")
-  private GrpcTransport(TransportOptions options, PeerSecurity security) throws IOException {
+  GrpcTransport(
+      TransportOptions options,
+      PeerSecurity security,
+      RequestMemory requestMemory,
+      Duration patience)
+      throws IOException {
+    this.requestMemory = requestMemory;
     this.options = options;
     this.security = security;
-    this.plain = new PlainNegotiator(2 * options.maxMessageBytes(), closed::get);
+    this.plain = new PlainNegotiator(options.maxMessageBytes(), closed::get);
     this.peerService =
         new PeerService(options, security, log, this::arrived, address -> pacer().exempt(address));
     this.loops =
         new NioEventLoopGroup(
             Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
             new DefaultThreadFactory("dengine-" + options.nodeId() + "-net", true));
-    this.pacer = new InboundPacer(requestMemory, loops);
+    this.pacer = new InboundPacer(requestMemory, loops, patience);
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
     try {
       this.server = listen();
@@ -123,7 +133,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   /// @throws BindException if the address is not available
   public static GrpcTransport listen(TransportOptions options, PeerSecurity security)
       throws IOException {
-    return new GrpcTransport(options, security);
+    return new GrpcTransport(options, security, new RequestMemory(), PATIENCE);
   }
 
   private Server listen() throws IOException {

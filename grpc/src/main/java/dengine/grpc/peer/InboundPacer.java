@@ -1,65 +1,65 @@
 package dengine.grpc.peer;
 
-import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 
-/// Reads large requests one after the other while memory is scarce. HTTP/2's own flow control does
-/// not help: it bounds what waits to be read, and gRPC reads a request to its end before anyone can
-/// refuse it. A thousand clients that each send a megabyte would fill the memory with halves of
-/// requests, none of which could ever be finished.
+/// Decides which connections are read while memory is scarce. HTTP/2's own flow control does not
+/// help: gRPC reads a request to its end before anyone can refuse it, so a thousand clients that
+/// each send a megabyte would fill the memory with halves of requests.
 ///
-/// Connections that send little are never held back, and those of peers neither.
+/// A request says how long it is before its content comes. Room for all of it is reserved then; if
+/// there is none, its [PacedConnection] is not read until it is its turn. A connection with a
+/// reservation is always read, so each request that has room can be finished.
+///
+/// Any thread. Small requests never come here, and so take no lock.
 final class InboundPacer {
 
-  /// A connection that sent more than this lately sends large requests, however slowly they come.
-  private static final int LARGE_BYTES = 64 << 10;
+  private static final System.Logger LOGGER = System.getLogger(InboundPacer.class.getName());
 
-  /// What was sent this long ago counts half.
-  private static final long HALF_LIFE_NANOS = 1_000_000_000;
+  /// What becomes of a request that begins.
+  enum Verdict {
+    READ,
+    WAIT,
+    REFUSE
+  }
 
-  /// Connections with large requests that are read at a time while memory is scarce.
-  private static final int MOST_TURNS = 4;
-
-  /// A turn ends when a connection has sent this much, enough for any request...
-  private static final int TURN_BYTES = 2 << 20;
-
-  /// ...or nothing for this many ticks.
-  private static final int PATIENT_TICKS = 3;
+  /// What a waiting connection keeps of what was read: a frame, and the beginning of the next.
+  private static final int WAITING_BYTES = 48 << 10;
 
   private static final long TICK_MILLIS = 3;
-
-  /// How often a connection that waits for its turn is read a little: gRPC closes one on which
-  /// nothing arrives for 15 s.
-  private static final long SIGN_OF_LIFE_NANOS = 4_000_000_000L;
+  private static final int CHECKS_PER_PATIENCE = 10;
 
   private final RequestMemory memory;
   private final EventLoopGroup loops;
-  private final Map<SocketAddress, Lane> lanes = new ConcurrentHashMap<>();
-  private final Queue<Lane> waiting = new ConcurrentLinkedQueue<>();
-  private final Queue<Lane> reading = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger turns = new AtomicInteger();
-  private final AtomicBoolean ticking = new AtomicBoolean();
+  private final long patienceNanos;
+  private final Map<SocketAddress, PacedConnection> connections = new ConcurrentHashMap<>();
 
-  /// Only the tick uses it.
-  private long signsOfLifeAt = System.nanoTime();
+  private final SequencedSet<PacedConnection> waiting = new LinkedHashSet<>();
 
-  InboundPacer(RequestMemory memory, EventLoopGroup loops) {
+  /// The sum of the claims of the connections that do not wait.
+  private long reserved;
+
+  private boolean ticking;
+
+  /// @param patience how long a client may keep memory without progress while others need it
+  InboundPacer(RequestMemory memory, EventLoopGroup loops, Duration patience) {
     this.memory = memory;
     this.loops = loops;
+    this.patienceNanos = patience.toNanos();
+    long period = patienceNanos / CHECKS_PER_PATIENCE;
+    Future<?> _ = loops.scheduleWithFixedDelay(this::check, period, period, TimeUnit.NANOSECONDS);
   }
 
   /// A server's channel whose connections are paced.
@@ -77,169 +77,161 @@ final class InboundPacer {
       int count = super.doReadMessages(accepted);
       for (Object connection : accepted.subList(before, accepted.size())) {
         if (connection instanceof Channel channel) {
-          channel.pipeline().addFirst(pacer.new Lane(channel));
+          pacer.pace(channel);
         }
       }
       return count;
     }
   }
 
+  private void pace(Channel channel) {
+    // A connection that has to wait keeps its last read, so small nodes read less at a time.
+    int largestRead = Math.clamp(memory.mostArriving() >> 12, 16 << 10, 64 << 10);
+    channel
+        .config()
+        .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2048, largestRead));
+    channel.pipeline().addFirst(new PacedConnection(this, channel));
+  }
+
+  void opened(PacedConnection connection) {
+    connections.put(connection.address(), connection);
+  }
+
+  synchronized void closed(PacedConnection connection) {
+    connections.remove(connection.address(), connection);
+    claim(connection, -connection.claimed);
+    waiting.remove(connection);
+  }
+
   /// The connection with this remote address belongs to a peer.
   void exempt(SocketAddress peer) {
-    Lane lane = lanes.get(peer);
-    if (lane != null) {
-      lane.exempt = true;
+    PacedConnection connection = connections.get(peer);
+    if (connection != null) {
+      connection.exempt();
     }
   }
 
   /// Closes the connection with this remote address.
-  void close(SocketAddress connection) {
-    Lane lane = lanes.get(connection);
-    if (lane != null) {
-      Future<?> _ = lane.connection.close();
+  void close(SocketAddress address) {
+    PacedConnection connection = connections.get(address);
+    if (connection != null) {
+      connection.disconnect();
     }
   }
 
   /// Whether connections are held back at present.
-  boolean isPacing() {
-    return !waiting.isEmpty() || turns.get() > 0;
+  synchronized boolean isPacing() {
+    return !waiting.isEmpty();
+  }
+
+  /// Whether a connection that sends much has to ask before it goes on.
+  boolean isFull() {
+    return memory.isFull();
+  }
+
+  /// Asks for room for a request. Unless it is refused, [#release] must follow.
+  ///
+  /// @param bytes 0 for a request that is here already, which is never refused
+  synchronized Verdict ask(PacedConnection connection, long bytes) {
+    if (connection.claimed > 0 || waiting.contains(connection)) {
+      // The requests of one connection are interleaved, so one of them cannot wait for another.
+      boolean crowded = memory.isFull() || connection.claimed >= memory.mostArriving() - reserved;
+      if (bytes > 0 && connection.claimed > 0 && crowded) {
+        return Verdict.REFUSE;
+      }
+    } else if (!waiting.isEmpty() || !hasRoom(connection.allocator())) {
+      if (bytes > 0 && (long) waiting.size() * WAITING_BYTES >= memory.mostArriving()) {
+        return Verdict.REFUSE;
+      }
+      waiting.add(connection);
+      tickLater();
+    }
+    claim(connection, bytes);
+    return waiting.contains(connection) ? Verdict.WAIT : Verdict.READ;
+  }
+
+  /// The request has arrived, or never will.
+  synchronized void release(PacedConnection connection, long bytes) {
+    claim(connection, -Math.min(bytes, connection.claimed)); // nothing is left once it is closed
+  }
+
+  /// Why a request was refused, and what to do.
+  String refusal(long bytes) {
+    return ("no room for a request of %d bytes: the requests that are arriving share %d (a part of"
+            + " the direct memory); make fewer large calls at a time, and try again")
+        .formatted(bytes, memory.mostArriving());
+  }
+
+  private void claim(PacedConnection connection, long bytes) {
+    if (connection.claimed == 0 || bytes < 0) {
+      connection.progressAt = System.nanoTime();
+    }
+    connection.claimed += bytes;
+    if (!waiting.contains(connection)) {
+      reserved += bytes;
+    }
+  }
+
+  /// What has arrived moves to the heap, so no more is let in than that can take. The rest of the
+  /// room is for the further requests of those whose turn it is.
+  private boolean hasRoom(ByteBufAllocator allocator) {
+    return reserved < Math.min(memory.limit(), memory.mostArriving()) / 2
+        && !memory.isFull()
+        && (reserved == 0 || !memory.lacksBuffers(allocator));
   }
 
   private void tickLater() {
-    if (ticking.compareAndSet(false, true)) {
-      Future<?> _ = loops.next().schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    if (!ticking) {
+      ticking = true;
+      Future<?> _ = loops.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  /// Ends the turns that are over, and gives new ones.
-  private void tick() {
-    ticking.set(false);
-    for (int i = reading.size(); i > 0; i--) {
-      Lane lane = reading.poll();
-      if (lane != null && !lane.isTurnOver()) {
-        reading.add(lane);
-      } else if (lane != null) {
-        turns.decrementAndGet();
-      }
+  private synchronized void tick() {
+    ticking = false;
+    while (!waiting.isEmpty() && hasRoom(waiting.getFirst().allocator())) {
+      admit(waiting.getFirst());
     }
-    while (!waiting.isEmpty() && turns.get() < MOST_TURNS && !memory.isFull()) {
-      Lane next = waiting.poll();
-      if (next != null) {
-        turns.incrementAndGet();
-        next.beginTurn();
-        reading.add(next);
-      }
-    }
-    long now = System.nanoTime();
-    if (now - signsOfLifeAt >= SIGN_OF_LIFE_NANOS) {
-      signsOfLifeAt = now;
-      waiting.forEach(Lane::readOnce);
-    }
-    if (isPacing()) {
+    if (!waiting.isEmpty()) {
       tickLater();
     }
   }
 
-  /// One connection. Its event loop reads; the tick looks at the counters.
-  private final class Lane extends ChannelDuplexHandler {
+  private void admit(PacedConnection connection) {
+    waiting.remove(connection);
+    reserved += connection.claimed;
+    connection.progressAt = System.nanoTime();
+    connection.resume();
+  }
 
-    private final Channel connection;
-    private volatile boolean exempt;
-    private volatile boolean inTurn;
-    private volatile boolean held;
-
-    /// Whether the next request to read is granted. Only the event loop uses it.
-    private boolean readsOnce;
-    private final AtomicInteger readInTurn = new AtomicInteger();
-    private int readAtTick;
-    private int idleTicks;
-    private long since;
-    private int recent;
-
-    private Lane(Channel connection) {
-      this.connection = connection;
+  /// Frees the memory of clients that have stopped in the middle, if others need it.
+  private synchronized void check() {
+    if (waiting.isEmpty() && !memory.isScarce()) {
+      return;
     }
-
-    @Override
-    public void channelActive(ChannelHandlerContext context) throws Exception {
-      lanes.put(connection.remoteAddress(), this);
-      super.channelActive(context);
-    }
-
-    @Override
-    public void channelInactive(ChannelHandlerContext context) throws Exception {
-      lanes.remove(connection.remoteAddress(), this);
-      super.channelInactive(context);
-    }
-
-    @Override
-    public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
-      int bytes = message instanceof ByteBuf buffer ? buffer.readableBytes() : 0;
-      super.channelRead(context, message);
-      if (exempt) {
-        return;
-      }
-      long now = System.nanoTime();
-      long halvings = (now - since) / HALF_LIFE_NANOS;
-      if (halvings > 0) {
-        since = now;
-        recent >>= (int) Math.min(halvings, 31);
-      }
-      recent += bytes;
-      if (inTurn) {
-        readInTurn.addAndGet(bytes);
-      } else if (recent > LARGE_BYTES && memory.isScarce(connection.alloc())) {
-        hold();
+    long overdue = System.nanoTime() - patienceNanos;
+    for (PacedConnection connection : connections.values()) {
+      if (memory.isUnreadSince(connection.address(), overdue)) {
+        drop(connection, "read its answers");
+      } else if (!waiting.contains(connection)) {
+        if (connection.claimed > 0 && connection.progressAt - overdue < 0 && !waiting.isEmpty()) {
+          drop(connection, "finish its request");
+        }
+      } else if (memory.unread(connection.address()) > 0 && reserved < memory.mostArriving() / 2) {
+        admit(connection); // its word that it has read them waits behind its request
+      } else {
+        connection.keepAlive();
       }
     }
+  }
 
-    /// HTTP/2 asks for the next bytes by itself when they do not come automatically.
-    @Override
-    public void read(ChannelHandlerContext context) throws Exception {
-      if (!held || readsOnce) {
-        readsOnce = false;
-        super.read(context);
-      }
-    }
-
-    private void hold() {
-      held = true;
-      connection.config().setAutoRead(false);
-      waiting.add(this);
-      tickLater();
-    }
-
-    /// Reads one buffer, while the connection goes on to wait.
-    void readOnce() {
-      connection
-          .eventLoop()
-          .execute(
-              () -> {
-                readsOnce = held;
-                if (held) {
-                  connection.read();
-                }
-              });
-    }
-
-    void beginTurn() {
-      readInTurn.set(0);
-      readAtTick = 0;
-      idleTicks = 0;
-      inTurn = true;
-      held = false;
-      connection.config().setAutoRead(true);
-    }
-
-    /// Looks at the turn, and ends it if it is over. The connection is held back again with its
-    /// next bytes if memory is still scarce.
-    boolean isTurnOver() {
-      int bytes = readInTurn.get();
-      idleTicks = bytes == readAtTick ? idleTicks + 1 : 0;
-      readAtTick = bytes;
-      boolean over = bytes >= TURN_BYTES || idleTicks >= PATIENT_TICKS || !connection.isActive();
-      inTurn = !over;
-      return over;
-    }
+  private static void drop(PacedConnection connection, String duty) {
+    LOGGER.log(
+        System.Logger.Level.WARNING,
+        "event=slow-client client={0} detail=\"it did not {1} while others needed the memory; its"
+            + " connection is closed\"",
+        connection.address(),
+        duty);
+    connection.disconnect();
   }
 }

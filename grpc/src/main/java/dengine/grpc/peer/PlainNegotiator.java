@@ -29,15 +29,15 @@ final class PlainNegotiator implements ProtocolNegotiator {
   /// How every connection of HTTP/2 begins (RFC 9113, 3.4).
   private static final byte[] PREFACE = "PRI ".getBytes(StandardCharsets.US_ASCII);
 
-  private final int maxRequestBytes;
+  private final int maxMessageBytes;
   private final BooleanSupplier isClosing;
   private volatile @Nullable Supplier<ChannelHandler> http;
 
-  /// @param maxRequestBytes most bytes of one request over HTTP/1.1
+  /// @param maxMessageBytes most bytes of one message of gRPC
   /// @param isClosing whether the transport ends its connections
-  PlainNegotiator(int maxRequestBytes, BooleanSupplier isClosing) {
+  PlainNegotiator(int maxMessageBytes, BooleanSupplier isClosing) {
     this.isClosing = isClosing;
-    this.maxRequestBytes = maxRequestBytes;
+    this.maxMessageBytes = maxMessageBytes;
   }
 
   /// Has connections with HTTP/1.1 served: the handler gets whole requests.
@@ -84,6 +84,7 @@ final class PlainNegotiator implements ProtocolNegotiator {
       }
       Supplier<ChannelHandler> served = http;
       if (served == null || isHttp2(in)) {
+        PacedFrames.install(context, grpc, maxMessageBytes);
         ChannelHandler next = InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
         context.pipeline().addAfter(context.name(), null, next);
         // gRPC sends this through the pipeline when a connection is made, and its handlers wait for
@@ -92,12 +93,17 @@ final class PlainNegotiator implements ProtocolNegotiator {
             InternalProtocolNegotiationEvent.withAttributes(
                 InternalProtocolNegotiationEvent.getDefault(), attributes(context)));
       } else {
+        int maxRequestBytes = 2 * maxMessageBytes; // JSON is longer
+        PacedConnection paced = context.pipeline().get(PacedConnection.class);
         // Each goes right behind this one, so the last comes first.
         context.pipeline().addAfter(context.name(), null, new CloseGuard());
         context.pipeline().addAfter(context.name(), null, served.get());
         context
             .pipeline()
             .addAfter(context.name(), null, new HttpObjectAggregator(maxRequestBytes));
+        context
+            .pipeline()
+            .addAfter(context.name(), null, new PacedHttpRequests(paced, maxRequestBytes));
         context.pipeline().addAfter(context.name(), null, new HttpServerCodec());
       }
       context.pipeline().remove(this);

@@ -3,7 +3,11 @@ package dengine.grpc.peer;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// The memory that a server spends on requests of clients: on what is arriving, on what is
 /// being processed, and on answers that wait to be read. Beyond a part of the whole, it counts as
@@ -27,6 +31,7 @@ public final class RequestMemory {
 
   private final AtomicLong held = new AtomicLong();
   private final AtomicLong processed = new AtomicLong();
+  private final Map<@Nullable SocketAddress, Unread> unread = new HashMap<>();
   private final long mostHeld;
   private final long mostBuffered;
   private volatile long countedAt = System.nanoTime() - VALID_NANOS;
@@ -76,9 +81,59 @@ public final class RequestMemory {
     return held.get() > 2 * mostHeld;
   }
 
-  /// Whether what is arriving must wait.
-  boolean isScarce(ByteBufAllocator allocator) {
-    return held.get() > mostHeld || buffered(allocator) > mostBuffered;
+  /// Whether large calls find no room.
+  boolean isScarce() {
+    return processed.get() >= mostHeld;
+  }
+
+  /// Whether results are so far beyond what was expected of them that no large one may be kept.
+  public boolean isOverdrawn() {
+    return processed.get() > 2 * mostHeld;
+  }
+
+  /// Counts answers of a connection, which are held and processed too, until its client has read
+  /// them; negative bytes then.
+  public void countUnread(@Nullable SocketAddress connection, long bytes) {
+    hold(bytes);
+    process(bytes);
+    synchronized (unread) {
+      Unread before = unread.get(connection);
+      long sum = bytes + (before == null ? 0 : before.bytes);
+      if (sum == 0) {
+        unread.remove(connection);
+      } else {
+        long since = before == null || bytes < 0 ? System.nanoTime() : before.since;
+        unread.put(connection, new Unread(sum, since));
+      }
+    }
+  }
+
+  /// Bytes of answers that the client of this connection has not read yet.
+  public long unread(@Nullable SocketAddress connection) {
+    synchronized (unread) {
+      Unread answers = unread.get(connection);
+      return answers == null ? 0 : answers.bytes;
+    }
+  }
+
+  /// Whether answers wait for this connection, and its client has read none since that time.
+  boolean isUnreadSince(SocketAddress connection, long nanos) {
+    synchronized (unread) {
+      Unread answers = unread.get(connection);
+      return answers != null && answers.since - nanos < 0;
+    }
+  }
+
+  private record Unread(long bytes, long since) {}
+
+  /// Most bytes of requests that have begun to arrive.
+  long mostArriving() {
+    return mostBuffered;
+  }
+
+  /// Whether half of all network buffers are in use, for whatever.
+  boolean lacksBuffers(ByteBufAllocator allocator) {
+    return buffered(allocator) / 2 > mostBuffered;
   }
 
   private long buffered(ByteBufAllocator allocator) {

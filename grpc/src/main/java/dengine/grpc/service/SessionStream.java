@@ -2,8 +2,10 @@ package dengine.grpc.service;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.ResultSize;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.call.UnreadAnswers;
 import dengine.grpc.call.WireError;
 import dengine.grpc.peer.RequestMemory;
 import dengine.grpc.service.SessionCommands.Started;
@@ -15,6 +17,7 @@ import dengine.proto.v1.SessionResponse;
 import dengine.proto.v1.Welcome;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +45,9 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// Commands that wait are read up to this size, so that pings behind them are answered.
   private static final int MOST_WAITING_BYTES = 1 << 20;
 
+  /// A result that is no more than this above its estimate is always kept.
+  private static final int SURPRISE_BYTES = 32 << 10;
+
   private static final long REASSURANCE_MILLIS = 250;
 
   private static final long RETRY_MILLIS = 10;
@@ -57,6 +63,10 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// Bytes of its commands under way and of their replies. Any thread.
   private final AtomicLong processed = new AtomicLong();
 
+  /// Bytes sent that the client may not have read yet. Any thread.
+  private final AtomicLong unread = new AtomicLong();
+
+  private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
   private volatile boolean runDue;
 
   private final ServerCallStreamObserver<SessionResponse> call;
@@ -79,9 +89,6 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   // Owned by the task.
   private final Queue<Command> waiting = new ArrayDeque<>();
   private long waitingBytes;
-
-  /// Bytes sent that the client may not have read yet.
-  private long unread;
 
   private boolean reassuranceDue;
   private int inFlight;
@@ -187,7 +194,9 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       pong = request.getPing() != 0 ? request.getPing() : pong;
       request = arrived.poll();
     }
-    forgetRead();
+    if (unread.get() > 0 && call.isReady()) {
+      forgetUnread();
+    }
     boolean progress = true;
     while (progress) {
       startWaiting();
@@ -264,6 +273,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   private void releaseAll() {
     memory.hold(-held.getAndSet(0));
     memory.process(-processed.getAndSet(0));
+    forgetUnread();
   }
 
   private void startWaiting() {
@@ -332,8 +342,8 @@ final class SessionStream implements StreamObserver<SessionRequest> {
         completedBytes.addAndGet(-next.size);
         hold(-next.charge - next.size);
         process(-next.charge - next.size);
-        if (next.failure == null) {
-          readSizes.update(next.command, next.size);
+        if (next.failure == null || next.dropped > 0) {
+          readSizes.update(next.command, next.size + next.dropped);
         }
         bytes += reply.getSerializedSize();
         next = bytes < RESPONSE_BYTES ? completed.poll() : null;
@@ -347,17 +357,17 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
   /// What was sent stays in memory until the client reads it.
   private void countUnread(long bytes) {
-    unread += bytes;
-    hold(bytes);
-    process(bytes);
-    forgetRead();
+    if (!call.isReady()) {
+      // At least a byte: the replies that wait behind it are unread too.
+      memory.countUnread(origin, bytes + 1);
+      unread.addAndGet(bytes + 1);
+    }
   }
 
-  private void forgetRead() {
-    if (unread > 0 && call.isReady()) {
-      hold(-unread);
-      process(-unread);
-      unread = 0;
+  private void forgetUnread() {
+    long bytes = unread.getAndSet(0);
+    if (bytes > 0) {
+      memory.countUnread(origin, -bytes);
     }
   }
 
@@ -371,6 +381,10 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     private final Command command;
     private final long charge;
     private long size;
+
+    /// Bytes of a result for which there was no room.
+    private long dropped;
+
     private final BiConsumer<Reply.Builder, T> writer;
     private @Nullable T result;
     private @Nullable Throwable failure;
@@ -386,12 +400,23 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       result = value;
       failure = problem;
       size = ResultSize.of(value);
+      // A thousand sessions may each have expected a small result.
+      if (size > charge + SURPRISE_BYTES && memory.isOverdrawn()) {
+        failure = UnreadAnswers.refusal(isRead(), size, processed.get(), memory);
+        result = null;
+        dropped = size;
+        size = 0;
+      }
       completedBytes.addAndGet(size);
       hold(size);
       process(size);
       // Adding it to the queue publishes the fields.
       completed.add(this);
       requestRun();
+    }
+
+    private boolean isRead() {
+      return command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
     }
 
     Reply reply() {

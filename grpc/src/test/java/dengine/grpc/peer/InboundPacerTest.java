@@ -1,179 +1,199 @@
 package dengine.grpc.peer;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.netty.bootstrap.ServerBootstrap;
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.tls.NodeTls;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ServerCalls;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Connections to a server that has too little memory for all of their requests.
-@Timeout(60)
+@Timeout(90)
 final class InboundPacerTest {
 
-  private static final Duration LONG = Duration.ofSeconds(30);
-  private static final int HEAP = 20 << 20;
-  private static final int LARGE = 16 << 20;
+  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final int MIB = 1 << 20;
+  private static final BytesValue SMALL = BytesValue.getDefaultInstance();
+  private static final BytesValue LARGE = BytesValue.of(ByteString.copyFrom(new byte[MIB]));
+  private static final MethodDescriptor<BytesValue, BytesValue> PUT =
+      MethodDescriptor.newBuilder(ProtoUtils.marshaller(SMALL), ProtoUtils.marshaller(SMALL))
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("test.Large/Put")
+          .build();
 
-  /// So much is held at most: more is scarce, and more than twice as much is full.
-  private static final int SHARE = HEAP / 20;
+  /// Room for one large request at a time, and for 22 connections that wait.
+  private final RequestMemory memory = new RequestMemory(20 * MIB, 4 * MIB);
 
-  private final RequestMemory memory = new RequestMemory(HEAP, Long.MAX_VALUE);
-  private final MultiThreadIoEventLoopGroup loops =
-      new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
-  private final InboundPacer pacer = new InboundPacer(memory, loops);
-  private final Map<SocketAddress, AtomicLong> arrived = new ConcurrentHashMap<>();
-  private final List<Socket> clients = new ArrayList<>();
-  private Channel server;
-
-  @BeforeEach
-  void listen() {
-    server =
-        new ServerBootstrap()
-            .group(loops)
-            .channelFactory(() -> new InboundPacer.PacedServerChannel(pacer))
-            .childHandler(
-                new ChannelInitializer<>() {
-                  @Override
-                  protected void initChannel(Channel connection) {
-                    connection.pipeline().addLast(new Counter());
-                  }
-                })
-            .bind(InetAddress.getLoopbackAddress(), 0)
-            .syncUninterruptibly()
-            .channel();
-  }
+  private final List<ManagedChannel> channels = new ArrayList<>();
+  private final AtomicInteger served = new AtomicInteger();
+  private GrpcTransport server;
 
   @AfterEach
-  void close() throws IOException {
-    for (Socket client : clients) {
-      client.close();
+  void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    server.close();
+  }
+
+  @Test
+  void largeRequestsWaitWhileTheMemoryIsFullAndSmallOnesDoNot() throws Exception {
+    serve(LONG);
+    memory.hold(3 * MIB);
+    var large = Stream.generate(() -> put(connect(), LARGE)).limit(10).toList();
+    await().atMost(LONG).until(server::isPacing);
+
+    assertThat(put(connect(), SMALL).get().isOk()).isTrue();
+    assertThat(served).hasValue(1);
+
+    memory.hold(-3 * MIB);
+    assertThat(large).allMatch(end -> end.join().isOk());
+    assertThat(server.isPacing()).isFalse();
+  }
+
+  @Test
+  void connectionsBeyondThoseThatCanWaitAreRefused() throws Exception {
+    serve(LONG);
+    memory.hold(3 * MIB);
+    var large = Stream.generate(() -> put(connect(), LARGE)).limit(25).toList();
+
+    await().atMost(LONG).until(() -> large.stream().filter(CompletableFuture::isDone).count() == 3);
+    memory.hold(-3 * MIB);
+
+    assertServedOrRefused(large);
+  }
+
+  @Test
+  void manyLargeRequestsOfOneConnectionAreRefusedInPartAndItGoesOn() throws Exception {
+    serve(LONG);
+    ManagedChannel channel = connect();
+
+    assertServedOrRefused(Stream.generate(() -> put(channel, LARGE)).limit(20).toList());
+
+    assertThat(put(channel, LARGE).get().isOk()).isTrue();
+  }
+
+  @Test
+  void aClientThatStopsWithinARequestLosesItsTurn() throws Exception {
+    serve(Duration.ofSeconds(1));
+    server.serveHttp(ChannelInboundHandlerAdapter::new);
+    try (Socket stopped = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      memory.hold(3 * MIB);
+      String half = "POST / HTTP/1.1\r\nContent-Length: 1000000\r\n\r\n" + "x".repeat(20_000);
+      stopped.getOutputStream().write(half.getBytes(US_ASCII));
+      await().atMost(LONG).until(server::isPacing);
+      memory.hold(-3 * MIB);
+
+      assertThat(put(connect(), LARGE).get().isOk()).isTrue();
+      stopped.setSoTimeout((int) LONG.toMillis());
+      assertThat(stopped.getInputStream().read()).isEqualTo(-1);
     }
-    server.close().syncUninterruptibly();
-    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
   }
 
-  private final class Counter extends ChannelInboundHandlerAdapter {
+  @Test
+  void aClientWhoseUnreadAnswersTakeAllRoomIsDisconnected() throws Exception {
+    serve(
+        Duration.ofMillis(200),
+        (_, _) -> memory.countUnread(RemoteAddressInterceptor.ofThisCall(), MIB));
 
-    @Override
-    public void channelRead(ChannelHandlerContext context, Object message) {
-      ByteBuf bytes = (ByteBuf) message;
-      arrived
-          .computeIfAbsent(context.channel().remoteAddress(), _ -> new AtomicLong())
-          .addAndGet(bytes.readableBytes());
-      bytes.release();
-    }
+    assertThat(put(connect(), SMALL).get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
-  private Socket connect() throws IOException {
-    InetSocketAddress address = (InetSocketAddress) server.localAddress();
-    Socket client = new Socket(address.getAddress(), address.getPort());
-    clients.add(client);
-    return client;
+  @Test
+  void connectionsThatEndWhileTheyWaitGiveTheirTurnsToOthers() throws Exception {
+    serve(Duration.ofHours(1));
+    memory.hold(3 * MIB);
+    var _ = put(connect(), LARGE);
+    await().atMost(LONG).until(server::isPacing);
+    channels.forEach(ManagedChannel::shutdownNow);
+
+    memory.hold(-3 * MIB);
+
+    assertThat(put(connect(), LARGE).get().isOk()).isTrue();
   }
 
-  private long arrived(Socket client) {
-    AtomicLong bytes = arrived.get(client.getLocalSocketAddress());
-    return bytes == null ? 0 : bytes.get();
-  }
-
-  /// Sends on a thread of its own: the server may not read for a while.
-  private static void send(Socket client, int bytes) {
-    Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                OutputStream out = client.getOutputStream();
-                out.write(new byte[bytes]);
-              } catch (IOException e) {
-                // The test has ended; it looks at what arrived.
-              }
+  private void assertServedOrRefused(List<CompletableFuture<Status>> calls) {
+    List<Status> refused =
+        calls.stream().map(CompletableFuture::join).filter(end -> !end.isOk()).toList();
+    assertThat(refused)
+        .isNotEmpty()
+        .allSatisfy(
+            status -> {
+              assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+              assertThat(status.getDescription()).contains("share " + MIB);
             });
+    assertThat(served).hasPositiveValue().hasValue(calls.size() - refused.size());
   }
 
-  @Test
-  void largeRequestsWaitWhileTheMemoryIsFullAndSmallOnesDoNot() throws IOException {
-    memory.hold(3L * SHARE);
-    Socket large = connect();
-    Socket small = connect();
-    send(large, LARGE);
-    await().atMost(LONG).until(pacer::isPacing);
-
-    for (int sent = 1; sent <= 20; sent++) {
-      send(small, 1000);
-      long expected = sent * 1000L;
-      await().atMost(LONG).until(() -> arrived(small) == expected);
-    }
-    assertThat(arrived(large)).isPositive().isLessThan(LARGE);
-
-    memory.hold(-3L * SHARE);
-    await().atMost(LONG).until(() -> arrived(large) == LARGE);
-    await().atMost(LONG).until(() -> !pacer.isPacing());
+  private void serve(Duration patience) throws IOException {
+    serve(
+        patience,
+        (_, caller) -> {
+          served.incrementAndGet();
+          caller.onNext(SMALL);
+          caller.onCompleted();
+        });
   }
 
-  @Test
-  void largeRequestsAreReadInTurnWhileTheMemoryIsScarce() throws IOException {
-    memory.hold(SHARE + SHARE / 2);
-    List<Socket> many = new ArrayList<>();
-    for (int i = 0; i < 10; i++) {
-      many.add(connect());
-      send(many.getLast(), LARGE);
-    }
-
-    await().atMost(LONG).until(pacer::isPacing);
-    await().atMost(LONG).until(() -> many.stream().allMatch(one -> arrived(one) == LARGE));
+  private void serve(Duration patience, ServerCalls.UnaryMethod<BytesValue, BytesValue> put)
+      throws IOException {
+    server =
+        new GrpcTransport(
+            TransportOptions.of("127.0.0.1:0", 7, 1),
+            PeerSecurity.of(NodeTls.OFF),
+            memory,
+            patience);
+    server.registerDirect(
+        RemoteAddressInterceptor.around(
+            () ->
+                ServerServiceDefinition.builder("test.Large")
+                    .addMethod(PUT, ServerCalls.asyncUnaryCall(put))
+                    .build()));
   }
 
-  @Test
-  void peersAreNeverHeldBack() throws IOException {
-    memory.hold(3L * SHARE);
-    Socket peer = connect();
-    send(peer, 1);
-    await().atMost(LONG).until(() -> arrived(peer) == 1);
-    pacer.exempt(peer.getLocalSocketAddress());
-
-    send(peer, LARGE);
-
-    await().atMost(LONG).until(() -> arrived(peer) == 1 + LARGE);
-    assertThat(pacer.isPacing()).isFalse();
+  private ManagedChannel connect() {
+    channels.add(
+        NettyChannelBuilder.forTarget(server.address()).usePlaintext().disableRetry().build());
+    return channels.getLast();
   }
 
-  @Test
-  void connectionThatEndsWhileItWaitsGivesItsTurnToOthers() throws IOException {
-    memory.hold(3L * SHARE);
-    for (int i = 0; i < 8; i++) {
-      Socket gone = connect();
-      send(gone, LARGE);
-      await().atMost(LONG).until(() -> arrived(gone) > 0 && pacer.isPacing());
-      gone.close();
-    }
-    Socket large = connect();
-    send(large, LARGE);
-
-    memory.hold(-2L * SHARE);
-
-    await().atMost(LONG).until(() -> arrived(large) == LARGE);
+  private static CompletableFuture<Status> put(ManagedChannel channel, BytesValue value) {
+    CompletableFuture<Status> end = new CompletableFuture<>();
+    ClientCall<BytesValue, BytesValue> call = channel.newCall(PUT, CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
+    call.request(1);
+    call.sendMessage(value);
+    call.halfClose();
+    return end;
   }
 }

@@ -77,6 +77,17 @@ final class SessionMemoryTest {
     assertThat(memory.held()).isZero();
   }
 
+  @Test
+  void aLargeResultIsNotKeptWhenOthersHaveTakenAllRoomMeanwhile() {
+    call.meanwhile = () -> call.ready = call.answered.isEmpty();
+    memory.process(3 * memory.limit());
+
+    session.onNext(get(1));
+
+    assertThat(call.answered).containsExactly(1L);
+    assertThat(memory.held()).isLessThan(VALUE_BYTES / 10);
+  }
+
   private static SessionRequest get(long id) {
     Get get = Get.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
     return SessionRequest.newBuilder()
