@@ -52,6 +52,10 @@ final class KeyWatches implements AutoCloseable {
   /// What an event takes besides keys and values.
   private static final int EVENT_BYTES = 64;
 
+  /// gRPC does not tell whether the last bytes that it took have left, so the budget cannot count
+  /// them. A new watch may have this many, divided by the number of watches.
+  private static final int UNCOUNTED_BYTES = 2 << 20;
+
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   private final int mostPerConnection;
@@ -96,6 +100,7 @@ final class KeyWatches implements AutoCloseable {
     if (!(caller instanceof ServerCallStreamObserver<R> call)) {
       throw new IllegalArgumentException("not a server's call: " + caller);
     }
+    call.setOnReadyThreshold(Math.clamp(UNCOUNTED_BYTES / (open.size() + 1), 1 << 10, 32 << 10));
     SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     EventStream<R> stream =
         new EventStream<>(call, format, budget, origin, ended -> remove(ended, origin));

@@ -18,7 +18,8 @@ final class KeyList {
 
   private KeyList() {}
 
-  static JsonObject json(AsyncClient client, HttpQuery query) {
+  /// One list at a time: however many browsers ask, one page of whole values is in memory.
+  static synchronized JsonObject json(AsyncClient client, HttpQuery query) {
     int limit = Math.clamp(Integer.parseInt(query.parameter("limit")), 1, MOST);
     Scan scan = Scan.prefix(query.parameter("prefix")).limit(limit).policy(ReadPolicy.EVENTUAL);
     Page page;
