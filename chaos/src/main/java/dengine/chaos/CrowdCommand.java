@@ -12,6 +12,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,9 +52,17 @@ final class CrowdCommand implements Callable<Integer> {
   @Option(names = "--heap", paramLabel = "MIB", description = "Heap of each node.")
   int heap = 256;
 
+  @Option(
+      names = "--lie",
+      description = "Plant a fault: a quota beyond the heap. The run must fail.")
+  boolean lie;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties().withoutProxies();
+    if (lie) {
+      setup = setup.withSettings("[limits]\nmax_data_size = \"" + 2 * heap + "MiB\"\n");
+    }
     System.out.println("crowd: data and logs in " + setup.directory());
     try (ProcessCluster cluster = ProcessCluster.start(setup.withJvmOptions("-Xmx" + heap + "m"));
         GrpcClient polite = GrpcClient.builder(cluster.endpoints()).connect()) {
@@ -61,7 +70,13 @@ final class CrowdCommand implements Callable<Integer> {
       measure(polite, ALONE_SECONDS, new ArrayList<>()); // the first calls are compiled
       Histogram alone = measure(polite, ALONE_SECONDS, new ArrayList<>());
       List<String> failures = new ArrayList<>();
-      fillAndFree(polite.withDeadline(PATIENCE), failures);
+      try {
+        fillAndFree(polite.withDeadline(Duration.ofSeconds(30)), failures);
+      } catch (DEngineException failed) {
+        failures.add(failed.toString());
+        failures.addAll(cluster.deaths());
+        return report(alone, alone, 0, 0, failures);
+      }
       long term = term(polite);
       Process crowd = begin(cluster.endpoints(), setup.directory().resolve("crowd.log"));
       long stored;
@@ -77,6 +92,7 @@ final class CrowdCommand implements Callable<Integer> {
         crowd.destroyForcibly();
       }
       failures.addAll(cluster.deaths());
+      failures.addAll(withoutMemory(setup));
       return report(alone, beside, stored, term(polite) - term, failures);
     }
   }
@@ -105,6 +121,18 @@ final class CrowdCommand implements Callable<Integer> {
         .until(() -> client.put(Bytes.of("room"), value) > 0);
   }
 
+  /// A node survives the end of its network buffers, but its connections do not.
+  private static List<String> withoutMemory(ProcessCluster.Setup setup) throws IOException {
+    List<String> found = new ArrayList<>();
+    for (int node = 1; node <= setup.size(); node++) {
+      Path log = setup.directory().resolve("node-" + node + ".log");
+      if (Files.readString(log, StandardCharsets.ISO_8859_1).contains("MemoryError")) {
+        found.add("node " + node + " ran out of memory, see " + log);
+      }
+    }
+    return found;
+  }
+
   private Process begin(String endpoints, Path log) throws IOException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     return new ProcessBuilder(
@@ -115,6 +143,7 @@ final class CrowdCommand implements Callable<Integer> {
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-Xmx4g",
+            "-XX:TieredStopAtLevel=1",
             "-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file"),
             "-cp",
             System.getProperty("java.class.path"),
