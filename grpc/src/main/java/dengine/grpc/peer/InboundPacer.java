@@ -8,10 +8,12 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -38,6 +40,10 @@ final class InboundPacer {
   /// What a waiting connection keeps of what was read: a frame, and the beginning of the next.
   private static final int WAITING_BYTES = 48 << 10;
 
+  /// So many are read at a time in any case: one that never pauses must not keep all others
+  // waiting.
+  private static final int LEAST_TURNS = 4;
+
   private static final long TICK_MILLIS = 3;
   private static final int CHECKS_PER_PATIENCE = 10;
 
@@ -48,7 +54,10 @@ final class InboundPacer {
 
   private final SequencedSet<PacedConnection> waiting = new LinkedHashSet<>();
 
-  /// The sum of the claims of the connections that do not wait.
+  /// The connections that have claims and do not wait.
+  private final Set<PacedConnection> turns = new HashSet<>();
+
+  /// The sum of their claims.
   private long reserved;
 
   private boolean ticking;
@@ -168,14 +177,27 @@ final class InboundPacer {
     }
     connection.claimed += bytes;
     if (!waiting.contains(connection)) {
-      reserved += bytes;
+      reserve(connection, bytes);
+    }
+  }
+
+  private void reserve(PacedConnection connection, long bytes) {
+    reserved += bytes;
+    if (connection.claimed > 0) {
+      turns.add(connection);
+    } else {
+      turns.remove(connection);
     }
   }
 
   /// What has arrived moves to the heap, so no more is let in than that can take. The rest of the
   /// room is for the further requests of those whose turn it is.
   private boolean hasRoom(ByteBufAllocator allocator) {
-    return reserved < Math.min(memory.limit(), memory.mostArriving()) / 2
+    long most =
+        turns.size() < LEAST_TURNS
+            ? memory.mostArriving()
+            : Math.min(memory.limit(), memory.mostArriving()) / 2;
+    return reserved < most
         && !memory.isFull()
         && (reserved == 0 || !memory.lacksBuffers(allocator));
   }
@@ -199,19 +221,19 @@ final class InboundPacer {
 
   private void admit(PacedConnection connection) {
     waiting.remove(connection);
-    reserved += connection.claimed;
+    reserve(connection, connection.claimed);
     connection.progressAt = System.nanoTime();
     connection.resume();
   }
 
   /// Frees the memory of clients that have stopped in the middle, if others need it.
   private synchronized void check() {
-    if (waiting.isEmpty() && !memory.isScarce()) {
+    if (!memory.takeShortage() && waiting.isEmpty()) {
       return;
     }
     long overdue = System.nanoTime() - patienceNanos;
     for (PacedConnection connection : connections.values()) {
-      if (memory.isUnreadSince(connection.address(), overdue)) {
+      if (memory.isOverdue(connection.address(), patienceNanos)) {
         drop(connection, "read its answers");
       } else if (!waiting.contains(connection)) {
         if (connection.claimed > 0 && connection.progressAt - overdue < 0 && !waiting.isEmpty()) {

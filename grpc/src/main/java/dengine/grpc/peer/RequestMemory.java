@@ -6,6 +6,8 @@ import io.netty.util.internal.PlatformDependent;
 import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,7 @@ public final class RequestMemory {
 
   private static final int PART_OF_BUFFERS = 4;
 
+  private static final int SLOWEST_BYTES = 8 << 20;
   private static final int LITTLE_OWN = 16 << 10;
   private static final int LITTLE_MORE = 64 << 10;
 
@@ -32,6 +35,8 @@ public final class RequestMemory {
   private final AtomicLong held = new AtomicLong();
   private final AtomicLong processed = new AtomicLong();
   private final Map<@Nullable SocketAddress, Unread> unread = new HashMap<>();
+  private final AtomicBoolean shortage = new AtomicBoolean();
+  private final Semaphore spareWrites = new Semaphore(2);
   private final long mostHeld;
   private final long mostBuffered;
   private volatile long countedAt = System.nanoTime() - VALID_NANOS;
@@ -73,17 +78,32 @@ public final class RequestMemory {
   /// less each may have. A client that asks for little at a time is always served: those that do
   /// not read their answers must not keep it from the others.
   public boolean hasRoomBeside(long own, long more) {
-    return own < mostHeld - processed.get() || (own < LITTLE_OWN && more <= LITTLE_MORE);
+    boolean room = own < mostHeld - processed.get() || (own < LITTLE_OWN && more <= LITTLE_MORE);
+    if (!room && own < LITTLE_OWN) {
+      shortage.set(true);
+    }
+    return room;
   }
 
-  /// Whether nothing more may arrive until some of what is here is done.
+  /// Takes one of a few places for writes that found no room: answers can keep the memory for long,
+  /// while a write ends by itself. [#spareWriteEnded] gives it back.
+  public boolean takeSpareWrite() {
+    return spareWrites.tryAcquire();
+  }
+
+  /// Gives back what [#takeSpareWrite] took.
+  public void spareWriteEnded() {
+    spareWrites.release();
+  }
+
+  /// Whether nothing more may arrive until some of what waits here has started.
   boolean isFull() {
-    return held.get() > 2 * mostHeld;
+    return held.get() - processed.get() > mostHeld;
   }
 
-  /// Whether large calls find no room.
-  boolean isScarce() {
-    return processed.get() >= mostHeld;
+  /// Whether a client that had nothing yet has found no room since this was last asked.
+  boolean takeShortage() {
+    return shortage.getAndSet(false);
   }
 
   /// Whether results are so far beyond what was expected of them that no large one may be kept.
@@ -116,11 +136,14 @@ public final class RequestMemory {
     }
   }
 
-  /// Whether answers wait for this connection, and its client has read none since that time.
-  boolean isUnreadSince(SocketAddress connection, long nanos) {
+  /// Whether answers wait for this connection, and its client has read none for too long.
+  ///
+  /// @param nanos what it gets for each [#SLOWEST_BYTES]
+  boolean isOverdue(SocketAddress connection, long nanos) {
     synchronized (unread) {
       Unread answers = unread.get(connection);
-      return answers != null && answers.since - nanos < 0;
+      return answers != null
+          && System.nanoTime() - answers.since > nanos * Math.ceilDiv(answers.bytes, SLOWEST_BYTES);
     }
   }
 

@@ -28,6 +28,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,10 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   private final AtomicLong unread = new AtomicLong();
 
   private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
+
+  /// The write under way that has a spare place of the memory, if one has.
+  private final AtomicReference<@Nullable Command> spare = new AtomicReference<>();
+
   private volatile boolean runDue;
 
   private final ServerCallStreamObserver<SessionResponse> call;
@@ -248,10 +253,13 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     }
   }
 
-  private boolean mayStart(long charge) {
+  private boolean isWithinOwnBounds() {
     return inFlight < options.maxInFlight()
-        && inFlightBytes + completedBytes.get() < options.maxInFlightBytes()
-        && memory.hasRoomBeside(processed.get(), charge);
+        && inFlightBytes + completedBytes.get() < options.maxInFlightBytes();
+  }
+
+  private static boolean isRead(Command command) {
+    return command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
   }
 
   private long charge(Command command) {
@@ -277,15 +285,29 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   }
 
   private void startWaiting() {
-    while (!waiting.isEmpty() && mayStart(charge(waiting.element()))) {
-      Command command = waiting.remove();
-      waitingBytes -= command.getSerializedSize();
+    while (!waiting.isEmpty() && isWithinOwnBounds()) {
+      Command command = waiting.element();
       long charge = charge(command);
+      boolean room = memory.hasRoomBeside(processed.get(), charge);
+      // What waits behind a read keeps the requests of other clients from being read.
+      boolean inTheWay = !room && isRead(command) && inFlight == 0 && waitingBytes > RESPONSE_BYTES;
+      if (!room && !inTheWay && (isRead(command) || inFlight > 0 || !memory.takeSpareWrite())) {
+        return;
+      }
+      waiting.remove();
+      waitingBytes -= command.getSerializedSize();
       inFlight++;
       inFlightBytes += charge;
       hold(charge - command.getSerializedSize());
       process(charge);
-      start(command, charge);
+      if (inTheWay) {
+        fail(command, charge, UnreadAnswers.refusal(true, charge, processed.get(), memory));
+      } else {
+        if (!room) {
+          spare.set(command);
+        }
+        start(command, charge);
+      }
     }
   }
 
@@ -397,12 +419,15 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
     @Override
     public void accept(@Nullable T value, @Nullable Throwable problem) {
+      if (spare.get() != null && spare.compareAndSet(command, null)) {
+        memory.spareWriteEnded();
+      }
       result = value;
       failure = problem;
       size = ResultSize.of(value);
       // A thousand sessions may each have expected a small result.
       if (size > charge + SURPRISE_BYTES && memory.isOverdrawn()) {
-        failure = UnreadAnswers.refusal(isRead(), size, processed.get(), memory);
+        failure = UnreadAnswers.refusal(isRead(command), size, processed.get(), memory);
         result = null;
         dropped = size;
         size = 0;
@@ -413,10 +438,6 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       // Adding it to the queue publishes the fields.
       completed.add(this);
       requestRun();
-    }
-
-    private boolean isRead() {
-      return command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
     }
 
     Reply reply() {

@@ -102,7 +102,7 @@ final class InboundPacerTest {
     server.serveHttp(ChannelInboundHandlerAdapter::new);
     try (Socket stopped = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       memory.hold(3 * MIB);
-      String half = "POST / HTTP/1.1\r\nContent-Length: 1000000\r\n\r\n" + "x".repeat(20_000);
+      String half = "POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n" + "x".repeat(20_000);
       stopped.getOutputStream().write(half.getBytes(US_ASCII));
       await().atMost(LONG).until(server::isPacing);
       memory.hold(-3 * MIB);
@@ -119,7 +119,12 @@ final class InboundPacerTest {
         Duration.ofMillis(200),
         (_, _) -> memory.countUnread(RemoteAddressInterceptor.ofThisCall(), MIB));
 
-    assertThat(put(connect(), SMALL).get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    CompletableFuture<Status> unread = put(connect(), SMALL);
+
+    // Another client asks for room.
+    await().atMost(LONG).until(() -> !memory.hasRoomBeside(0, MIB) && unread.isDone());
+
+    assertThat(unread.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test

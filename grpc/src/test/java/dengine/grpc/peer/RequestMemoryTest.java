@@ -2,7 +2,6 @@ package dengine.grpc.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.UnpooledByteBufAllocator;
 import org.junit.jupiter.api.Test;
 
 final class RequestMemoryTest {
@@ -27,13 +26,12 @@ final class RequestMemoryTest {
   }
 
   @Test
-  void itIsScarceBeforeItIsFull() {
-    memory.hold(3 << 19);
-    assertThat(memory.isScarce(UnpooledByteBufAllocator.DEFAULT)).isTrue();
+  void itIsFullOfWhatWaitsToStartAndNotOfAnswers() {
+    memory.countUnread(null, 3 << 20);
     assertThat(memory.isFull()).isFalse();
-    memory.hold(1 << 20);
+    memory.hold(3 << 19);
     assertThat(memory.isFull()).isTrue();
-    memory.hold(-memory.held());
-    assertThat(memory.isScarce(UnpooledByteBufAllocator.DEFAULT)).isFalse();
+    memory.process(1 << 20);
+    assertThat(memory.isFull()).isFalse();
   }
 }

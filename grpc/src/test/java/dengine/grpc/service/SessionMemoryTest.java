@@ -11,6 +11,7 @@ import dengine.grpc.fake.FakeStore;
 import dengine.grpc.peer.RequestMemory;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Get;
+import dengine.proto.v1.Put;
 import dengine.proto.v1.SessionRequest;
 import dengine.proto.v1.Welcome;
 import java.util.concurrent.CompletableFuture;
@@ -86,6 +87,25 @@ final class SessionMemoryTest {
 
     assertThat(call.answered).containsExactly(1L);
     assertThat(memory.held()).isLessThan(VALUE_BYTES / 10);
+  }
+
+  @Test
+  void largeWritesGoOnWhileAnswersOfOthersTakeAllRoom() {
+    memory.process(memory.limit());
+    Put put =
+        Put.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
+            .build();
+
+    for (int id = 1; id <= 5; id++) {
+      session.onNext(
+          SessionRequest.newBuilder()
+              .addCommands(Command.newBuilder().setId(id).setPut(put))
+              .build());
+    }
+
+    assertThat(call.answered).hasSize(5);
   }
 
   private static SessionRequest get(long id) {
