@@ -138,7 +138,7 @@ final class CrowdCommand implements Callable<Integer> {
     return new ProcessBuilder(
             "nice",
             "-n",
-            "15",
+            "5",
             java,
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",

@@ -7,6 +7,7 @@ import dengine.api.Scan;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.client.GrpcClient;
+import dengine.client.connection.NettyLoop;
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.RaftClientServiceGrpc;
 import io.grpc.CallOptions;
@@ -21,6 +22,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /// Greedy clients, as a process of its own: together they have a thousand of the largest values
 /// under way, some scan them all, and neither watches nor the answers to unary reads are read.
@@ -35,6 +37,7 @@ public final class CrowdMain {
   private static final int WRITES = 1000;
   private static final int UNREAD_ANSWERS = 1000;
   private static final int WATCHES_AT_ONCE = 50;
+  private static final int THREADS = 4;
   private static final int SCANNERS = 20;
   private static final int PAUSE_MILLIS = 100;
   private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -71,10 +74,15 @@ public final class CrowdMain {
   }
 
   private void begin(String endpoints, int size, int watched) {
+    // A thread for each would take the processors from the nodes, however low its priority.
+    List<NettyLoop> loops =
+        Stream.generate(() -> new NettyLoop(DEADLINE, null, "")).limit(THREADS).toList();
     for (int i = 0; i < size; i++) {
-      clients.add(GrpcClient.builder(endpoints).deadline(DEADLINE).connect());
+      clients.add(
+          GrpcClient.builder(endpoints).loop(loops.get(i % THREADS)).deadline(DEADLINE).connect());
+      // One at a time: this process would miss its own deadlines if all clients connected at once.
+      clients.getLast().put("connected", "");
     }
-    // A few at a time: this process would miss its own deadlines if all clients connected at once.
     List<CompletableFuture<Watch>> begun = new ArrayList<>();
     for (int i = 0; i < watched; i++) {
       begun.add(client(i).async().watchPrefix(Bytes.of(FOLDER), WatchOptions.DEFAULT));
