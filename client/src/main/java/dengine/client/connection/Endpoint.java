@@ -109,10 +109,31 @@ final class Endpoint implements SessionStream.Owner {
     SessionStream fresh = new SessionStream(address, options, loop, this);
     session = fresh;
     lastSession = fresh;
+    startTicks(fresh);
+    fresh.open(attempts++);
+  }
+
+  /// Looks after the session while something is expected of it. An idle client does not wake up.
+  private void startTicks(SessionStream watched) {
+    watched.ticksBegin();
     ticks =
         loop.scheduleAtFixedRate(
-            () -> fresh.tick(!inFlight.isEmpty() || !outgoing.isEmpty()), TICK_NANOS);
-    fresh.open(attempts++);
+            () -> {
+              boolean owes = !inFlight.isEmpty() || !outgoing.isEmpty();
+              watched.tick(owes);
+              if (!owes && watched.isIdle()) {
+                stopTicks();
+              }
+            },
+            TICK_NANOS);
+  }
+
+  private void stopTicks() {
+    Future<?> running = ticks;
+    if (running != null) {
+      running.cancel(false);
+      ticks = null;
+    }
   }
 
   /// Why the last connection ended; empty if none did.
@@ -163,6 +184,9 @@ final class Endpoint implements SessionStream.Owner {
 
   /// Queues a call for the next [#flush].
   void send(PendingCall<?> call) {
+    if (ticks == null && session != null) {
+      startTicks(session);
+    }
     outgoing.add(call);
   }
 
@@ -262,11 +286,7 @@ final class Endpoint implements SessionStream.Owner {
       waiting.cancel(false);
       retry = null;
     }
-    Future<?> ticking = ticks;
-    if (ticking != null) {
-      ticking.cancel(false);
-      ticks = null;
-    }
+    stopTicks();
     SessionStream present = session;
     if (present != null) {
       session = null;

@@ -99,7 +99,6 @@ final class SessionStream {
   /// @param attempt number of the attempt
   void open(int attempt) {
     heardAt = loop.nanoTime();
-    tickedAt = heardAt;
     loop.dial(
         address,
         attempt,
@@ -198,6 +197,16 @@ final class SessionStream {
     } else if (now - askedAt > options.suspicion().toNanos()) {
       owner.silent(this);
     }
+  }
+
+  /// The time since the last tick was no stall.
+  void ticksBegin() {
+    tickedAt = loop.nanoTime();
+  }
+
+  /// Whether nothing is expected of the server, as of the last tick.
+  boolean isIdle() {
+    return welcomed && !closed && !owing && askedAt == 0;
   }
 
   private void ping() {
