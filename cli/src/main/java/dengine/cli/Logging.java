@@ -48,6 +48,11 @@ public final class Logging extends ContextAwareBase implements Configurator {
   static void platform() {
     System.setProperty("java.util.logging.SimpleFormatter.format", PLATFORM_PATTERN);
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
+    for (var handler : java.util.logging.Logger.getLogger("").getHandlers()) {
+      // gRPC prints a stack trace for each answer that was on its way when its connection ended.
+      handler.setFilter(
+          line -> !String.valueOf(line.getThrown()).contains("Stream closed before write"));
+    }
   }
 
   /// Writes the lines of the logger `dengine.audit` to a file of their own.
@@ -109,6 +114,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     // From libraries only log warnings and errors.
     context.getLogger("io.netty").setLevel(Level.WARN);
     context.getLogger("io.grpc").setLevel(Level.WARN);
+    // Where there is only loopback it warns that the ids of channels are random.
+    context.getLogger("io.netty.util.internal.MacAddressUtil").setLevel(Level.ERROR);
     // Off, however much else is logged, until it has a file.
     context.getLogger("dengine.audit").setLevel(Level.OFF);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
