@@ -56,6 +56,11 @@ public record Limits(
   /// Most ranges that they look at, together: every node goes through each of them.
   public static final int MOST_RANGES = 128;
 
+  /// Most bytes that a transaction changes without having them in it: the values that it touches,
+  /// and the keys that it removes as ranges, each with 100 more. The same on all nodes, because it
+  /// is checked when the transaction is applied.
+  public static final int LARGEST_CHANGE = 64 << 20;
+
   /// Most bytes of keys and values in any response.
   public static final int LARGEST_RESPONSE = 56 << 20;
 

@@ -17,17 +17,26 @@ public final class PastVersions implements RecordVisitor {
   private final RecordVisitor visitor;
   private final NavigableMap<Bytes, Optional<Entry>> changed;
 
-  /// @param revision to read at. The present records must be pinned already
+  /// @param revision to read at
+  /// @param present revision of the records that are passed, which must be pinned already
   /// @param visitor gets the records of that revision
-  public PastVersions(VersionHistory history, KeyRange keys, long revision, RecordVisitor visitor) {
+  public PastVersions(
+      VersionHistory history, KeyRange keys, long revision, long present, RecordVisitor visitor) {
     this.history = history;
     this.revision = revision;
     this.visitor = visitor;
-    this.changed = history.find(keys, revision);
+    this.changed = history.find(keys, revision, present);
   }
 
   @Override
   public boolean visit(long create, long mod, Supplier<Entry> entry) {
+    if (changed.isEmpty()) {
+      return visitor.visit(create, mod, entry);
+    }
+    if (visitor.onlyCounts()) {
+      // No copy is needed: a record that is newer is among the changed ones, which follow.
+      return mod > revision || visitor.visit(create, mod, entry);
+    }
     Entry present = entry.get();
     while (!changed.isEmpty() && changed.firstKey().compareTo(present.key()) <= 0) {
       Map.Entry<Bytes, Optional<Entry>> next = changed.pollFirstEntry();

@@ -88,9 +88,7 @@ public final class RangeCollector implements RecordVisitor {
   @Override
   public boolean visit(long create, long mod, Supplier<Entry> entry) {
     count++;
-    if (query.content() == Content.COUNT
-        || !query.changed().include(create, mod)
-        || (inOrder && leftOut != null)) {
+    if (onlyCounts() || !query.changed().include(create, mod)) {
       return true;
     }
     Entry next = needsValue() ? entry.get() : withoutValue(entry.get());
@@ -108,21 +106,31 @@ public final class RangeCollector implements RecordVisitor {
       shorten(lastFirst);
     }
     if (bytes > mostBytes && entries.size() > 1) {
-      throw new InvalidRequestException(
-          "bytes of all entries in the range",
-          "more than " + mostBytes,
-          "0 to " + mostBytes + "; ask for fewer entries, or for keys only");
+      throw tooLarge();
     }
     return true;
+  }
+
+  @Override
+  public boolean onlyCounts() {
+    return query.content() == Content.COUNT || (inOrder && leftOut != null);
+  }
+
+  private InvalidRequestException tooLarge() {
+    return new InvalidRequestException(
+        "bytes of all entries in the range",
+        "more than " + mostBytes,
+        "0 to " + mostBytes + "; ask for fewer entries, or for keys only");
   }
 
   private boolean isFull() {
     return query.limit() > 0 && entries.size() >= query.limit();
   }
 
+  /// With a limit, smaller entries may yet take the places of those that have no room.
   private void shorten(PriorityQueue<Entry> lastFirst) {
     while ((query.limit() > 0 && lastFirst.size() > query.limit())
-        || (cutsOff && bytes > mostBytes)) {
+        || (bytes > mostBytes && (cutsOff || (query.limit() > 0 && lastFirst.size() > 1)))) {
       leftOut = lastFirst.remove();
       bytes -= bytesOf(leftOut);
     }
@@ -146,6 +154,9 @@ public final class RangeCollector implements RecordVisitor {
   ///
   /// @param revision the present one
   public RangeResult result(long revision) {
+    if (!cutsOff && leftOut != null && !isFull()) {
+      throw tooLarge();
+    }
     List<Entry> all = new ArrayList<>(entries);
     if (!inOrder) {
       all.sort(order);

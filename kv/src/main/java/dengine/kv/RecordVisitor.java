@@ -14,4 +14,9 @@ public interface RecordVisitor {
   /// @param entry makes a copy of it; only valid during the call
   /// @return whether to go on
   boolean visit(long create, long mod, Supplier<Entry> entry);
+
+  /// Whether it only counts the records from here on, so that their order does not matter.
+  default boolean onlyCounts() {
+    return false;
+  }
 }

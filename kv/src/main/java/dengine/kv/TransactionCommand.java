@@ -14,6 +14,7 @@ import dengine.api.RangeQuery.Order;
 import dengine.api.ReadPolicy;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
+import dengine.kv.lease.LeaseTable;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -109,10 +110,10 @@ public record TransactionCommand(Transaction transaction) {
 
   /// Does what is due.
   ///
-  /// @return a [dengine.api.TransactionResult], or a [dengine.api.NotFoundException]: then nothing
+  /// @return a [dengine.api.TransactionResult], or a [dengine.api.RejectedException]: then nothing
   ///     was done
-  public Object apply(long revision, Steps store) {
-    return new TransactionRun(store, revision).run(transaction);
+  public Object apply(long revision, Steps store, BatchWork work) {
+    return new TransactionRun(store, revision, work).run(transaction);
   }
 
   /// How much the state grows at most.
@@ -137,6 +138,8 @@ public record TransactionCommand(Transaction transaction) {
       growth +=
           switch (operation) {
             case Operation.Put put -> ofCommand.applyAsLong(command(put));
+            case Operation.Touch touch when Command.leaseOf(millis(touch.ttl())) != 0 ->
+                LeaseTable.bytesOf(touch.key().length());
             case Operation.Nested nested -> growth(nested.transaction(), ofCommand);
             default -> 0;
           };

@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Condition;
 import dengine.api.Condition.Counter;
 import dengine.api.Entry;
+import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.NotFoundException;
 import dengine.api.Operation;
@@ -21,7 +22,11 @@ import org.jspecify.annotations.Nullable;
 /// before it; so it is known what will be done, and whether it can be, before anything is.
 final class TransactionRun {
 
+  /// What a store keeps for a removed key until the batch ends, besides the key.
+  private static final int REMOVAL_BYTES = 100;
+
   private final TransactionCommand.Steps store;
+  private final BatchWork work;
   private final long revision;
 
   /// Whether the conditions of each transaction on the way are true.
@@ -33,17 +38,34 @@ final class TransactionRun {
   /// Bytes that queries have added to the answer.
   private long queried;
 
-  TransactionRun(TransactionCommand.Steps store, long revision) {
+  /// Bytes that count for [Limits#LARGEST_CHANGE].
+  private long changed;
+
+  TransactionRun(TransactionCommand.Steps store, long revision, BatchWork work) {
+    this.work = work;
     this.store = store;
     this.revision = revision;
   }
 
   /// Does what is due.
   ///
-  /// @return a [TransactionResult] or a [NotFoundException]
+  /// @return a [TransactionResult], or why nothing was done
   Object run(Transaction transaction) {
     NotFoundException missing = decide(transaction);
-    return missing == null ? apply(transaction) : missing;
+    if (missing != null) {
+      return missing;
+    }
+    if (changed > Limits.LARGEST_CHANGE) {
+      return new InvalidRequestException(
+          "bytes that one transaction removes or touches (a removed key counts "
+              + REMOVAL_BYTES
+              + " more than its length)",
+          "more than " + Limits.LARGEST_CHANGE,
+          "0 to " + Limits.LARGEST_CHANGE + "; do it in parts, such as by longer prefixes");
+    }
+    TransactionResult result = apply(transaction);
+    work.add(changed + queried);
+    return result;
   }
 
   private @Nullable NotFoundException decide(Transaction transaction) {
@@ -58,6 +80,10 @@ final class TransactionRun {
             }
             case Operation.Put put -> missingLease(TransactionCommand.millis(put.ttl()));
             case Operation.Touch touch -> missing(touch);
+            case Operation.DeleteRange range -> {
+              measure(range);
+              yield null;
+            }
             default -> null;
           };
       if (missing != null) {
@@ -69,9 +95,27 @@ final class TransactionRun {
 
   private @Nullable NotFoundException missing(Operation.Touch touch) {
     NotFoundException lease = missingLease(TransactionCommand.millis(touch.ttl()));
-    return lease == null && store.find(touch.key()) == null
-        ? NotFoundException.key(touch.key())
-        : lease;
+    if (lease != null) {
+      return lease;
+    }
+    Entry now = store.find(touch.key());
+    if (now == null) {
+      return NotFoundException.key(touch.key());
+    }
+    changed += now.value().length();
+    return null;
+  }
+
+  private void measure(Operation.DeleteRange range) {
+    if (!range.keys().isOneKey()) {
+      store.visit(
+          range.keys(),
+          false,
+          (_, _, entry) -> {
+            changed += REMOVAL_BYTES + entry.get().key().length();
+            return changed <= Limits.LARGEST_CHANGE;
+          });
+    }
   }
 
   private @Nullable NotFoundException missingLease(long ttlMillis) {
@@ -135,8 +179,7 @@ final class TransactionRun {
       switch (operation) {
         case Operation.Put put -> store.execute(TransactionCommand.command(put));
         case Operation.Delete(Bytes key) -> store.execute(new Command.Delete(key).encode());
-        case Operation.Get(Bytes key) ->
-            found.add(Optional.ofNullable(store.find(key)).map(Entry::keyValue));
+        case Operation.Get(Bytes key) -> found.add(get(key));
         case Operation.Query(RangeQuery query) -> ranges.add(read(query));
         case Operation.DeleteRange range -> removed.add(delete(range));
         case Operation.Touch touch -> touch(touch);
@@ -145,6 +188,12 @@ final class TransactionRun {
     }
     boolean succeeded = Boolean.TRUE.equals(decisions.get(transaction));
     return new TransactionResult(succeeded, revision, found, ranges, removed, nested);
+  }
+
+  private Optional<KeyValue> get(Bytes key) {
+    Optional<KeyValue> found = Optional.ofNullable(store.find(key)).map(Entry::keyValue);
+    found.ifPresent(record -> work.add(record.value().length()));
+    return found;
   }
 
   private RangeResult read(RangeQuery query) {

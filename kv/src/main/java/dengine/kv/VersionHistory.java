@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class VersionHistory {
 
   private static final int OVERHEAD_BYTES = 280;
+  private static final int MARK_DISTANCE = 256;
   private static final long OFF = Long.MAX_VALUE;
 
   /// How much a history keeps.
@@ -76,9 +77,11 @@ public final class VersionHistory {
   public static final class Change {
     private final Bytes key;
     private final long revision;
+    private final boolean hadKey;
     private volatile @Nullable Change next;
 
-    private Change(Bytes key, long revision) {
+    private Change(Bytes key, long revision, boolean hadKey) {
+      this.hadKey = hadKey;
       this.key = key;
       this.revision = revision;
     }
@@ -86,6 +89,11 @@ public final class VersionHistory {
     /// The key that was written or removed.
     public Bytes key() {
       return key;
+    }
+
+    /// Whether the key existed before.
+    public boolean hadKey() {
+      return hadKey;
     }
 
     /// When it was.
@@ -107,6 +115,9 @@ public final class VersionHistory {
   /// Cluster time of revisions at which expired keys were left: invisible, but not removed yet.
   private final ConcurrentSkipListMap<Long, Long> times = new ConcurrentSkipListMap<>();
 
+  /// Some of the changes by their revisions, to begin a search at.
+  private final ConcurrentSkipListMap<Long, Change> marks = new ConcurrentSkipListMap<>();
+
   /// In the order of the log. For the applying thread.
   private final ArrayDeque<Kept> order = new ArrayDeque<>();
 
@@ -127,7 +138,7 @@ public final class VersionHistory {
   private volatile long oldestChanges = OFF;
 
   /// A place in front of the oldest change that is kept, and the newest change.
-  private volatile Change first = new Change(Bytes.EMPTY, 0);
+  private volatile Change first = new Change(Bytes.EMPTY, 0, false);
 
   private volatile Change last = first;
   private volatile long published;
@@ -165,13 +176,11 @@ public final class VersionHistory {
     lastForgotten = revision;
   }
 
-  /// A batch ends, and is about to be published.
+  /// An entry is applied.
   ///
-  /// @param revision of its last entry
-  /// @param time of its last entry
-  /// @param nextDeadline the next one of a key; if it has passed, expired keys are left
-  public void end(long revision, long time, long nextDeadline) {
-    if (on && nextDeadline <= time) {
+  /// @param leavesExpired whether keys may be left that have expired by its time
+  public void end(long revision, long time, boolean leavesExpired) {
+    if (on && leavesExpired) {
       times.put(revision, time);
     }
   }
@@ -203,7 +212,10 @@ public final class VersionHistory {
     if (versions.putIfAbsent(place, new Version(before, deadline)) != null) {
       return; // changed twice at one revision, as when an expired key is written anew
     }
-    Change change = new Change(key, revision);
+    Change change = new Change(key, revision, before != null);
+    if (revision / MARK_DISTANCE != last.revision / MARK_DISTANCE) {
+      marks.put(revision, change);
+    }
     last.next = change;
     last = change;
     long size =
@@ -223,10 +235,15 @@ public final class VersionHistory {
     oldestChanges = Math.max(oldestChanges, oldest.place.end + 1);
     floor = Math.max(floor, oldest.place.end);
     versions.remove(oldest.place);
-    times.headMap(floor).clear();
+    if (!times.isEmpty()) {
+      times.headMap(floor).clear();
+    }
     bytes -= oldest.bytes;
     Change next = first.next;
     if (next != null) {
+      if (next.revision / MARK_DISTANCE != first.revision / MARK_DISTANCE) {
+        marks.remove(next.revision);
+      }
       first = next;
     }
   }
@@ -261,7 +278,8 @@ public final class VersionHistory {
   ///
   /// @throws CompactedException if changes after the revision may be missing
   public Change changeBefore(long revision) {
-    Change found = first;
+    Map.Entry<Long, Change> mark = marks.floorEntry(revision);
+    Change found = mark == null ? first : mark.getValue();
     for (Change next = found.next; next != null && next.revision <= revision; next = found.next) {
       found = next;
     }
@@ -290,10 +308,13 @@ public final class VersionHistory {
   /// Forgets what was before a revision, which itself can still be read, and its changes followed.
   /// For the applying thread.
   ///
-  /// Also switches the history on: where one node is asked for the past, those who lose that node
-  /// go on at another.
+  /// Revision 0 switches the history on instead: where one node is asked for the past, those who
+  /// lose that node go on at another.
   public void compact(long revision) {
-    switchOn();
+    if (revision == 0) {
+      switchOn();
+    }
+    lastForgotten = Math.max(lastForgotten, revision - 1);
     while (!order.isEmpty() && order.element().place.end < revision) {
       drop();
     }
@@ -310,11 +331,12 @@ public final class VersionHistory {
     oldestChanges = on ? revision + 1 : OFF;
     floor = on ? revision : OFF;
     versions.clear();
+    marks.clear();
     times.clear();
     times.put(revision, time);
     order.clear();
     bytes = 0;
-    first = new Change(Bytes.EMPTY, revision);
+    first = new Change(Bytes.EMPTY, revision, false);
     last = first;
     generation++;
     published(revision);
@@ -361,8 +383,8 @@ public final class VersionHistory {
         : null;
   }
 
-  /// The same for all keys of a range that have changed since.
-  public NavigableMap<Bytes, Optional<Entry>> find(KeyRange keys, long revision) {
+  /// The same for all keys of a range that have changed since, up to a later revision.
+  public NavigableMap<Bytes, Optional<Entry>> find(KeyRange keys, long revision, long upTo) {
     TreeMap<Bytes, Optional<Entry>> found = new TreeMap<>();
     if (keys.to().isPresent() && keys.to().get().compareTo(keys.from()) <= 0) {
       return found;
@@ -375,7 +397,7 @@ public final class VersionHistory {
             : versions.subMap(from, new Place(keys.to().get(), 0));
     range.forEach(
         (place, before) -> {
-          if (place.end > revision) {
+          if (place.end > revision && place.end <= upTo) {
             found.putIfAbsent(place.key, before.at(time));
           }
         });

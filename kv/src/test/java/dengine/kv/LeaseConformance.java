@@ -113,7 +113,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
     TestBatch batch = new TestBatch(1);
     batch.add(
         new Command.Put(AccessRules.KEY, Bytes.wrap(RulesCodec.encode(AccessRules.NONE))).encode());
-    batch.add(new CompactCommand(1).encode());
+    batch.add(new CompactCommand(0).encode());
     batch.add(new Command.Put(A, ONE).encode());
     batch.add(new Command.Put(A, TWO).encode());
 
@@ -284,5 +284,63 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
     assertThat(applyTo(store, grant)).isInstanceOf(List.class);
     apply(leased(A, 1));
     assertThat(store.growth(leased(A, 1).encode())).as("nothing is added").isNotPositive();
+  }
+
+  @Test
+  void thePastHidesExpiredKeysWhereverBatchesEnded() {
+    KeyValueStore slow = open(new ExpiryBudget(1, 0, 1));
+    var _ = remember(slow);
+    TestBatch batch = new TestBatch(1);
+    for (int i = 0; i < 10; i++) {
+      batch.add(i < 5 ? new Command.Put(Bytes.of("k" + i), ONE, 5 - i).encode() : new byte[0]);
+    }
+
+    slow.apply(batch);
+
+    assertThat(slow.query(ALL.at(5)).count()).isEqualTo(5);
+    assertThat(slow.query(ALL.at(6)).count()).isZero();
+  }
+
+  @Test
+  void aPageOfThePastCountsWhatWasThereThen() {
+    var _ = remember(store);
+    for (String key : List.of("a", "b", "c", "d", "e", "f", "d", "dd")) {
+      TestBatch.apply(store, new Command.Put(Bytes.of(key), ONE));
+    }
+    TestBatch.apply(store, new Command.Delete(Bytes.of("e")));
+
+    assertThat(store.query(ALL.at(6).limit(1)).count()).isEqualTo(6);
+    assertThat(store.query(ALL.at(8).limit(1)).count()).isEqualTo(7);
+  }
+
+  @Test
+  void aCompactionSwitchesNoHistoryOnAndHoldsWhenOneBegins() {
+    store.keepHistory(new VersionHistory(VersionHistory.Bounds.DEFAULT));
+    for (int i = 0; i < 5; i++) {
+      applyTo(store, new CompactCommand(4).encode());
+    }
+    assertThat(store.history().isOn()).isFalse();
+
+    applyTo(store, new CompactCommand(0).encode());
+
+    assertThat(store.history().oldestChanges()).isEqualTo(4);
+  }
+
+  @Test
+  void aRangeThatIsTooLargeToRemoveAtOnceStaysWhole() {
+    TestBatch batch = new TestBatch(1);
+    String name = "k".repeat(60_000);
+    for (int i = 0; i <= Limits.LARGEST_CHANGE / name.length(); i++) {
+      batch.add(new Command.Put(Bytes.of(i + name), ONE).encode());
+    }
+    store.apply(batch);
+
+    Object all =
+        applyTo(
+            store,
+            new TransactionCommand(Transaction.of(Operation.delete(KeyRange.all()))).encode());
+
+    assertThat(String.valueOf(all)).contains("InvalidRequest", "in parts");
+    assertThat(store.footprint().keys()).isEqualTo(batch.size());
   }
 }

@@ -66,7 +66,8 @@ public abstract class NumberedConformance extends LeaseConformance {
       assertThat(write(each, 1, 0, put(ONE))).isEqualTo(first);
       assertThat(write(each, 2, 0, swap)).isEqualTo(second);
       assertThat(write(each, 3, 0, both)).isEqualTo(third);
-      assertThat(write(each, 4, 0, reading)).isEqualTo(new ForgottenReads(true, fourth.revision()));
+      assertThat(write(each, 4, 0, reading))
+          .isEqualTo(each.equals(store) ? fourth : new ForgottenReads(true, fourth.revision()));
       assertThat(version(each)).isEqualTo(2);
       assertThat(each.get(Bytes.of("y")).map(KeyValue::version)).contains(1L);
     }

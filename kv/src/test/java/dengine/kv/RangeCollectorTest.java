@@ -92,4 +92,16 @@ final class RangeCollectorTest {
 
     assertThat(result).isEqualTo(new RangeResult(5, Collections.emptyList(), 0, false));
   }
+
+  @Test
+  void largeEntriesThatAreNotInTheAnswerDoNotRefuseIt() {
+    RangeCollector last = new RangeCollector(ALL.reversed().limit(2), 300);
+    for (String key : List.of("0", "00", "000")) {
+      Entry large = new Entry(new KeyValue(Bytes.of(key), Bytes.of(new byte[200]), 1, 1, 1), 0);
+      assertThat(last.visit(1, 1, () -> large)).isTrue();
+    }
+    assertThatThrownBy(() -> last.result(1)).isInstanceOf(InvalidRequestException.class);
+
+    assertThat(keys(collect(last))).containsExactly("999", "998");
+  }
 }

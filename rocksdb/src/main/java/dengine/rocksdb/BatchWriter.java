@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
 import dengine.engine.spi.StateMachine.Batch;
+import dengine.kv.BatchWork;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.DistinctDeadlines;
@@ -68,6 +69,7 @@ final class BatchWriter {
       new PriorityQueue<>(Comparator.comparing(ExpiringKey::due));
 
   private final ExpiryBudget budget;
+  private final BatchWork work = new BatchWork();
 
   /// Null unless a transaction is being applied.
   private @Nullable DistinctDeadlines deadlinesOfTransaction;
@@ -114,16 +116,16 @@ final class BatchWriter {
     try {
       changes.begin(batch.index(0));
       history.begin(batch.index(0), latestTime);
-      int last = batch.size() - 1;
-      for (int i = 0; i <= last; i++) {
+      for (int i = 0; i < batch.size(); i++) {
         apply(batch, i);
+        work.applied(batch, i);
       }
+      int last = batch.size() - 1;
       AppliedPosition after =
           new AppliedPosition(
               owner, batch.index(last), batch.term(last), batch.time(last), keys, liveBytes);
       write(after);
       next = firstAfterwards();
-      history.end(after.revision(), after.time(), next.deadline());
       return after;
     } finally {
       if (storedDeadlines != null) {
@@ -149,6 +151,7 @@ final class BatchWriter {
     if (batch.isCommand(i)) {
       batch.complete(i, execute(batch.command(i), batch.index(i), time, someAreLeft));
     }
+    history.end(batch.index(i), time, someAreLeft);
   }
 
   private Object execute(byte[] encoded, long revision, long time, boolean someAreLeft) {
@@ -224,7 +227,7 @@ final class BatchWriter {
       return malformed.result(revision);
     }
     deadlinesOfTransaction = new DistinctDeadlines();
-    Object result = transaction.apply(revision, steps(revision, time, someAreLeft));
+    Object result = transaction.apply(revision, steps(revision, time, someAreLeft), work);
     deadlinesOfTransaction = null;
     return result;
   }

@@ -143,6 +143,18 @@ final class ReadSnapshot {
   ///
   /// @param time at which keys that have expired are left out
   void visit(KeyRange keys, long time, boolean values, RecordVisitor visitor) {
+    if (keys.isOneKey() && keys.from().length() > 0 && time == applied.time()) {
+      // An iterator would pass over all deleted keys that follow.
+      byte[] one = get(keys.from());
+      if (one != null) {
+        var _ =
+            visitor.visit(
+                RecordFormat.create(one, 0),
+                RecordFormat.mod(one, 0),
+                () -> RecordFormat.entry(keys.from(), one, values));
+      }
+      return;
+    }
     try (RocksIterator records = database.db.newIterator(reading)) {
       records.seek(RecordFormat.key(RangeCollector.from(keys)));
       for (; records.isValid() && RecordFormat.isKey(records.key()); records.next()) {

@@ -362,7 +362,8 @@ public final class RocksStore implements KeyValueStore {
             snapshot.visit(query.keys(), time, collector.needsValue(), collector);
           } else {
             history.require(at);
-            PastVersions past = new PastVersions(history, query.keys(), at, collector);
+            PastVersions past =
+                new PastVersions(history, query.keys(), at, snapshot.applied.revision(), collector);
             snapshot.visit(query.keys(), history.expiredUntil(at), collector.needsValue(), past);
             past.finish();
           }

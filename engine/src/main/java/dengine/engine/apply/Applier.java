@@ -242,23 +242,44 @@ public final class Applier {
     dropAt = Math.max(FEW_WAITING, 2 * waiting.size());
   }
 
+  /// Applies the entries in as many batches as the state machine asks for.
   private void applyNow(List<Entry> entries, List<PendingCall.Write> calls) {
-    AppliedBatch batch = new AppliedBatch(entries);
+    int done = 0;
+    int answered = 0;
+    while (done < entries.size() && !broken) {
+      AppliedBatch batch =
+          new AppliedBatch(done == 0 ? entries : entries.subList(done, entries.size()));
+      if (applyBatch(batch)) {
+        int first = answered;
+        while (answered < calls.size() && calls.get(answered).index() <= applied) {
+          answered++;
+        }
+        report(calls.subList(first, answered), batch);
+      }
+      done += batch.size();
+    }
+  }
+
+  private boolean applyBatch(AppliedBatch batch) {
     long start = clock.nanoTime();
     try {
       stateMachine.apply(batch);
       lastNanos = clock.nanoTime() - start;
     } catch (RuntimeException | Error failure) {
       broken = true;
-      String where = entries.getFirst() + ".." + entries.getLast();
+      String where = batch.entries.getFirst() + ".." + batch.entries.getLast();
       loop.fail(new IllegalStateException("the state machine failed in " + where, failure));
-      return;
+      return false;
     }
-    long last = entries.getLast().index();
-    state.advance(entries);
-    applied = last;
-    progress.applied(last, state.totalBytes());
+    state.advance(batch.entries);
+    applied = batch.entries.getLast().index();
+    progress.applied(applied, state.totalBytes());
     postNextDeadline();
+    return true;
+  }
+
+  private void report(List<PendingCall.Write> calls, AppliedBatch batch) {
+    long last = applied;
     if (calls.isEmpty()) {
       loop.post(new Event.Applied(last), mayRunLoop());
     } else {
@@ -339,7 +360,7 @@ public final class Applier {
   }
 
   private static final class AppliedBatch implements StateMachine.Batch {
-    private final List<Entry> entries;
+    private List<Entry> entries;
     private final @Nullable Object[] results;
 
     AppliedBatch(List<Entry> entries) {
@@ -380,6 +401,11 @@ public final class Applier {
     @Override
     public void complete(int i, Object result) {
       results[i] = result;
+    }
+
+    @Override
+    public void endAfter(int i) {
+      entries = entries.subList(0, i + 1);
     }
   }
 

@@ -37,7 +37,10 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
   }
 
   private final long deadline;
-  private final @Nullable Completion completion;
+
+  /// Null again once it was called. Whoever reads that has lost the race for the outcome anyway.
+  private @Nullable Completion completion;
+
   private boolean forAnyNode;
   private volatile @Nullable Object outcome;
   private volatile @Nullable Thread waiter;
@@ -103,12 +106,16 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
   }
 
   private void complete(Object result) {
-    if (!OUTCOME.compareAndSet(this, null, result)) {
+    Completion waiting = completion;
+    // The event loop keeps a call for a while after its end, and must not keep a large result with
+    // it.
+    if (!OUTCOME.compareAndSet(this, null, waiting == null ? result : Nothing.NOTHING)) {
       return;
     }
     ended();
-    if (completion != null) {
-      callBack(completion, result);
+    if (waiting != null) {
+      completion = null;
+      callBack(waiting, result);
       return;
     }
     Thread blocked = waiter;

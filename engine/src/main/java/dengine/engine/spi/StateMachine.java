@@ -172,5 +172,11 @@ public interface StateMachine extends AutoCloseable {
     /// Sets the result of the i-th entry, for the caller that proposed it on this node. Results are
     /// delivered after [StateMachine#apply] has returned.
     void complete(int i, Object result);
+
+    /// Asks to end the batch with the i-th entry, which was applied just now, because the results
+    // or
+    /// changes so far take much memory. If [#size] is `i + 1` afterwards, the others follow in the
+    /// next batch; otherwise they have to be applied now.
+    default void endAfter(int i) {}
   }
 }

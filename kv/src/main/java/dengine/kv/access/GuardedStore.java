@@ -121,10 +121,16 @@ public final class GuardedStore implements KeyValueStore {
       if (part.size > 0 && batch.isCommand(i) && endsLease(batch.command(i))) {
         // Which keys that removes depends on what comes before.
         inner.apply(part);
+        if (i >= batch.size()) {
+          return; // the store has ended the batch
+        }
         part = new Part(batch, i);
       }
       if (part.add(rules)) {
         inner.apply(part);
+        if (i >= batch.size()) {
+          return;
+        }
         changed();
         part = new Part(batch, i + 1);
       }
@@ -302,6 +308,12 @@ public final class GuardedStore implements KeyValueStore {
           asking != null && result instanceof List<?> leases
               ? leases.stream().map(one -> readable((LeaseStatus) one, asking)).toList()
               : result);
+    }
+
+    @Override
+    public void endAfter(int i) {
+      whole.endAfter(from + i);
+      size = Math.min(size, whole.size() - from);
     }
 
     private LeaseStatus readable(LeaseStatus lease, Caller asking) {

@@ -131,7 +131,7 @@ final class Answers {
     }
   }
 
-  private static boolean hasRead(TransactionResult result) {
+  static boolean hasRead(TransactionResult result) {
     return !result.found().isEmpty()
         || !result.ranges().isEmpty()
         || !result.removed().isEmpty()

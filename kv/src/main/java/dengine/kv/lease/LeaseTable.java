@@ -5,6 +5,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.NotFoundException;
+import dengine.api.TransactionResult;
 import dengine.kv.MalformedCommandException;
 import dengine.kv.encoding.EncodedCommand;
 import java.time.Duration;
@@ -165,6 +166,7 @@ public final class LeaseTable {
   /// The leases that have changed since [#takeChanges], for a store on disk.
   private final Set<Long> changes = new HashSet<>();
 
+  private final RecentReads reads = new RecentReads();
   private final boolean tracksChanges;
   private long digest;
 
@@ -322,9 +324,12 @@ public final class LeaseTable {
     }
     Object known = answers.find(write.number());
     if (known != null) {
-      return known;
+      return known instanceof ForgottenReads part ? reads.recall(part) : known;
     }
     Object answer = execute.apply(write.command());
+    if (answer instanceof TransactionResult result && Answers.hasRead(result)) {
+      reads.remember(result);
+    }
     digest -= answers.digest();
     answerBytes -= answers.bytes();
     answers.remember(write.number(), answer);

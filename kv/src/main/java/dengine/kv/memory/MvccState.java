@@ -192,7 +192,7 @@ public final class MvccState {
         visit(now, query, now.time(), collector.needsValue(), collector);
       } else {
         history.require(at);
-        PastVersions past = new PastVersions(history, query.keys(), at, collector);
+        PastVersions past = new PastVersions(history, query.keys(), at, now.revision(), collector);
         visit(now, query, history.expiredUntil(at), collector.needsValue(), past);
         past.finish();
       }

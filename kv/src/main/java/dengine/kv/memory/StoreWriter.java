@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
 import dengine.engine.spi.StateMachine.Batch;
+import dengine.kv.BatchWork;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.DistinctDeadlines;
@@ -49,6 +50,7 @@ final class StoreWriter {
   private final SlabCompactor compactor;
   private final long seed;
   private final ExpiryBudget budget;
+  private BatchWork work = new BatchWork();
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
   private final EncodedCommand command = new EncodedCommand();
@@ -111,8 +113,8 @@ final class StoreWriter {
     removed = 0;
     changes.begin(batch.index(0));
     history.begin(batch.index(0), latestTime);
-    int size = batch.size();
-    for (int i = 0; i < size; i++) {
+    work = new BatchWork();
+    for (int i = 0; i < batch.size(); i++) {
       long time = batch.time(i);
       leases.begin(batch.term(i), time);
       if (deadlines.earliest() <= time) {
@@ -125,9 +127,10 @@ final class StoreWriter {
       if (batch.isCommand(i)) {
         batch.complete(i, execute(batch.command(i), batch.index(i), time));
       }
+      history.end(batch.index(i), time, deadlines.earliest() <= time);
+      work.applied(batch, i);
     }
-    history.end(batch.index(size - 1), latestTime, deadlines.earliest());
-    return publish(batch.index(size - 1), latestTime);
+    return publish(batch.index(batch.size() - 1), latestTime);
   }
 
   /// Fills the empty store with the records of a snapshot.
@@ -276,7 +279,7 @@ final class StoreWriter {
       return malformed.result(revision);
     }
     deadlinesOfTransaction = new DistinctDeadlines();
-    Object result = transaction.apply(revision, steps(revision, time));
+    Object result = transaction.apply(revision, steps(revision, time), work);
     deadlinesOfTransaction = null;
     return result;
   }

@@ -1,0 +1,26 @@
+package dengine.kv;
+
+import dengine.engine.spi.StateMachine.Batch;
+
+/// The memory that the transactions of one batch take beyond their own bytes. A few bytes in the
+/// log can read, rewrite or remove megabytes, and all of that is kept until the batch ends.
+public final class BatchWork {
+
+  private static final int MOST_BYTES = 4 << 20;
+
+  private long bytes;
+
+  /// A batch that has done nothing yet.
+  public BatchWork() {}
+
+  void add(long more) {
+    bytes += more;
+  }
+
+  /// The i-th entry is applied. Ends the batch there if it has taken enough.
+  public void applied(Batch batch, int i) {
+    if (bytes > MOST_BYTES) {
+      batch.endAfter(i);
+    }
+  }
+}

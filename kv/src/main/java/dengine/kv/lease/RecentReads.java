@@ -1,0 +1,57 @@
+package dengine.kv.lease;
+
+import dengine.api.KeyValue;
+import dengine.api.RangeResult;
+import dengine.api.TransactionResult;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/// What the latest numbered transactions have read, for a client that lost the answer and sends one
+/// again. Every node computes the same results, so the next leader has them too. They are no part
+/// of the state: snapshots do not have them. For the applying thread.
+final class RecentReads {
+
+  private static final int MOST_BYTES = 4 << 20;
+
+  /// What the objects around a key and its value take.
+  private static final int PART_BYTES = 160;
+
+  private final SequencedMap<Long, TransactionResult> byRevision = new LinkedHashMap<>();
+  private long bytes;
+
+  void remember(TransactionResult result) {
+    long size = bytesOf(result);
+    if (size <= MOST_BYTES / 2) {
+      byRevision.put(result.revision(), result);
+      bytes += size;
+    }
+    while (bytes > MOST_BYTES) {
+      bytes -= bytesOf(byRevision.pollFirstEntry().getValue());
+    }
+  }
+
+  /// The whole result if it is still here; otherwise what is known of it.
+  Object recall(ForgottenReads known) {
+    TransactionResult result = byRevision.get(known.revision());
+    return result == null ? known : result;
+  }
+
+  private static long bytesOf(TransactionResult result) {
+    long size = PART_BYTES * (1L + result.removed().size() + result.ranges().size());
+    for (Optional<KeyValue> found : result.found()) {
+      size += found.isPresent() ? bytesOf(found.get()) : Long.BYTES;
+    }
+    for (RangeResult range : result.ranges()) {
+      size += range.entries().stream().mapToLong(entry -> bytesOf(entry.keyValue())).sum();
+    }
+    for (TransactionResult nested : result.nested()) {
+      size += bytesOf(nested);
+    }
+    return size;
+  }
+
+  private static long bytesOf(KeyValue record) {
+    return (long) PART_BYTES + record.key().length() + record.value().length();
+  }
+}
