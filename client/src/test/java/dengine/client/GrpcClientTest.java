@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -151,9 +152,16 @@ final class GrpcClientTest {
 
   @Test
   void aCallWaitsForAnElection() throws Exception {
+    FakeNode first = cluster.node(1);
+    AtomicInteger asked = new AtomicInteger();
+    first.behaviour =
+        command -> {
+          asked.incrementAndGet();
+          return first.serve(command);
+        };
     cluster.leader = 0;
     CompletableFuture<Long> write = client.async().put("k", "v");
-    await().until(() -> cluster.node(1).received.size() >= 2);
+    await().until(() -> asked.get() >= 2);
     assertThat(write).isNotDone();
 
     cluster.leader = 3;
@@ -216,7 +224,7 @@ final class GrpcClientTest {
   @Test
   void aDeadlineEndsEachKindOfCall() {
     FakeNode leader = cluster.node(1);
-    leader.behaviour = command -> Reply.newBuilder();
+    leader.behaviour = command -> command.hasLease() ? leader.serve(command) : Reply.newBuilder();
     cluster.leader = 1;
     var impatient = client.withDeadline(Duration.ofMillis(300));
 
@@ -284,7 +292,8 @@ final class GrpcClientTest {
 
   @Test
   void anInterruptedWaitEndsAndSaysWhatIsKnown() throws Exception {
-    cluster.node(1).behaviour = command -> Reply.newBuilder();
+    FakeNode leader = cluster.node(1);
+    leader.behaviour = command -> command.hasLease() ? leader.serve(command) : Reply.newBuilder();
     CompletableFuture<Throwable> outcome = new CompletableFuture<>();
     Thread caller =
         new Thread(

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,6 +138,26 @@ final class RefusalsTest {
           return Reply.newBuilder();
         };
     return arrived;
+  }
+
+  @Test
+  void theFirstWriteHasANumberAlthoughTheSessionMetAChangeOfTheLeader() throws Exception {
+    try (FakeCluster one = new FakeCluster(1);
+        GrpcClient narrow = GrpcClient.builder(one.endpoints()).maxInFlight(1, 1 << 20).connect()) {
+      FakeNode node = one.node(1);
+      AtomicInteger asked = new AtomicInteger();
+      Reply.Builder later =
+          FakeNode.refusal(ErrorCode.CLUSTER_UNAVAILABLE, ErrorMetadata.newBuilder());
+      node.behaviour =
+          command ->
+              !command.hasLease()
+                  ? node.serve(command)
+                  : asked.incrementAndGet() < 3 ? later : lease();
+
+      narrow.put("k", "v");
+
+      assertThat(node.received).anyMatch(command -> command.hasPut() && command.getNumber() == 1);
+    }
   }
 
   private static Reply.Builder lease() {

@@ -57,6 +57,9 @@ public final class CallDispatcher implements Endpoint.Owner {
   /// Calls that no server can take at present, or that wait for a retry.
   private final Deque<PendingCall<?>> waiting = new ArrayDeque<>();
 
+  /// Why the session has not begun yet, for the writes that wait for it.
+  private @Nullable RejectedException sessionRefusal;
+
   private @Nullable Future<?> retry;
   private long retryAt;
   private @Nullable Future<?> sweep;
@@ -68,7 +71,11 @@ public final class CallDispatcher implements Endpoint.Owner {
     this.loop = loop;
     this.routing = new LeaderRouting(options, loop, this);
     Duration every = options.discovery();
-    this.numbers = new WriteNumbers(loop, lease -> submit(lease, options.deadline()));
+    this.numbers =
+        new WriteNumbers(
+            loop,
+            lease -> enqueue(new PendingCall<>(lease, options.deadline(), loop.nanoTime())),
+            this::routeWaiting);
     this.discovery =
         new MemberDiscovery(
             routing, loop, every, () -> submit(ClientCommand.members(), options.deadline()));
@@ -78,6 +85,7 @@ public final class CallDispatcher implements Endpoint.Owner {
   /// Starts a call; any thread.
   public <T> CompletableFuture<T> submit(ClientCommand<T> command, Duration timeout) {
     PendingCall<T> call = new PendingCall<>(command, timeout, loop.nanoTime());
+    call.counted = true;
     int calls = pending.incrementAndGet();
     long bytes = pendingBytes.addAndGet(call.size);
     if (calls > options.maxInFlight()
@@ -85,6 +93,11 @@ public final class CallDispatcher implements Endpoint.Owner {
       fail(call, overloaded(calls, bytes));
       return call.result;
     }
+    return enqueue(call);
+  }
+
+  /// Starts a call whatever the limits say: writes that fill them may wait for it.
+  private <T> CompletableFuture<T> enqueue(PendingCall<T> call) {
     submitted.add(call);
     if (closing.get() || !schedule()) {
       // The loop may have ended. The side that takes the call from the queue ends it.
@@ -170,6 +183,9 @@ public final class CallDispatcher implements Endpoint.Owner {
     Optional<InvalidRequestException> refusal = endpoint.refusal(call);
     if (refusal.isPresent()) {
       fail(call, refusal.get());
+    } else if (options.numbered() && !options.unary() && numbers.holdsBack(call)) {
+      call.heldBack = true;
+      waiting.add(call);
     } else {
       endpoint.send(call);
     }
@@ -228,8 +244,15 @@ public final class CallDispatcher implements Endpoint.Owner {
 
   @Override
   public void replied(Endpoint endpoint, PendingCall<?> call, Reply reply) {
-    if (reply.getResultCase() == Reply.ResultCase.FAILURE) {
-      failed(endpoint, call, WireErrors.toException(reply.getFailure(), call.command.isWrite()));
+    DEngineException failure =
+        reply.hasFailure()
+            ? WireErrors.toException(reply.getFailure(), call.command.isWrite())
+            : null;
+    if (numbers.begins(call.command)) {
+      sessionRefusal = failure instanceof RejectedException refusal ? refusal : null;
+    }
+    if (failure != null) {
+      failed(endpoint, call, failure);
       return;
     }
     if (call.command.kind() != ClientCommand.Kind.ANY_READ && !call.spread) {
@@ -277,7 +300,7 @@ public final class CallDispatcher implements Endpoint.Owner {
         && !(failure instanceof QuotaExceededException)) {
       call.refused(refusal);
       tryLater(call, refusal.retryAfter());
-    } else if (numbers.begins(call.command)) {
+    } else if (numbers.begins(call.command) && numbers.givesUp(failure)) {
       // Such as by a cluster with members of an earlier release, which serves all else.
       fail(call, failure);
     } else if (failure instanceof ClusterUnavailableException refusal) {
@@ -305,9 +328,10 @@ public final class CallDispatcher implements Endpoint.Owner {
   private void refused(Endpoint endpoint, PendingCall<?> call, DEngineException failure) {
     if (!(failure instanceof RejectedException)) {
       routing.avoid(endpoint);
-      if (call.command.isWrite() && call.mayBeSentAgain()) {
+      if (call.command.isWrite() && call.mayBeSentAgain() && !call.mayHaveLostReads()) {
         call.sentBefore = true;
         call.refusals++;
+        call.unknownOutcomes++;
         tryLater(call, Duration.ZERO);
         return;
       }
@@ -418,6 +442,9 @@ public final class CallDispatcher implements Endpoint.Owner {
     for (int number = waiting.size(); number > 0; number--) {
       PendingCall<?> call = waiting.remove();
       if (call.deadline - now <= 0) {
+        if (sessionRefusal != null && call.heldBack && call.refusals == 0) {
+          call.refused(sessionRefusal);
+        }
         fail(call, call.expired(routing.connectionErrors()));
       } else {
         waiting.add(call);
@@ -443,8 +470,10 @@ public final class CallDispatcher implements Endpoint.Owner {
   /// Every call ends here, once, before its future completes.
   private void release(PendingCall<?> call) {
     call.ended = true;
-    pending.decrementAndGet();
-    pendingBytes.addAndGet(-call.size);
+    if (call.counted) {
+      pending.decrementAndGet();
+      pendingBytes.addAndGet(-call.size);
+    }
   }
 
   /// Fails the calls in progress, closes the connections and ends the loop. Any thread; a second

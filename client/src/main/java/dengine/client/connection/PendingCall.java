@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Created by the caller's thread, then owned by the client's event loop.
 final class PendingCall<T> {
 
+  private static final int MOST_UNKNOWN = 8;
+
   final ClientCommand<T> command;
   final CompletableFuture<T> result = new CompletableFuture<>();
 
@@ -31,6 +33,15 @@ final class PendingCall<T> {
 
   /// Number of refused attempts.
   int refusals;
+
+  /// Number of attempts that a server has answered with an unknown outcome.
+  int unknownOutcomes;
+
+  /// Whether it has had to wait for a session.
+  boolean heldBack;
+
+  /// Whether it counts for the limits of the client.
+  boolean counted;
 
   /// When it may be sent again, by [dengine.client.ClientLoop#nanoTime].
   long notBefore;
@@ -67,6 +78,12 @@ final class PendingCall<T> {
     return session != 0 || !command.isWrite() || command.isIdempotent();
   }
 
+  /// Whether another unknown outcome may mean that the cluster no longer knows what it has read.
+  boolean mayHaveLostReads() {
+    return unknownOutcomes >= MOST_UNKNOWN
+        && !TransactionCommand.readsNothing(command.message().getTransaction());
+  }
+
   void refused(RejectedException why) {
     refusals++;
     lastRefusal = why;
@@ -86,6 +103,12 @@ final class PendingCall<T> {
     RejectedException refusal = lastRefusal;
     if (refusal instanceof RateLimitedException) {
       return refusal;
+    }
+    if (refusal == null && heldBack) {
+      return new ClusterUnavailableException(
+          "the write was not sent: no majority of the nodes began this client's session"
+              + within
+              + (connectionErrors.isEmpty() ? "" : " (" + connectionErrors + ")"));
     }
     return refusal == null
         ? new ClusterUnavailableException(

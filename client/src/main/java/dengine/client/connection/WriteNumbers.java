@@ -1,10 +1,12 @@
 package dengine.client.connection;
 
+import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
-import dengine.proto.v1.Command;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// Numbers this client's writes, so that one whose answer was lost can be sent again and takes
 /// effect once. The cluster remembers the answers by a lease, the session, which each write renews.
 ///
-/// Writes go without a number until there is a session: it begins with the second write, so that a
-/// client for a single one costs the cluster nothing more. Owned by the client's event loop.
+/// Writes wait for the session. They go without numbers for a while if the cluster refuses one.
+/// Owned by the client's event loop.
 final class WriteNumbers {
 
   /// Longer than any client waits for an answer.
@@ -30,7 +32,13 @@ final class WriteNumbers {
   private static final int MOST = 4000;
 
   /// After a cluster has refused a session, such as one with members of an earlier release.
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /// Attempts to begin a session whose answers may be lost before it counts as refused.
+  private static final int MOST_ATTEMPTS = 5;
+
+  /// They take about a third of a second.
+  private static final int MOST_UNAVAILABLE = 12;
 
   private final ClientLoop loop;
   private final Function<ClientCommand<List<LeaseStatus>>, CompletableFuture<List<LeaseStatus>>>
@@ -42,7 +50,10 @@ final class WriteNumbers {
   private long session;
   private long last;
   private long answered;
-  private int writes;
+  private final Runnable whenSettled;
+  private int attempts;
+  private int unavailable;
+  private boolean refused;
 
   /// The command that begins a session; null unless one is under way.
   private @Nullable ClientCommand<List<LeaseStatus>> beginning;
@@ -50,9 +61,12 @@ final class WriteNumbers {
   private long notBefore;
 
   /// @param submit starts a call
+  /// @param whenSettled called when the writes that wait for a session may ask again
   WriteNumbers(
       ClientLoop loop,
-      Function<ClientCommand<List<LeaseStatus>>, CompletableFuture<List<LeaseStatus>>> submit) {
+      Function<ClientCommand<List<LeaseStatus>>, CompletableFuture<List<LeaseStatus>>> submit,
+      Runnable whenSettled) {
+    this.whenSettled = whenSettled;
     this.loop = loop;
     this.submit = submit;
     this.notBefore = loop.nanoTime();
@@ -63,16 +77,30 @@ final class WriteNumbers {
     return command.equals(beginning);
   }
 
+  /// Whether this answer ends an attempt to begin a session. A cluster is unavailable for a moment
+  /// while its leader changes, and for good while it has members that know no leases.
+  boolean givesUp(DEngineException failure) {
+    if (failure instanceof ClusterUnavailableException && ++unavailable < MOST_UNAVAILABLE) {
+      return false;
+    }
+    refused = failure instanceof RejectedException;
+    return true;
+  }
+
+  /// Whether a call has to wait for a session, which is begun then.
+  boolean holdsBack(PendingCall<?> call) {
+    if (session != 0 || !needsNumber(call) || loop.nanoTime() - notBefore < 0) {
+      return false;
+    }
+    if (beginning == null) {
+      begin();
+    }
+    return true;
+  }
+
   /// Gives a write its number before it is sent for the first time, if it can have one.
   void number(PendingCall<?> call) {
-    if (call.session != 0 || call.sentBefore || !isNumberable(call.command.message())) {
-      return;
-    }
-    writes++;
-    if (session == 0) {
-      if (writes > 1 && beginning == null && loop.nanoTime() - notBefore >= 0) {
-        begin();
-      }
+    if (session == 0 || !needsNumber(call)) {
       return;
     }
     forgetAnswered();
@@ -83,11 +111,9 @@ final class WriteNumbers {
     }
   }
 
-  /// What a transaction has read is not remembered, so only those that read nothing have numbers.
-  private static boolean isNumberable(Command command) {
-    return switch (command.getOperationCase()) {
-      case PUT, DELETE, COMPARE_AND_SWAP -> true;
-      case TRANSACTION -> TransactionCommand.readsNothing(command.getTransaction());
+  private static boolean needsNumber(PendingCall<?> call) {
+    return switch (call.command.message().getOperationCase()) {
+      case PUT, DELETE, COMPARE_AND_SWAP, TRANSACTION -> call.session == 0 && !call.sentBefore;
       default -> false;
     };
   }
@@ -102,7 +128,7 @@ final class WriteNumbers {
             .handle(
                 (leases, failure) -> {
                   try {
-                    loop.execute(() -> begun(leases));
+                    loop.execute(() -> begun(leases, failure));
                   } catch (RejectedExecutionException closed) {
                     // The client was closed meanwhile.
                   }
@@ -110,16 +136,24 @@ final class WriteNumbers {
                 });
   }
 
-  private void begun(@Nullable List<LeaseStatus> leases) {
+  private void begun(@Nullable List<LeaseStatus> leases, @Nullable Throwable failure) {
     beginning = null;
-    if (leases == null || leases.isEmpty()) {
+    boolean unanswered =
+        failure instanceof OutcomeUnknownException
+            || failure instanceof ClusterUnavailableException;
+    if (leases != null && !leases.isEmpty()) {
+      session = leases.get(0).id();
+      last = 0;
+      answered = 0;
+      attempts = 0;
+      unavailable = 0;
+      open.clear();
+    } else if (refused || !unanswered || ++attempts >= MOST_ATTEMPTS) {
       notBefore = loop.nanoTime() + PAUSE_NANOS;
-      return;
+      attempts = 0;
     }
-    session = leases.get(0).id();
-    last = 0;
-    answered = 0;
-    open.clear();
+    refused = false;
+    whenSettled.run();
   }
 
   private void forgetAnswered() {
@@ -143,11 +177,10 @@ final class WriteNumbers {
   /// The cluster has forgotten the session of a write, and did not apply the write.
   ///
   /// @return the error if an earlier attempt may have been applied; null if the write can go on
-  ///     without a number
+  ///     in another session
   @Nullable DEngineException sessionEnded(PendingCall<?> call) {
     if (call.session == session) {
       session = 0;
-      writes = 1;
     }
     call.session = 0;
     call.number = 0;

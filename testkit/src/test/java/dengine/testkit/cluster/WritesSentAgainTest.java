@@ -36,8 +36,6 @@ final class WritesSentAgainTest {
         Client client =
             GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(60)).connect();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      client.put("first", "1");
-      client.put("second", "1");
       AtomicBoolean over = new AtomicBoolean();
       List<Future<Integer>> writers = new ArrayList<>();
       for (int i = 0; i < WRITERS; i++) {
@@ -87,7 +85,8 @@ final class WritesSentAgainTest {
     int written = 0;
     while (!over.get()) {
       if (written % 3 == 0) {
-        assertThat(client.commit(Transaction.of(Operation.put(key, "t"))).succeeded()).isTrue();
+        var done = client.commit(Transaction.of(Operation.put(key, "t"), Operation.get(key)));
+        assertThat(done.found().getFirst().map(KeyValue::version)).contains(written + 1L);
       } else {
         client.put(key, "p");
       }
