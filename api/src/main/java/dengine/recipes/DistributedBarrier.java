@@ -1,6 +1,7 @@
 package dengine.recipes;
 
 import dengine.api.Client;
+import dengine.api.KeyValue;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import java.time.Duration;
@@ -65,7 +66,8 @@ public final class DistributedBarrier {
     for (; ; ) {
       // Watched first, so that no change is missed.
       try (Watch watch = client.watch(key)) {
-        if (client.get(key).isEmpty()) {
+        Optional<KeyValue> raised = client.get(key);
+        if (raised.isEmpty()) {
           return true;
         }
         for (boolean watching = true; watching; ) {
@@ -74,7 +76,9 @@ public final class DistributedBarrier {
             return false;
           }
           Optional<WatchEvent> event = watch.poll(left);
-          if (event.filter(e -> e instanceof WatchEvent.Delete).isPresent()) {
+          // The watch may be at a node that is behind, and tell of an earlier lowering.
+          if (event.orElse(null) instanceof WatchEvent.Delete lowered
+              && lowered.revision() > raised.get().modRevision()) {
             return true;
           }
           watching = event.filter(e -> e instanceof WatchEvent.Canceled).isEmpty();

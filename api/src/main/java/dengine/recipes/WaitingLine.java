@@ -77,9 +77,9 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
       for (; ; ) {
         if (!own.isOwned()) {
           own.giveUp();
-          own = join(value); // at the end: the others could not know that this one still waits
+          own = joinAgain(value).orElse(own);
         }
-        Optional<Ahead> ahead = lookAhead(own);
+        Optional<Ahead> ahead = own.isOwned() ? lookAhead(own) : Optional.empty();
         hasTurn = ahead.isPresent() && ahead.get().keys.size() < places && own.isOwned();
         if (hasTurn) {
           return Optional.of(own);
@@ -99,6 +99,16 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
 
   private OwnedKey join(Bytes value) {
     return OwnedKey.create(client, Bytes.of(prefix + UUID.randomUUID()), value, ttl);
+  }
+
+  /// At the end: the others could not know that this one still waits. Empty if it has to be later.
+  private Optional<OwnedKey> joinAgain(Bytes value) {
+    try {
+      return Optional.of(join(value));
+    } catch (RejectedException failure) {
+      refuseIfLasting(failure);
+      return Optional.empty();
+    }
   }
 
   /// Who came first, oldest first, as of a revision.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.KeyRange;
 import dengine.api.OutcomeUnknownException;
 import dengine.kv.watch.WatchLimits;
 import dengine.recipes.DistributedBarrier;
@@ -139,5 +140,74 @@ final class RecipeFaultsTest {
       assertThat(Thread.interrupted()).isTrue();
       assertThat(DistributedLock.of(real, "l").tryLock()).as("nobody holds it").isPresent();
     }
+  }
+
+  @Test
+  void aBarrierHoldsAlthoughTheWatchTellsOfAnEarlierLowering() {
+    try (Cluster cluster = Cluster.of(1).start(directory)) {
+      cluster.awaitLeader();
+      Client real = cluster.engine(1).client();
+      DistributedBarrier barrier = DistributedBarrier.of(real, "b");
+      barrier.raise();
+      Client behind =
+          before(
+              real,
+              "get",
+              () -> {
+                barrier.lower();
+                barrier.raise();
+              });
+
+      assertThat(DistributedBarrier.of(behind, "b").await(Duration.ofMillis(300))).isFalse();
+    }
+  }
+
+  @Test
+  void whoLostItsPlaceInAnOutageWaitsOn() {
+    try (Cluster cluster = Cluster.of(1).start(directory)) {
+      cluster.awaitLeader();
+      Client real = cluster.engine(1).client();
+      AtomicInteger joins = new AtomicInteger();
+      Client refusing =
+          before(
+              real,
+              "putIfAbsent",
+              () -> {
+                if (joins.incrementAndGet() == 2) {
+                  throw new ClusterUnavailableException("no quorum");
+                }
+              });
+      Client losing =
+          before(
+              refusing,
+              "scan",
+              () -> {
+                if (joins.get() == 1) {
+                  real.deleteRange(KeyRange.all());
+                }
+              });
+
+      DistributedLock.of(losing, "l").lock().close();
+
+      assertThat(joins).hasValue(3);
+    }
+  }
+
+  /// Does something before each call of this method.
+  private static Client before(Client real, String method, Runnable action) {
+    return (Client)
+        Proxy.newProxyInstance(
+            Client.class.getClassLoader(),
+            new Class<?>[] {Client.class},
+            (_, called, arguments) -> {
+              if (called.getName().equals(method)) {
+                action.run();
+              }
+              try {
+                return called.invoke(real, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
   }
 }
