@@ -102,7 +102,7 @@ final class RealServerTest {
   @Test
   void aSignalEndsTheProgramAndGivesTheLockBack() throws Exception {
     String script =
-        "trap 'echo ended; exit 0' TERM; echo begun; for i in $(seq 600); do sleep 0.1; done";
+        "(trap 'echo ended; exit 0' TERM; echo begun; for i in $(seq 600); do sleep 0.1; done); :";
     String[] command = {"lock", "-e", server.address(), "--ttl", "1h", "a job", "sh", "-c", script};
     try (CommandProcess holder = CommandProcess.start(folder, command)) {
       holder.awaitLine("begun");
@@ -116,7 +116,7 @@ final class RealServerTest {
 
       holder.signal("-TERM");
       holder.awaitLine("ended");
-      assertThat(holder.awaitExit()).isZero();
+      assertThat(holder.awaitExit()).isEqualTo(143);
     }
     assertThat(participants()).isZero();
   }

@@ -20,19 +20,26 @@ public final class SignalHandling {
 
   /// Runs this action when the process gets a signal to end.
   public static SignalHandling onSignal(Runnable action) {
+    return onSignal(ExitCode.OK, action);
+  }
+
+  private static SignalHandling onSignal(int code, Runnable action) {
     SignalHandling signals = new SignalHandling();
     Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> signals.finish(action), "dengine-shutdown"));
+        .addShutdownHook(new Thread(() -> signals.finish(code, action), "dengine-shutdown"));
     return signals;
   }
 
   /// Runs something that a signal interrupts. The process then ends when it has returned, however
   /// long that takes: it may have to give something back.
-  public static <T> T interrupting(Supplier<T> work) {
+  ///
+  /// @param code of the process after a signal
+  public static <T> T interrupting(int code, Supplier<T> work) {
     Thread working = Thread.currentThread();
     CountDownLatch over = new CountDownLatch(1);
     SignalHandling signals =
         onSignal(
+            code,
             () -> {
               working.interrupt();
               await(over);
@@ -40,8 +47,8 @@ public final class SignalHandling {
     try {
       return work.get();
     } finally {
-      over.countDown();
       signals.completed();
+      over.countDown();
     }
   }
 
@@ -59,12 +66,12 @@ public final class SignalHandling {
     state.compareAndSet(State.RUNNING, State.COMPLETED);
   }
 
-  private void finish(Runnable action) {
+  private void finish(int code, Runnable action) {
     if (state.compareAndSet(State.RUNNING, State.SIGNALED)) {
       action.run();
       // Otherwise the exit code would be 128 + the signal's number, which supervisors treat as a
       // failure.
-      Runtime.getRuntime().halt(ExitCode.OK);
+      Runtime.getRuntime().halt(code);
     }
   }
 }

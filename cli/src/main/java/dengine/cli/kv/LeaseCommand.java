@@ -209,7 +209,7 @@ public final class LeaseCommand {
       @Mixin ConnectionOptions cluster) {
     long wanted = LeaseId.parse(id);
     return SignalHandling.interrupting(
-        () -> cluster.withClient(context, client -> keep(client, wanted)));
+        ExitCode.OK, () -> cluster.withClient(context, client -> keep(client, wanted)));
   }
 
   private int keep(Client client, long id) {

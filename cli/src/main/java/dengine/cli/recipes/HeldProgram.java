@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Runs a program while this process holds something; without one, holds it until a signal comes.
 ///
@@ -23,6 +22,9 @@ record HeldProgram(CommandContext context, String what, List<String> program) {
 
   /// Tells the program its fencing token.
   private static final String TOKEN_VARIABLE = "DENGINE_FENCING_TOKEN";
+
+  /// As a shell reports SIGTERM: what follows `&&` must not take the work for done.
+  private static final int TERMINATED = 143;
 
   HeldProgram {
     // Other commands want it between their own arguments and the program.
@@ -35,6 +37,7 @@ record HeldProgram(CommandContext context, String what, List<String> program) {
   int run(ConnectionOptions cluster, Function<Client, Optional<? extends Holding>> hold) {
     // The next one must not begin before the program has ended.
     return SignalHandling.interrupting(
+        program.isEmpty() ? ExitCode.OK : TERMINATED,
         () -> cluster.withClient(context, client -> runWhileHeld(hold.apply(client))));
   }
 
@@ -70,25 +73,15 @@ record HeldProgram(CommandContext context, String what, List<String> program) {
     } catch (IOException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()));
     }
+    ProcessTree running = new ProcessTree(process);
     AtomicBoolean lost = new AtomicBoolean();
     held.onLost(
         () -> {
           lost.set(true);
-          process.destroy();
+          running.terminate();
         });
-    Integer code = await(process);
-    return lost.get() ? lost() : code == null ? ExitCode.OK : code;
-  }
-
-  /// The exit code; null if a signal came, and ended the program.
-  private static @Nullable Integer await(Process process) {
-    try {
-      return process.waitFor();
-    } catch (InterruptedException signal) {
-      process.destroy();
-      process.onExit().join();
-      return null;
-    }
+    int code = running.awaitEnd();
+    return lost.get() ? lost() : code;
   }
 
   private int lost() {

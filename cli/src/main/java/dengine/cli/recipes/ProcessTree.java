@@ -1,0 +1,63 @@
+package dengine.cli.recipes;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// A program and what it has started: a shell that is ended leaves its present command running.
+final class ProcessTree {
+
+  /// Exit codes above this one stand for signals.
+  private static final int SIGNALED = 128;
+
+  private final Process process;
+
+  /// Those that were seen alive. Once their parent has ended, nothing else leads to them.
+  private final Set<ProcessHandle> descendants = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean terminated;
+
+  ProcessTree(Process process) {
+    this.process = process;
+  }
+
+  /// Sends SIGTERM to all of them. Any thread.
+  void terminate() {
+    terminated = true;
+    lookForDescendants();
+    process.destroy();
+    descendants.forEach(ProcessHandle::destroy);
+  }
+
+  private void lookForDescendants() {
+    descendants.removeIf(one -> !one.isAlive());
+    process.descendants().forEach(descendants::add);
+  }
+
+  /// Waits for the program, and after a signal also for the others. An interruption terminates
+  // them.
+  ///
+  /// @return the program's exit code
+  int awaitEnd() {
+    try {
+      while (!process.waitFor(250, TimeUnit.MILLISECONDS)) {
+        lookForDescendants();
+      }
+    } catch (InterruptedException signal) {
+      terminate();
+    }
+    int code = process.onExit().join().exitValue();
+    // An orphan that has ended counts as alive until somebody collects it, which in a container may
+    // be never. It has no command any more.
+    while ((terminated || code > SIGNALED)
+        && descendants.stream()
+            .anyMatch(one -> one.isAlive() && one.info().command().isPresent())) {
+      if (Thread.interrupted()) {
+        terminate();
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+    }
+    return code;
+  }
+}
