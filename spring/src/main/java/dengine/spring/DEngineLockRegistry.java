@@ -1,31 +1,20 @@
 package dengine.spring;
 
 import dengine.api.Client;
-import dengine.api.DEngineException;
 import dengine.recipes.DistributedLock;
-import dengine.recipes.Holding;
+import dengine.recipes.ThreadLock;
 import java.time.Duration;
-import java.util.ConcurrentModificationException;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 
 /// The locks of Spring Integration in the cluster, each a [DistributedLock]: one thread of one
 /// application holds it at a time.
 ///
-/// The locks behave like a [ReentrantLock] without conditions, with two differences:
-///
-/// - They throw a [DEngineException] if the cluster does not answer within the client's deadline.
-/// - A holder that could not reach the cluster for the time to live has lost its lock. The thread
-///   learns this by a [ConcurrentModificationException] when it locks again, or unlocks for the
-///   last time. It still has to unlock as often as it has locked.
+/// They behave like a [ThreadLock], which can be lost.
 ///
 /// Locks are renewed while they are held, however long that is.
 public final class DEngineLockRegistry implements ExpirableLockRegistry {
@@ -75,17 +64,21 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
     return inUse.size();
   }
 
-  /// Chooses the thread of this application that has the lock, or is next to ask the cluster for
-  /// it.
+  /// The lock of a name, which the threads of this application share.
   private static final class LocalLock {
 
-    final ReentrantLock thread = new ReentrantLock();
-
-    /// What the cluster gave. Belongs to the thread that holds `thread`.
-    @Nullable Holding holding;
+    final ThreadLock lock;
 
     /// How often the lock is held or waited for. Changes only within [ConcurrentMap#compute].
     int uses;
+
+    LocalLock(ThreadLock lock) {
+      this.lock = lock;
+    }
+  }
+
+  private interface Attempt<E extends Exception> {
+    boolean take(Lock lock) throws E;
   }
 
   private final class ClusterLock implements Lock {
@@ -100,19 +93,17 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
 
     @Override
     public void lock() {
-      LocalLock local = enter();
-      local.thread.lock();
-      take(local, () -> uninterrupted(() -> Optional.of(lock.lock())));
+      var unused =
+          take(
+              shared -> {
+                shared.lock();
+                return true;
+              });
     }
 
     @Override
     public boolean tryLock() {
-      LocalLock local = enter();
-      if (!local.thread.tryLock()) {
-        leave();
-        return false;
-      }
-      return take(local, () -> uninterrupted(lock::tryLock));
+      return take(Lock::tryLock);
     }
 
     @Override
@@ -122,36 +113,14 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
 
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-      long begin = System.nanoTime();
-      long nanos = unit.toNanos(time);
-      LocalLock local = enter();
-      boolean first = false;
-      try {
-        first = local.thread.tryLock(nanos, TimeUnit.NANOSECONDS);
-      } finally {
-        if (!first) {
-          leave();
-        }
-      }
-      try {
-        return first
-            && take(
-                local, () -> lock.tryLock(Duration.ofNanos(nanos - (System.nanoTime() - begin))));
-      } catch (DEngineException failure) {
-        if (Thread.interrupted()) {
-          InterruptedException interrupted = new InterruptedException("while waiting for " + this);
-          interrupted.initCause(failure);
-          throw interrupted;
-        }
-        throw failure;
-      }
+      return take(shared -> shared.tryLock(time, unit));
     }
 
     private LocalLock enter() {
       return inUse.compute(
           name,
           (key, present) -> {
-            LocalLock local = present == null ? new LocalLock() : present;
+            LocalLock local = present == null ? new LocalLock(lock.forThreads()) : present;
             local.uses++;
             return local;
           });
@@ -161,45 +130,15 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
       inUse.computeIfPresent(name, (key, local) -> --local.uses == 0 ? null : local);
     }
 
-    /// Asks the cluster, unless this thread has the lock already. If that fails, the local lock is
-    /// free again.
-    private boolean take(LocalLock local, Supplier<Optional<Holding>> attempt) {
+    private <E extends Exception> boolean take(Attempt<E> attempt) throws E {
+      LocalLock local = enter();
       boolean taken = false;
       try {
-        if (local.holding == null) {
-          local.holding = attempt.get().orElse(null);
-          taken = local.holding != null;
-        } else if (local.holding.isHeld()) {
-          taken = true;
-        } else {
-          throw lost();
-        }
+        taken = attempt.take(local.lock);
         return taken;
       } finally {
         if (!taken) {
-          local.thread.unlock();
           leave();
-        }
-      }
-    }
-
-    /// Repeats an attempt that an interruption ended, as [Lock#lock] must not heed one.
-    private static <T> T uninterrupted(Supplier<T> attempt) {
-      boolean interrupted = false;
-      try {
-        for (; ; ) {
-          interrupted |= Thread.interrupted();
-          try {
-            return attempt.get();
-          } catch (DEngineException failure) {
-            if (!Thread.currentThread().isInterrupted()) {
-              throw failure;
-            }
-          }
-        }
-      } finally {
-        if (interrupted) {
-          Thread.currentThread().interrupt();
         }
       }
     }
@@ -207,32 +146,15 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
     @Override
     public void unlock() {
       LocalLock local = inUse.get(name);
-      if (local == null || !local.thread.isHeldByCurrentThread()) {
+      if (local == null) {
         throw new IllegalMonitorStateException("this thread does not hold " + this);
       }
+      var unused = local.lock.holding(); // refuses any other thread
       try {
-        Holding holding = local.holding;
-        if (local.thread.getHoldCount() == 1 && holding != null) {
-          local.holding = null;
-          boolean held = holding.isHeld();
-          holding.close();
-          if (!held) {
-            throw lost();
-          }
-        }
+        local.lock.unlock();
       } finally {
-        local.thread.unlock();
         leave();
       }
-    }
-
-    private ConcurrentModificationException lost() {
-      return new ConcurrentModificationException(
-          "this application lost "
-              + this
-              + " because it could not reach the cluster within "
-              + timeToLive
-              + "; another one may have held it since");
     }
 
     @Override
