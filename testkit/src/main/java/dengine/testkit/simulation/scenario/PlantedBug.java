@@ -176,6 +176,8 @@ public enum PlantedBug {
   LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE,
   /// Renewals are acknowledged, and change nothing.
   LEASE_RENEWALS_ARE_FORGOTTEN,
+  /// A lock is given although somebody holds it.
+  LOCK_IS_GIVEN_TWICE,
 
   // Numbered writes.
 
@@ -216,6 +218,7 @@ public enum PlantedBug {
   public boolean isAboutLeases() {
     return this == LEASES_END_WITH_THEIR_LEADER
         || this == LEASES_ARE_MISSING_FROM_SNAPSHOTS
+        || this == LOCK_IS_GIVEN_TWICE
         || this == LEASES_LEAVE_SOME_KEYS
         || this == LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE
         || this == LEASE_RENEWALS_ARE_FORGOTTEN;

@@ -9,6 +9,7 @@ import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
+import dengine.api.Transaction;
 import dengine.api.Values;
 import dengine.engine.spi.Capacity;
 import dengine.kv.Command;
@@ -114,6 +115,7 @@ final class BuggyStore implements KeyValueStore {
           LEASES_LEAVE_SOME_KEYS,
           LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE,
           LEASE_RENEWALS_ARE_FORGOTTEN,
+          LOCK_IS_GIVEN_TWICE,
           NUMBERS_ARE_IGNORED -> {
         honest.apply(new Misunderstood(batch));
         latest = told;
@@ -330,7 +332,12 @@ final class BuggyStore implements KeyValueStore {
       if (bug == PlantedBug.NUMBERS_ARE_IGNORED) {
         return NumberedCommand.plain(command);
       }
+      if (bug == PlantedBug.LOCK_IS_GIVEN_TWICE && TransactionCommand.is(command)) {
+        var writes = TransactionCommand.decode(command).transaction().operations();
+        return new TransactionCommand(new Transaction(List.of(), writes, List.of())).encode();
+      }
       if (bug == PlantedBug.LEASES_LEAVE_SOME_KEYS
+          && !NumberedCommand.is(command)
           && !TransactionCommand.is(command)
           && !LeaseCommand.is(command)
           && Command.decode(command) instanceof Command.Put put

@@ -2,9 +2,12 @@ package dengine.testkit.simulation.workload;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
+import dengine.api.Condition;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
+import dengine.api.Operation;
 import dengine.api.TimeToLive;
+import dengine.api.Transaction;
 import dengine.api.WatchEvent;
 import dengine.embedded.EmbeddedEngine;
 import dengine.testkit.simulation.Violation;
@@ -27,10 +30,11 @@ import java.util.random.RandomGenerator;
 /// Users with leases, which they renew, give up, or forget. Whatever happens to clocks, leaders and
 /// disks, a lease lives for its time from each acknowledged renewal, and from each election. All of
 /// its keys go at one revision, and none of them stays. Digests of the states show that all
-/// replicas agree.
+/// replicas agree. They also contend for a lock, which no two of them may believe to hold.
 final class LeasedKeys {
 
   private static final String PREFIX = "/leased/";
+  private static final Bytes LOCK = Bytes.of("/lock");
 
   /// The longest time to live, in election timeouts.
   private static final int LONGEST = 6;
@@ -55,6 +59,9 @@ final class LeasedKeys {
 
   /// Time to live of each lease in milliseconds.
   private final Map<Long, Long> times = new HashMap<>();
+
+  /// The leases that were given the lock, by their fencing tokens.
+  private final TreeMap<Long, Long> holders = new TreeMap<>();
 
   private long written;
   private boolean gone;
@@ -90,6 +97,7 @@ final class LeasedKeys {
       case 1, 2, 3 -> renew(client, List.copyOf(alive.keySet()));
       case 4, 5 -> renew(client, List.of(lease));
       case 6 -> inspect(client, lease);
+      case 7, 8 -> lock(client, lease);
       default -> attach(client, lease);
     }
   }
@@ -120,6 +128,29 @@ final class LeasedKeys {
     // Each key is written once.
     Bytes key = Bytes.of(PREFIX + lease + "/" + ++written);
     CompletableFuture<Long> _ = client.put(key, key, TimeToLive.of(lease));
+  }
+
+  private void lock(AsyncClient client, long lease) {
+    Operation take = Operation.put(LOCK, Bytes.of(Long.toString(lease)), TimeToLive.of(lease));
+    CompletableFuture<Void> _ =
+        client
+            .commit(Transaction.when(Condition.absent(LOCK)).then(take))
+            .thenAccept(
+                result -> {
+                  if (result.succeeded()) {
+                    locked(lease, result.revision());
+                  }
+                });
+  }
+
+  /// A holder believes in the lock for as long as its lease was promised, or until it revokes it.
+  private void locked(long lease, long token) {
+    check(holders.put(token, lease) == null, "the fencing token " + token + " was given twice");
+    for (long earlier : holders.headMap(holders.lastKey()).values()) {
+      check(
+          alive.getOrDefault(earlier, 0L) <= scheduler.now(),
+          "lease " + earlier + " still holds the lock that went to " + holders.lastEntry());
+    }
   }
 
   private void renew(AsyncClient client, List<Long> leases) {
