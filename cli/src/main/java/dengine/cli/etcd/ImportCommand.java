@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.Condition;
+import dengine.api.DEngineException;
+import dengine.api.LeaseRequest;
 import dengine.api.Operation;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
@@ -22,11 +24,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,13 +41,15 @@ import picocli.CommandLine.Parameters;
     name = "import",
     description = {
       "Copy the keys of an etcd into the cluster, from a file that 'etcdctl snapshot save' wrote.",
-      "The keys keep their order of change and their leases, which begin anew, but neither"
+      "Locks keep their order, and keys their leases, which begin anew, but neither"
           + " revisions nor earlier versions."
     })
 public final class ImportCommand implements Callable<Integer> {
 
   /// Small enough for one request.
   private static final int BATCH_BYTES = 1 << 19;
+
+  private static final Duration RENEWAL = Duration.ofMillis(500);
 
   private final CommandContext context;
   @Mixin ConnectionOptions cluster = new ConnectionOptions();
@@ -98,6 +105,7 @@ public final class ImportCommand implements Callable<Integer> {
     private final List<Operation> operations = new ArrayList<>();
     private final List<Condition> conditions = new ArrayList<>();
     private final List<Bytes> names = new ArrayList<>();
+    private long renewedAt = System.nanoTime();
     private int bytes;
     private int keys;
 
@@ -105,8 +113,39 @@ public final class ImportCommand implements Callable<Integer> {
       this.client = client;
       this.all = snapshot.size();
       this.leases = snapshot.leases();
-      snapshot.forEach(this::add);
+      List<KeyValue> leased = new ArrayList<>();
+      snapshot.forEach(
+          found -> {
+            if (leases.containsKey(found.getLease())) {
+              leased.add(found);
+            } else {
+              add(found);
+            }
+          });
       write();
+      // Locks and elections go by the revisions at which such keys were created.
+      leased.sort(Comparator.comparingLong(KeyValue::getCreateRevision));
+      for (KeyValue found : leased) {
+        add(found);
+        write();
+        if (System.nanoTime() - renewedAt > RENEWAL.toNanos()) {
+          renew();
+        }
+      }
+      renew();
+    }
+
+    /// Their owners cannot do it before they are here too.
+    private void renew() {
+      for (List<Long> some :
+          granted.stream().gather(Gatherers.windowFixed(LeaseRequest.MOST_RENEWED)).toList()) {
+        try {
+          var _ = client.async().lease(new LeaseRequest.Renew(some)).join();
+        } catch (CompletionException failure) {
+          throw failure.getCause() instanceof DEngineException known ? known : failure;
+        }
+      }
+      renewedAt = System.nanoTime();
     }
 
     private void add(KeyValue found) {
