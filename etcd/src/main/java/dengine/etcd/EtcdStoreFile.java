@@ -128,9 +128,17 @@ final class EtcdStoreFile {
           out.bucket("meta"),
           new TreeMap<>(
               Map.of(
-                  "confState", text("{\"voters\":[1],\"auto_leave\":false}"),
-                  "consistent_index", number(point.position().index()),
-                  "term", number(point.position().term()))));
+                  "confState",
+                  text("{\"voters\":[1],\"auto_leave\":false}"),
+                  "consistent_index",
+                  number(point.position().index()),
+                  // Or etcd would go on from the newest key, and its watches miss what was deleted.
+                  "finishedCompactRev",
+                  revision(point.position().index(), 0),
+                  "scheduledCompactRev",
+                  revision(point.position().index(), 0),
+                  "term",
+                  number(point.position().term()))));
       int[] next = {0};
       read(record -> keys.set(places[next[0]++], record.toByteArray()));
       out.finish();
@@ -155,15 +163,17 @@ final class EtcdStoreFile {
       long revision = next / count;
       within = revision == previous ? within + 1 : 0;
       previous = revision;
-      byte[] key =
-          ByteBuffer.allocate(REVISION_BYTES)
-              .putLong(revision)
-              .put((byte) '_')
-              .putLong(within)
-              .array();
-      places[record] = keys.add(key, sizes[record]);
+      places[record] = keys.add(revision(revision, within), sizes[record]);
     }
     return places;
+  }
+
+  private static byte[] revision(long revision, long within) {
+    return ByteBuffer.allocate(REVISION_BYTES)
+        .putLong(revision)
+        .put((byte) '_')
+        .putLong(within)
+        .array();
   }
 
   private void writeLeases(BoltWriter.Tree bucket) {
