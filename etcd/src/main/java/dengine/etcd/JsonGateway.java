@@ -42,7 +42,8 @@ final class JsonGateway extends ChannelDuplexHandler {
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
 
   private static final String VERSION =
-      "{\"etcdserver\":\"3.5.0\",\"etcdcluster\":\"3.5.0\",\"storage\":\"3.5.0\"}";
+      "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%2$s\",\"storage\":\"%2$s\"}"
+          .formatted(MaintenanceService.RELEASE, MaintenanceService.VERSION);
 
   private final JsonRoutes routes;
   private final BooleanSupplier hasLeader;
@@ -179,7 +180,7 @@ final class JsonGateway extends ChannelDuplexHandler {
           fail(context, status);
         } else if (route.isStream()) {
           if (!status.isOk()) {
-            stream(context, "{\"error\":" + error(status) + "}\n");
+            stream(context, "{\"error\":" + streamError(status) + "}\n");
           } else if (!begun) {
             stream(context, "");
           }
@@ -208,16 +209,25 @@ final class JsonGateway extends ChannelDuplexHandler {
   }
 
   private void fail(ChannelHandlerContext context, Status status) {
-    answer(context, http(status), error(status));
+    answer(context, http(status), error(status).toString());
   }
 
   /// With `error` for clients of etcd up to 3.5.
-  private static String error(Status status) {
+  private static JsonObject error(Status status) {
     JsonObject error = new JsonObject();
     error.addProperty("error", String.valueOf(status.getDescription()));
     error.addProperty("code", status.getCode().value());
     error.addProperty("message", String.valueOf(status.getDescription()));
-    return error.toString();
+    return error;
+  }
+
+  /// The status of HTTP has been sent long ago, so clients such as APISIX look for it here.
+  private static JsonObject streamError(Status status) {
+    JsonObject error = error(status);
+    error.addProperty("grpc_code", status.getCode().value());
+    error.addProperty("http_code", http(status).code());
+    error.addProperty("http_status", http(status).reasonPhrase());
+    return error;
   }
 
   private static HttpResponseStatus http(Status status) {

@@ -37,6 +37,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   /// Clients decide by it what they may ask for.
   static final String VERSION = "3.5.0";
 
+  /// Kubernetes asks for the progress of watches from this release on.
+  static final String RELEASE = "3.5.13";
+
   private final EtcdContext context;
   private final OperatorCalls calls;
 
@@ -55,7 +58,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(context.header())
-            .setVersion(VERSION)
+            .setVersion(RELEASE)
             .setStorageVersion(VERSION)
             .setDbSize(capacity.usedBytes())
             .setDbSizeInUse(capacity.usedBytes())
