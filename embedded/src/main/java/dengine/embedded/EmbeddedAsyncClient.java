@@ -146,7 +146,7 @@ final class EmbeddedAsyncClient implements AsyncClient {
         query.policy(),
         () -> store.limits().checkRange(query.keys()),
         () -> store.query(query),
-        node::execute);
+        query.keys().isOneKey() && query.revision() == 0 ? Runnable::run : node::execute);
   }
 
   @Override

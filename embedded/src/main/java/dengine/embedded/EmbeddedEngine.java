@@ -37,9 +37,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -288,6 +291,7 @@ public final class EmbeddedEngine implements AutoCloseable {
     private Execution execution = Execution.THREADS;
     private RandomGenerator random = new SplittableRandom();
     private boolean asks = true;
+    private final List<Function<EmbeddedEngine, ? extends AutoCloseable>> ports = new ArrayList<>();
 
     private Builder(EngineConfig config) {
       this.config = config;
@@ -344,6 +348,14 @@ public final class EmbeddedEngine implements AutoCloseable {
       return this;
     }
 
+    /// Opens a port with the engine, and closes it before the engine:
+    // `EtcdServer.at("127.0.0.1:2379")`
+    /// of `dengine-etcd` makes it an etcd.
+    public Builder serve(Function<EmbeddedEngine, ? extends AutoCloseable> port) {
+      ports.add(port);
+      return this;
+    }
+
     /// Starts the node. If that fails, the parts that were given are closed.
     ///
     /// @throws StorageException if the directory cannot be used; the message says why and what to
@@ -355,6 +367,17 @@ public final class EmbeddedEngine implements AutoCloseable {
     ///     time
     /// @throws RejectedException if the cluster refuses to add it
     public EmbeddedEngine start() {
+      EmbeddedEngine started = startNode();
+      try {
+        ports.forEach(port -> started.shutdown.closeFirst(port.apply(started)));
+        return started;
+      } catch (RuntimeException failure) {
+        started.close();
+        throw failure;
+      }
+    }
+
+    private EmbeddedEngine startNode() {
       StorageEngine engine = storage;
       Transport network = transport;
       KeyValueStore machine = store;

@@ -2,6 +2,8 @@ package dengine.embedded;
 
 import dengine.engine.Node;
 import dengine.grpc.service.ClientServices;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Closes an engine, and reports one that the application lost without closing it. Such an engine
@@ -13,6 +15,7 @@ final class EngineShutdown {
 
   private final Node node;
   private final LossReport loss;
+  private final Queue<AutoCloseable> ports = new ConcurrentLinkedQueue<>();
 
   /// Services for joining nodes and operators; null if this node opens no port, or the transport
   /// was given by the application, which then serves on it.
@@ -30,6 +33,11 @@ final class EngineShutdown {
     services = opened;
   }
 
+  /// Closes this port before the node.
+  void closeFirst(AutoCloseable port) {
+    ports.add(port);
+  }
+
   /// Reports the engine if it is garbage collected before it is closed.
   void watch(EmbeddedEngine engine) {
     loss.watch(engine);
@@ -38,6 +46,14 @@ final class EngineShutdown {
   void close() {
     loss.ended();
     node.announceStop();
+    for (AutoCloseable port = ports.poll(); port != null; port = ports.poll()) {
+      try {
+        port.close();
+      } catch (Exception failure) {
+        System.getLogger(EngineShutdown.class.getName())
+            .log(System.Logger.Level.WARNING, "event=port-not-closed", failure);
+      }
+    }
     ClientServices present = services;
     if (present != null) {
       present.close();

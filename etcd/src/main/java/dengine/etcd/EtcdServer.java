@@ -7,6 +7,7 @@ import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.function.Function;
 
 /// A port at which an embedded engine is an etcd:
 ///
@@ -26,6 +27,13 @@ public final class EtcdServer implements AutoCloseable {
   private EtcdServer(GrpcTransport transport, EtcdServices services) {
     this.transport = transport;
     this.services = services;
+  }
+
+  /// For [EmbeddedEngine.Builder#serve]: a port that opens and closes with its engine.
+  ///
+  /// @param address `host:port`
+  public static Function<EmbeddedEngine, EtcdServer> at(String address) {
+    return engine -> start(engine, address);
   }
 
   /// Listens for etcd's clients.
