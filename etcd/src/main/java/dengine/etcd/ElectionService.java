@@ -16,7 +16,9 @@ import dengine.api.Transaction;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.etcd.WaitingKeys.Place;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.kv.access.Caller;
 import dengine.proto.etcd.CampaignRequest;
 import dengine.proto.etcd.CampaignResponse;
 import dengine.proto.etcd.ElectionGrpc;
@@ -37,8 +39,10 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   private final EtcdContext context;
   private final BlockingCalls calls;
+  private final LeaseRights leases;
 
-  ElectionService(EtcdContext context, BlockingCalls calls) {
+  ElectionService(EtcdContext context, BlockingCalls calls, LeaseRights leases) {
+    this.leases = leases;
     this.context = context;
     this.calls = calls;
   }
@@ -49,9 +53,11 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
     calls.run(
         caller,
         client -> {
+          leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
           Bytes name = ProtoValues.bytes(request.getName());
           Place place = keys.enter(name, request.getLease(), ProtoValues.bytes(request.getValue()));

@@ -3,6 +3,7 @@ package dengine.etcd;
 import dengine.engine.Node;
 import dengine.grpc.call.CallDeadlines;
 import dengine.grpc.call.UnaryResponder;
+import dengine.grpc.peer.RequestMemory;
 import dengine.kv.KeyValueStore;
 import dengine.proto.etcd.ResponseHeader;
 import io.grpc.stub.StreamObserver;
@@ -17,12 +18,14 @@ import java.util.function.Supplier;
 /// @param clients with deadline and rights of each call; what the leader has to decide, they pass
 ///     on
 /// @param responder answers calls on the threads of the network
+/// @param memory where events count until they are read
 /// @param history begins with the first call
 record EtcdContext(
     Node node,
     KeyValueStore store,
     CallDeadlines clients,
     UnaryResponder responder,
+    RequestMemory memory,
     HistoryStart history) {
 
   /// The header of a response.

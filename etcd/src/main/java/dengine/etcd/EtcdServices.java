@@ -18,6 +18,7 @@ import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
@@ -88,6 +89,7 @@ public final class EtcdServices implements AutoCloseable {
             engine.store(),
             new CallDeadlines(client, options, counter),
             new UnaryResponder(transport.executor(), transport.requestMemory()),
+            transport.requestMemory(),
             new HistoryStart(engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
     WatchService watches = new WatchService(context, client);
@@ -96,6 +98,7 @@ public final class EtcdServices implements AutoCloseable {
             .map(RemoteAddressInterceptor::around)
             .map(service -> ClientServices.guard(service, client, transport))
             .map(EtcdStatusInterceptor::around)
+            .map(new SlidingTokens(client::rules, InstantSource.system())::around)
             .map(lasting::around)
             .toList();
     guarded.forEach(transport::registerDirect);
@@ -106,6 +109,7 @@ public final class EtcdServices implements AutoCloseable {
         transport.executor() instanceof ScheduledExecutorService timer
             ? List.of(
                 every(engine.config().raft().electionTimeout(), lasting::checkLeader, timer),
+                every(Duration.ofSeconds(1), watches::tryAgain, timer),
                 every(PROGRESS, watches::notifyProgress, timer),
                 every(SPREAD, watches::spreadHistory, timer))
             : List.of();
@@ -129,8 +133,8 @@ public final class EtcdServices implements AutoCloseable {
             : members,
         new MaintenanceService(context, calls),
         new EtcdAuthService(context, calls, client, new SignIns(System::nanoTime)),
-        new LockService(context, blocking),
-        new ElectionService(context, blocking));
+        new LockService(context, blocking, leases),
+        new ElectionService(context, blocking, leases));
   }
 
   private static ScheduledFuture<?> every(

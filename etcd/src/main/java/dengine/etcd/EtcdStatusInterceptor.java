@@ -14,8 +14,6 @@ import io.grpc.Status;
 final class EtcdStatusInterceptor implements ServerInterceptor {
 
   private static final String PREFIX = "etcdserver: ";
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   private EtcdStatusInterceptor() {}
 
@@ -26,7 +24,7 @@ final class EtcdStatusInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    boolean hasToken = headers.containsKey(TOKEN);
+    boolean hasToken = headers.containsKey(SlidingTokens.TOKEN);
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override

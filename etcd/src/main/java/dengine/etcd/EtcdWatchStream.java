@@ -5,17 +5,21 @@ import dengine.api.CompactedException;
 import dengine.api.KeyRange;
 import dengine.etcd.WatchHub.EtcdWatch;
 import dengine.grpc.call.ProtoValues;
+import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.proto.etcd.Event;
 import dengine.proto.etcd.WatchCreateRequest;
 import dengine.proto.etcd.WatchRequest;
 import dengine.proto.etcd.WatchResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// The watches of one client's stream. Requests arrive on the threads of the network and are
 /// handled by the hub's task, as everything else here.
@@ -36,11 +40,19 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
   private final Predicate<KeyRange> mayRead;
   private final Runnable whenClosed;
 
+  private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
+
+  /// Bytes of events that the client has yet to read. Any thread.
+  private final AtomicLong unread = new AtomicLong();
+
   // These belong to the hub's task.
   private final Map<Long, EtcdWatch> watches = new HashMap<>();
   private long nextId;
   private boolean progressWanted;
   private boolean over;
+
+  /// Bytes of the last response, if there was no room for it.
+  private long postponed;
 
   /// @param mayRead whether the client may read all keys of a range, as of now
   EtcdWatchStream(
@@ -54,7 +66,11 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     this.caller = caller;
     this.mayRead = mayRead;
     this.whenClosed = whenClosed;
-    caller.setOnReadyHandler(hub::wake);
+    caller.setOnReadyHandler(
+        () -> {
+          forgetUnread();
+          hub.wake();
+        });
     caller.setOnCancelHandler(() -> hub.run(this::close));
     caller.setOnCloseHandler(() -> hub.run(this::close));
     caller.disableAutoRequest();
@@ -151,13 +167,43 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     return end.length() == 1 && end.at(0) == 0 ? KeyRange.all() : KeyRange.of(Bytes.EMPTY, end);
   }
 
-  /// Whether the client has read what was sent.
+  /// Whether the client has read what was sent, and there is memory for what comes next.
   boolean isReady() {
-    return caller.isReady();
+    return caller.isReady() && context.memory().hasRoomBeside(0, postponed);
   }
 
   /// Sends the events of whole revisions, up to this one.
-  void send(EtcdWatch watch, long revision, List<Event> events) {
+  ///
+  /// @return false if that has to wait until it [#isReady]
+  boolean send(EtcdWatch watch, long revision, List<Event> events) {
+    long bytes = 0;
+    for (Event event : events) {
+      bytes += event.getSerializedSize();
+    }
+    postponed = bytes;
+    if (!isReady()) {
+      return false;
+    }
+    postponed = 0;
+    write(watch, revision, events);
+    if (!caller.isReady()) {
+      context.memory().countUnread(origin, bytes);
+      unread.addAndGet(bytes);
+      if (caller.isReady()) {
+        forgetUnread(); // its handler may have run just before
+      }
+    }
+    return true;
+  }
+
+  private void forgetUnread() {
+    long bytes = unread.getAndSet(0);
+    if (bytes > 0) {
+      context.memory().countUnread(origin, -bytes);
+    }
+  }
+
+  private void write(EtcdWatch watch, long revision, List<Event> events) {
     if (!watch.inFragments) {
       caller.onNext(response(watch.id, revision).addAllEvents(events).build());
       return;
@@ -225,6 +271,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
       over = true;
       watches.values().forEach(hub::remove);
       watches.clear();
+      forgetUnread();
       whenClosed.run();
     }
   }

@@ -41,9 +41,6 @@ final class LeaderForwarding implements ServerInterceptor {
   private static final Metadata.Key<String> FORWARDED =
       Metadata.Key.of("dengine-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-
   private final Node node;
   private final GrpcTransport transport;
   private final Supplier<AccessRules> rules;
@@ -95,7 +92,7 @@ final class LeaderForwarding implements ServerInterceptor {
     Caller caller = CallerInterceptor.ofThisCall();
     AccessRules now = rules.get();
     if (now.isEnabled() && !caller.equals(Caller.NOBODY)) {
-      sent.put(TOKEN, Token.issue(caller, now, Instant.now()));
+      sent.put(SlidingTokens.TOKEN, Token.issue(caller, now, Instant.now()));
     }
     return sent;
   }

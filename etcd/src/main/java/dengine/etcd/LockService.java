@@ -2,7 +2,9 @@ package dengine.etcd;
 
 import dengine.api.Bytes;
 import dengine.etcd.WaitingKeys.Place;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.kv.access.Caller;
 import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.LockRequest;
 import dengine.proto.etcd.LockResponse;
@@ -15,17 +17,21 @@ final class LockService extends LockGrpc.LockImplBase {
 
   private final EtcdContext context;
   private final BlockingCalls calls;
+  private final LeaseRights leases;
 
-  LockService(EtcdContext context, BlockingCalls calls) {
+  LockService(EtcdContext context, BlockingCalls calls, LeaseRights leases) {
+    this.leases = leases;
     this.context = context;
     this.calls = calls;
   }
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
     calls.run(
         caller,
         client -> {
+          leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
           Bytes name = ProtoValues.bytes(request.getName());
           Place place = keys.enter(name, request.getLease(), Bytes.EMPTY);

@@ -2,23 +2,18 @@ package dengine.etcd;
 
 import dengine.api.Bytes;
 import dengine.api.CompactedException;
-import dengine.api.Entry;
 import dengine.api.KeyRange;
-import dengine.api.RangeQuery;
-import dengine.grpc.call.ProtoValues;
 import dengine.grpc.service.CoalescingTask;
 import dengine.kv.KeyValueStore;
 import dengine.kv.VersionHistory;
 import dengine.kv.VersionHistory.Change;
 import dengine.proto.etcd.Event;
-import dengine.proto.etcd.KeyValue;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -38,8 +33,11 @@ final class WatchHub {
   /// Changes that one watch that is behind looks at before the others have their turn.
   private static final int MOST_AT_A_TIME = 10_000;
 
-  /// A watch that is behind gets further revisions in one response until it has this many bytes.
-  private static final int BATCH_BYTES = 64 << 10;
+  /// A watch gets further revisions in one response until it has this many bytes.
+  private static final int BATCH_BYTES = 32 << 10;
+
+  /// Most events that are collected for all watches together before any is sent.
+  private static final int MOST_COLLECTED = 250_000;
 
   /// Most bytes of all watches together.
   private static final long MOST_BYTES = Runtime.getRuntime().maxMemory() / 16;
@@ -55,10 +53,8 @@ final class WatchHub {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
   // These belong to the task.
-  private final Map<Bytes, Set<EtcdWatch>> ofKeys = new HashMap<>();
-  private final Set<EtcdWatch> ofRanges = new LinkedHashSet<>();
+  private final SyncedWatches synced = new SyncedWatches();
   private final Set<EtcdWatch> behind = new LinkedHashSet<>();
-  private int synced;
   private long bytes;
 
   /// The last change that all synced watches have; null while there are none.
@@ -75,7 +71,8 @@ final class WatchHub {
     history.whenPublished(this::wakeForChanges);
   }
 
-  private void wakeForChanges() {
+  /// Has the hub look again, if there are watches.
+  void wakeForChanges() {
     if (watches > 0) {
       round.request();
     }
@@ -130,12 +127,7 @@ final class WatchHub {
       position = history.changeBefore(revision);
     }
     watch.cursor = null;
-    synced++;
-    if (watch.keys.isOneKey()) {
-      ofKeys.computeIfAbsent(watch.keys.from(), _ -> new LinkedHashSet<>()).add(watch);
-    } else {
-      ofRanges.add(watch);
-    }
+    synced.add(watch);
   }
 
   /// Ends a watch. For the task.
@@ -149,24 +141,14 @@ final class WatchHub {
   }
 
   private void unsync(EtcdWatch watch) {
-    boolean removed = ofRanges.remove(watch);
-    Set<EtcdWatch> ofKey = ofKeys.get(watch.keys.from());
-    if (!removed && ofKey != null) {
-      removed = ofKey.remove(watch);
-      if (ofKey.isEmpty()) {
-        ofKeys.remove(watch.keys.from());
-      }
-    }
-    if (removed) {
-      synced--;
-    }
-    if (synced == 0) {
+    synced.remove(watch);
+    if (synced.size() == 0) {
       position = null; // it would keep all later changes in memory
     }
   }
 
   private void count() {
-    watches = synced + behind.size();
+    watches = synced.size() + behind.size();
   }
 
   /// Whether a watch may be told that it has all changes so far. Not one that begins later, as
@@ -209,129 +191,89 @@ final class WatchHub {
       compactedAll(history.oldestChanges());
     }
 
-    Change last = position;
-    while (last != null) {
-      Change next = last.next();
-      if (next == null || next.revision() > upTo) {
-        break;
-      }
-      Map<EtcdWatch, List<Event>> events = new LinkedHashMap<>();
-      Change before = last;
-      long at = next.revision();
-      try {
-        while (next != null && next.revision() == at) {
-          collect(next, events);
-          last = next;
-          next = next.next();
-        }
-      } catch (CompactedException overtaken) {
-        compactedAll(overtaken.oldestRevision());
-        break;
-      }
-      position = last;
-      events.forEach(
-          (watch, all) -> {
-            if (watch.stream.isReady()) {
-              watch.stream.send(watch, at, all);
-            } else {
-              unsync(watch);
-              watch.from = at;
-              watch.cursor = before;
-              behind.add(watch);
-            }
-          });
-      last = position;
+    for (Change last = position; last != null && hasNext(last, upTo); last = position) {
+      deliverBatch(last, upTo);
     }
     revision = Math.max(revision, upTo);
   }
 
+  private static boolean hasNext(Change change, long upTo) {
+    Change next = change.next();
+    return next != null && next.revision() <= upTo;
+  }
+
+  /// Delivers the whole revisions that follow a change, in one response for each watch.
+  private void deliverBatch(Change start, long upTo) {
+    Map<EtcdWatch, List<Event>> events = new LinkedHashMap<>();
+    Change last = start;
+    long size = 0;
+    int collected = 0;
+    for (Change next = last.next(); next != null && next.revision() <= upTo; next = next.next()) {
+      if (next.revision() > last.revision()
+          && (size > BATCH_BYTES || collected > MOST_COLLECTED / 2)) {
+        break;
+      }
+      if (collected > MOST_COLLECTED) { // one large revision: they fetch it one after the other
+        events.keySet().forEach(watch -> fallBehind(watch, start));
+        events.clear();
+        collected = 0;
+      }
+      ChangeEvents made = new ChangeEvents(store, next);
+      collected += collect(next, made, events);
+      size += made.bytes();
+      last = next;
+    }
+    position = synced.size() == 0 ? null : last;
+    long reached = last.revision();
+    events.forEach(
+        (watch, all) -> {
+          if (!all.isEmpty() && !watch.stream.send(watch, reached, all)) {
+            fallBehind(watch, start);
+          }
+        });
+  }
+
+  /// @return the number of watches that the change concerns
+  private int collect(Change change, ChangeEvents made, Map<EtcdWatch, List<Event>> events) {
+    List<EtcdWatch> concerned = synced.of(change.key());
+    for (EtcdWatch watch : concerned) {
+      try {
+        if (change.revision() >= watch.from) {
+          made.addTo(events.computeIfAbsent(watch, _ -> new ArrayList<>()), watch);
+        }
+      } catch (CompactedException overtaken) {
+        events.remove(watch);
+        remove(watch);
+        watch.stream.compacted(watch, overtaken.oldestRevision());
+      }
+    }
+    return concerned.size();
+  }
+
+  /// The watch has all changes up to this one, and follows the history by itself from there.
+  private void fallBehind(EtcdWatch watch, Change last) {
+    unsync(watch);
+    watch.from = Math.max(watch.from, Objects.requireNonNull(last.next()).revision());
+    watch.cursor = last;
+    behind.add(watch);
+  }
+
   private void compactedAll(long oldest) {
     List<EtcdWatch> all = new ArrayList<>(behind);
-    all.addAll(ofRanges);
-    ofKeys.values().forEach(all::addAll);
+    all.addAll(synced.all());
     for (EtcdWatch watch : all) {
       remove(watch);
       watch.stream.compacted(watch, oldest);
     }
   }
 
-  private void collect(Change change, Map<EtcdWatch, List<Event>> events) {
-    Change one = change;
-    Event[] plain = new Event[1];
-    for (EtcdWatch watch : ofKeys.getOrDefault(change.key(), Set.of())) {
-      add(watch, one, plain, events);
-    }
-    for (EtcdWatch watch : ofRanges) {
-      if (watch.keys.contains(change.key())) {
-        add(watch, one, plain, events);
-      }
-    }
-  }
-
-  private void add(
-      EtcdWatch watch, Change change, Event[] plain, Map<EtcdWatch, List<Event>> events) {
-    if (change.revision() < watch.from) {
-      return;
-    }
-    if (plain[0] == null) {
-      plain[0] = event(store, change);
-    }
-    if (watch.wants(plain[0])) {
-      events
-          .computeIfAbsent(watch, _ -> new ArrayList<>())
-          .add(watch.withPrevious ? withPrevious(plain[0], change) : plain[0]);
-    }
-  }
-
-  /// What the change has made of the key.
-  static Event event(KeyValueStore store, Change change) {
-    VersionHistory history = store.history();
-    Entry now = store.entry(change.key());
-    if (now == null || now.keyValue().modRevision() != change.revision()) {
-      // It has changed since, or was removed.
-      Optional<Entry> then = history.find(change.key(), change.revision());
-      now = then == null ? at(store, change) : then.orElse(null);
-      if (now == null || now.keyValue().modRevision() != change.revision()) {
-        // If the version is forgotten, the history has answered with a later one.
-        history.require(change.revision());
-      }
-    }
-    if (now != null) {
-      return Event.newBuilder().setKv(KvMessages.record(now)).build();
-    }
-    return Event.newBuilder()
-        .setType(Event.EventType.DELETE)
-        .setKv(
-            KeyValue.newBuilder()
-                .setKey(ProtoValues.byteString(change.key()))
-                .setModRevision(change.revision()))
-        .build();
-  }
-
-  /// The key at the revision of the change, if it was not removed there. It may have expired since
-  /// without being removed yet, so that it is neither in the present nor in the history.
-  ///
-  /// @throws CompactedException if that is forgotten
-  private static @Nullable Entry at(KeyValueStore store, Change change) {
-    RangeQuery query = RangeQuery.of(KeyRange.only(change.key())).at(change.revision());
-    return store.query(query).entries().stream().findFirst().orElse(null);
-  }
-
-  private Event withPrevious(Event event, Change change) {
-    Optional<Entry> before = history.before(change);
-    if (before == null) {
-      throw new CompactedException(change.revision(), history.oldestChanges());
-    }
-    return before.isEmpty()
-        ? event
-        : event.toBuilder().setPrevKv(KvMessages.record(before.get())).build();
-  }
-
   /// Delivers changes of the past to a watch that is behind.
   private void catchUp(EtcdWatch watch) {
     try {
-      // What comes next must still be known.
-      history.requireChanges(watch.from);
+      // What comes next must still be known. Of the oldest revision the cursor has all changes.
+      if (watch.from < history.floor()) {
+        history.requireChanges(watch.from);
+      }
       Change cursor = watch.cursor;
       if (cursor == null || !watch.stream.isReady()) {
         return;
@@ -361,23 +303,21 @@ final class WatchHub {
       if (next.revision() > last.revision() && (looked > MOST_AT_A_TIME || size > BATCH_BYTES)) {
         break;
       }
-      if (watch.keys.contains(next.key())) {
-        Event event = event(store, next);
-        if (watch.wants(event)) {
-          events.add(watch.withPrevious ? withPrevious(event, next) : event);
-          size += events.getLast().getSerializedSize();
-        }
+      if (next.revision() >= watch.from && watch.keys.contains(next.key())) {
+        ChangeEvents made = new ChangeEvents(store, next);
+        made.addTo(events, watch);
+        size += made.bytes();
       }
       last = next;
       next = next.next();
     }
     boolean more = next != null && next.revision() <= revision;
     long reached = more ? last.revision() : revision;
-    if (!events.isEmpty()) {
-      watch.stream.send(watch, reached, events);
+    if (!events.isEmpty() && !watch.stream.send(watch, reached, events)) {
+      return true;
     }
     watch.cursor = last;
-    watch.from = reached + 1;
+    watch.from = Math.max(watch.from, reached + 1);
     return more;
   }
 

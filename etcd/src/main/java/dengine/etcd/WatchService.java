@@ -63,4 +63,9 @@ final class WatchService extends WatchGrpc.WatchImplBase {
   void notifyProgress() {
     hub.run(() -> streams.forEach(EtcdWatchStream::notifyProgress));
   }
+
+  /// For watches that wait for memory which other calls have held.
+  void tryAgain() {
+    hub.wakeForChanges();
+  }
 }

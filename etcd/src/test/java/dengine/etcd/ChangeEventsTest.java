@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.CompactedException;
+import dengine.api.KeyRange;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.KvStore;
@@ -12,10 +13,14 @@ import dengine.kv.Limits;
 import dengine.kv.TestBatch;
 import dengine.kv.VersionHistory;
 import dengine.kv.VersionHistory.Change;
+import dengine.proto.etcd.Event;
 import dengine.proto.etcd.Event.EventType;
+import dengine.proto.etcd.WatchCreateRequest;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class WatchHubTest {
+final class ChangeEventsTest {
 
   @Test
   void aKeyThatHasExpiredSinceWasWrittenAllTheSame() {
@@ -33,7 +38,7 @@ final class WatchHubTest {
     int events = 0;
     for (Change change = history.changeBefore(0).next(); change != null; change = change.next()) {
       boolean isWrite = change.revision() <= 2;
-      assertThat(WatchHub.event(store, change).getType())
+      assertThat(ChangeEvents.event(store, change).getType())
           .as("%s at revision %s", change.key(), change.revision())
           .isEqualTo(isWrite ? EventType.PUT : EventType.DELETE);
       events++;
@@ -54,6 +59,24 @@ final class WatchHubTest {
       TestBatch.apply(store, new Command.Put(Bytes.of("a"), Bytes.of("later"), 0));
     }
 
-    assertThatThrownBy(() -> WatchHub.event(store, first)).isInstanceOf(CompactedException.class);
+    assertThatThrownBy(() -> ChangeEvents.event(store, first))
+        .isInstanceOf(CompactedException.class);
+  }
+
+  @Test
+  void aKeyThatExpiresWithTheEntryThatCreatesItAnewIsDeletedFirst() {
+    KvStore store = new KvStore(Limits.DEFAULT);
+    store.keepHistory(new VersionHistory(VersionHistory.Bounds.DEFAULT));
+    store.history().switchOn();
+    TestBatch.apply(store, new Command.Put(Bytes.of("a"), Bytes.of("old"), 1));
+    TestBatch.apply(store, new Command.Put(Bytes.of("a"), Bytes.of("new")));
+    var wish = WatchCreateRequest.newBuilder().setPrevKv(true).build();
+    List<Event> events = new ArrayList<>();
+
+    new ChangeEvents(store, store.history().changeBefore(2))
+        .addTo(events, new WatchHub.EtcdWatch(null, 1, KeyRange.all(), wish));
+
+    assertThat(events).map(Event::getType).containsExactly(EventType.DELETE, EventType.PUT);
+    assertThat(events).map(Event::hasPrevKv).containsExactly(true, false);
   }
 }

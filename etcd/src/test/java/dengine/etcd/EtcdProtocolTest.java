@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.grpc.call.ServiceOptions;
@@ -608,5 +609,62 @@ final class EtcdProtocolTest {
 
       assertThat(new Watches().ended.get(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
     }
+  }
+
+  @Test
+  void aPortOpensAndClosesWithItsEngine(@TempDir Path other) {
+    String address = server.address();
+    var builder = EmbeddedEngine.builder(EngineConfig.of(other)).serve(EtcdServer.at(address));
+    assertThatThrownBy(builder::start).hasMessageContaining("cannot listen on " + address);
+    server.close();
+
+    try (EmbeddedEngine second = builder.start()) {
+      var _ = second.waitReady(Duration.ofSeconds(20));
+      put("a", "1");
+      assertThat(second.client().get("a")).isPresent();
+    }
+
+    server = EtcdServer.start(engine, address);
+  }
+
+  @Test
+  void aWatchThatIsOvertakenEndsAlone() throws Exception {
+    stop();
+    start(EngineConfig.of(directory).withHistory(new VersionHistory.Bounds(2, 1 << 20, 60_000)));
+    List.of("a/1", "a/2", "a/3", "a/4").forEach(key -> put(key, ""));
+    Watches overtaken = new Watches();
+    Watches other = new Watches();
+    overtaken.create(watchPrefix("a/").setPrevKv(true));
+    other.create(watchPrefix("b/"));
+
+    engine.client().deleteRange(KeyRange.prefix("a/"));
+    assertThat(overtaken.next().getCompactRevision()).isPositive();
+    put("b/1", "");
+
+    assertThat(other.next().getEventsCount()).isEqualTo(1);
+  }
+
+  @Test
+  void manyWatchesGetOneLargeRevisionWholeAndOnce() throws Exception {
+    stop();
+    start(EngineConfig.of(directory).withHistory(new VersionHistory.Bounds(900, 1 << 20, 60_000)));
+    IntStream.range(0, 1000)
+        .mapToObj(i -> engine.client().async().put(Bytes.of("a/" + i), Bytes.EMPTY))
+        .toList()
+        .forEach(CompletableFuture::join);
+    Watches many = new Watches();
+    for (int i = 0; i < 300; i++) {
+      many.create(watchPrefix("a/"));
+    }
+
+    engine.client().deleteRange(KeyRange.prefix("a/"));
+
+    for (int i = 0; i < 300; i++) {
+      assertThat(many.next().getEventsCount()).isEqualTo(1000);
+    }
+    put("a/last", "");
+    assertThat(many.events(300))
+        .hasSize(300)
+        .allMatch(event -> event.getType() == Event.EventType.PUT);
   }
 }
