@@ -82,12 +82,8 @@ final class ChangeEvents {
     Entry now = store.entry(change.key());
     if (now == null || now.keyValue().modRevision() != change.revision()) {
       // It has changed since, or was removed.
-      Optional<Entry> then = history.find(change.key(), change.revision());
+      Optional<Entry> then = history.after(change);
       now = then == null ? at(store, change) : then.orElse(null);
-      if (now == null || now.keyValue().modRevision() != change.revision()) {
-        // If the version is forgotten, the history has answered with a later one.
-        history.require(change.revision());
-      }
     }
     if (now != null) {
       return Event.newBuilder().setKv(KvMessages.record(now)).build();

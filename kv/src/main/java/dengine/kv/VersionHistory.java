@@ -4,15 +4,15 @@ import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// The past of a store: what each change has replaced, for reads at earlier revisions. A key that
@@ -50,17 +50,6 @@ public final class VersionHistory {
     }
   }
 
-  /// Where a version ended: the revision that replaced it, or removed it.
-  private record Place(Bytes key, long end) implements Comparable<Place> {
-    @Override
-    public int compareTo(Place other) {
-      int order = key.compareTo(other.key);
-      return order != 0 ? order : Long.compare(end, other.end);
-    }
-  }
-
-  private record Kept(Place place, long time, long bytes) {}
-
   /// What was replaced.
   ///
   /// @param entry null where there was no such key
@@ -79,6 +68,16 @@ public final class VersionHistory {
     private final long revision;
     private final boolean hadKey;
     private volatile @Nullable Change next;
+
+    /// Cluster time. For the applying thread.
+    private long time;
+
+    /// Null once it is forgotten: a slow reader that holds on to a change keeps no values alive.
+    private volatile @Nullable Version replaced;
+
+    // The neighbours among the changes of the same key.
+    private volatile @Nullable Change earlier;
+    private volatile @Nullable Change later;
 
     private Change(Bytes key, long revision, boolean hadKey) {
       this.hadKey = hadKey;
@@ -110,7 +109,8 @@ public final class VersionHistory {
 
   private final Bounds bounds;
 
-  private final ConcurrentSkipListMap<Place, Version> versions = new ConcurrentSkipListMap<>();
+  /// The last change of each key. Not sorted: that would cost each write more than the store does.
+  private final Map<Bytes, Change> newest = new ConcurrentHashMap<>();
 
   /// Cluster time of revisions at which expired keys were left: invisible, but not removed yet.
   private final ConcurrentSkipListMap<Long, Long> times = new ConcurrentSkipListMap<>();
@@ -118,9 +118,7 @@ public final class VersionHistory {
   /// Some of the changes by their revisions, to begin a search at.
   private final ConcurrentSkipListMap<Long, Change> marks = new ConcurrentSkipListMap<>();
 
-  /// In the order of the log. For the applying thread.
-  private final ArrayDeque<Kept> order = new ArrayDeque<>();
-
+  private final AtomicInteger size = new AtomicInteger();
   private long bytes;
   private volatile boolean wanted;
 
@@ -197,7 +195,7 @@ public final class VersionHistory {
 
   /// Number of versions that are kept. Any thread.
   public int size() {
-    return versions.size();
+    return size.get();
   }
 
   /// Notes a change, before readers see it.
@@ -208,44 +206,62 @@ public final class VersionHistory {
     if (key.length() == 0) {
       return; // the rules of access, which no reader may see
     }
-    Place place = new Place(key, revision);
-    if (versions.putIfAbsent(place, new Version(before, deadline)) != null) {
+    Change earlier = newest.get(key);
+    if (earlier != null && earlier.revision == revision) {
       return; // changed twice at one revision, as when an expired key is written anew
     }
-    Change change = new Change(key, revision, before != null);
+    Change change = new Change(earlier == null ? key : earlier.key, revision, before != null);
+    change.time = time;
+    change.replaced = new Version(before, deadline);
+    change.earlier = earlier;
+    if (earlier != null) {
+      earlier.later = change;
+    }
+    newest.put(change.key, change);
     if (revision / MARK_DISTANCE != last.revision / MARK_DISTANCE) {
       marks.put(revision, change);
     }
     last.next = change;
     last = change;
-    long size =
-        (long) OVERHEAD_BYTES + key.length() + (before == null ? 0 : before.value().length());
-    order.add(new Kept(place, time, size));
-    bytes += size;
-    while (!order.isEmpty()
-        && (order.size() > bounds.versions
-            || bytes > bounds.bytes
-            || order.element().time < time - bounds.millis)) {
-      drop();
+    size.incrementAndGet();
+    bytes += bytesOf(change);
+    for (Change oldest = first.next;
+        oldest != null
+            && (size.get() > bounds.versions
+                || bytes > bounds.bytes
+                || oldest.time < time - bounds.millis);
+        oldest = oldest.next) {
+      drop(oldest);
     }
   }
 
-  private void drop() {
-    Kept oldest = order.remove();
-    oldestChanges = Math.max(oldestChanges, oldest.place.end + 1);
-    floor = Math.max(floor, oldest.place.end);
-    versions.remove(oldest.place);
+  private static long bytesOf(Change change) {
+    Version version = change.replaced;
+    Entry entry = version == null ? null : version.entry;
+    return (long) OVERHEAD_BYTES
+        + change.key.length()
+        + (entry == null ? 0 : entry.value().length());
+  }
+
+  private void drop(Change oldest) {
+    oldestChanges = Math.max(oldestChanges, oldest.revision + 1);
+    floor = Math.max(floor, oldest.revision);
+    size.decrementAndGet();
+    bytes -= bytesOf(oldest);
+    oldest.replaced = null;
+    Change later = oldest.later;
+    if (later == null) {
+      newest.remove(oldest.key);
+    } else {
+      later.earlier = null;
+    }
     if (!times.isEmpty()) {
       times.headMap(floor).clear();
     }
-    bytes -= oldest.bytes;
-    Change next = first.next;
-    if (next != null) {
-      if (next.revision / MARK_DISTANCE != first.revision / MARK_DISTANCE) {
-        marks.remove(next.revision);
-      }
-      first = next;
+    if (oldest.revision / MARK_DISTANCE != first.revision / MARK_DISTANCE) {
+      marks.remove(oldest.revision);
     }
+    first = oldest;
   }
 
   /// The batch is over, and visible to readers.
@@ -278,12 +294,17 @@ public final class VersionHistory {
   ///
   /// @throws CompactedException if changes after the revision may be missing
   public Change changeBefore(long revision) {
+    Change found = lastUpTo(revision);
+    requireChanges(revision + 1);
+    return found;
+  }
+
+  private Change lastUpTo(long revision) {
     Map.Entry<Long, Change> mark = marks.floorEntry(revision);
     Change found = mark == null ? first : mark.getValue();
     for (Change next = found.next; next != null && next.revision <= revision; next = found.next) {
       found = next;
     }
-    requireChanges(revision + 1);
     return found;
   }
 
@@ -315,8 +336,10 @@ public final class VersionHistory {
       switchOn();
     }
     lastForgotten = Math.max(lastForgotten, revision - 1);
-    while (!order.isEmpty() && order.element().place.end < revision) {
-      drop();
+    for (Change oldest = first.next;
+        oldest != null && oldest.revision < revision;
+        oldest = oldest.next) {
+      drop(oldest);
     }
     if (on) {
       oldestChanges = Math.max(oldestChanges, revision);
@@ -330,11 +353,11 @@ public final class VersionHistory {
     lastForgotten = revision;
     oldestChanges = on ? revision + 1 : OFF;
     floor = on ? revision : OFF;
-    versions.clear();
+    newest.clear();
     marks.clear();
     times.clear();
     times.put(revision, time);
-    order.clear();
+    size.set(0);
     bytes = 0;
     first = new Change(Bytes.EMPTY, revision, false);
     last = first;
@@ -369,38 +392,43 @@ public final class VersionHistory {
   /// What a change has replaced; empty if there was no such key, null if that is forgotten.
   @SuppressWarnings("NullableOptional") // null: not known; empty: no such key
   public @Nullable Optional<Entry> before(Change change) {
-    Version version = versions.get(new Place(change.key, change.revision));
+    Version version = change.replaced;
     return version == null ? null : Optional.ofNullable(version.entry);
   }
 
-  /// What a key was at a revision, if it has changed since; null if it has not. Read the present
-  /// state first, and call [#require] afterwards.
+  /// What a change has made of its key, if that has changed again since; null if that is not known.
   @SuppressWarnings("NullableOptional") // null: not known; empty: no such key
-  public @Nullable Optional<Entry> find(Bytes key, long revision) {
-    Map.Entry<Place, Version> next = versions.ceilingEntry(new Place(key, revision + 1));
-    return next != null && next.getKey().key.equals(key)
-        ? next.getValue().at(expiredUntil(revision))
-        : null;
+  public @Nullable Optional<Entry> after(Change change) {
+    Change later = change.later;
+    Version version = later == null ? null : later.replaced;
+    return version == null ? null : version.at(expiredUntil(change.revision));
   }
 
-  /// The same for all keys of a range that have changed since, up to a later revision.
+  /// What the keys of a range were at a revision, if they have changed since, up to a later one.
+  /// Takes time for each change in between. Pin the present state first, and call [#require]
+  /// afterwards.
   public NavigableMap<Bytes, Optional<Entry>> find(KeyRange keys, long revision, long upTo) {
     TreeMap<Bytes, Optional<Entry>> found = new TreeMap<>();
-    if (keys.to().isPresent() && keys.to().get().compareTo(keys.from()) <= 0) {
-      return found;
-    }
     long time = expiredUntil(revision);
-    Place from = new Place(keys.from(), 0);
-    ConcurrentNavigableMap<Place, Version> range =
-        keys.to().isEmpty()
-            ? versions.tailMap(from)
-            : versions.subMap(from, new Place(keys.to().get(), 0));
-    range.forEach(
-        (place, before) -> {
-          if (place.end > revision && place.end <= upTo) {
-            found.putIfAbsent(place.key, before.at(time));
-          }
-        });
+    boolean one = keys.isOneKey();
+    for (Change change = one ? firstAfter(keys.from(), revision) : lastUpTo(revision).next;
+        change != null && change.revision <= upTo;
+        change = one ? null : change.next) {
+      Version version = change.replaced;
+      if (version != null && keys.contains(change.key)) {
+        found.putIfAbsent(change.key, version.at(time));
+      }
+    }
+    return found;
+  }
+
+  private @Nullable Change firstAfter(Bytes key, long revision) {
+    Change found = null;
+    for (Change change = newest.get(key);
+        change != null && change.revision > revision;
+        change = change.earlier) {
+      found = change;
+    }
     return found;
   }
 }
