@@ -6,12 +6,14 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A watch with a bounded buffer between the source of its events and the application.
@@ -61,6 +63,31 @@ public final class BufferedWatch implements Watch {
   public void cancel(WatchEvent.Canceled last) {
     buffer.end(last);
     wake();
+  }
+
+  /// Ends the watch and frees the changes that wait, also if it has ended already. Any thread.
+  ///
+  /// @param last makes the last event, from the revision up to which all events were taken
+  /// @return false if no change waits: then nothing is done
+  public boolean drop(LongFunction<WatchEvent.Canceled> last) {
+    boolean dropped = buffer.drop(last);
+    wake();
+    return dropped;
+  }
+
+  /// The events that wait to be taken.
+  public List<WatchEvent> waiting() {
+    return buffer.waiting();
+  }
+
+  /// What those events count for.
+  public long waitingBytes() {
+    return buffer.bytes();
+  }
+
+  /// What an event counts for in a buffer.
+  public static long bytesOf(WatchEvent event) {
+    return EventBuffer.size(event);
   }
 
   /// Whether only the application's handle could take events: the watch is open, and has neither

@@ -2,8 +2,11 @@ package dengine.api.spi;
 
 import dengine.api.WatchEvent;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The bounded buffer of a watch. The last event always has room.
@@ -162,7 +165,44 @@ final class EventBuffer {
     }
   }
 
-  private static long size(WatchEvent event) {
+  long bytes() {
+    lock.lock();
+    try {
+      return bytes;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  List<WatchEvent> waiting() {
+    lock.lock();
+    try {
+      return List.copyOf(waiting);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Replaces the events that wait by a last one, if a change is among them.
+  boolean drop(LongFunction<WatchEvent.Canceled> last) {
+    lock.lock();
+    try {
+      Optional<WatchEvent> first =
+          waiting.stream().filter(event -> event instanceof WatchEvent.Change).findFirst();
+      if (first.isPresent()) {
+        waiting.clear();
+        waiting.add(last.apply(first.get().revision() - 1));
+        bytes = 0;
+        ended = true;
+        changed.signalAll();
+      }
+      return first.isPresent();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  static long size(WatchEvent event) {
     if (!(event instanceof WatchEvent.Change change)) {
       return EVENT_BYTES;
     }

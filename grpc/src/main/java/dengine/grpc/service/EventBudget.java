@@ -1,6 +1,7 @@
 package dengine.grpc.service;
 
 import io.netty.util.internal.PlatformDependent;
+import java.util.IdentityHashMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -32,6 +33,8 @@ final class EventBudget {
 
   private final AtomicLong unread = new AtomicLong();
   private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+  private final IdentityHashMap<Object, Integer> parked = new IdentityHashMap<>();
+  private long parkedBytes;
   private final AtomicBoolean checking = new AtomicBoolean();
 
   /// Ends watches that take memory from others because their clients do not read.
@@ -64,7 +67,30 @@ final class EventBudget {
     return false;
   }
 
-  private boolean tryTake(long bytes) {
+  /// Counts an event that waits for room, until [#unpark]. It has left the buffer of its watch,
+  // where
+  /// it was counted so far; many watches may have the same one.
+  ///
+  /// @return false if too much waits already
+  synchronized boolean park(Object event, long bytes) {
+    if (!parked.containsKey(event)) {
+      if (parkedBytes > most / 2) {
+        return false;
+      }
+      parkedBytes += bytes;
+    }
+    parked.merge(event, 1, Integer::sum);
+    return true;
+  }
+
+  synchronized void unpark(Object event, long bytes) {
+    if (parked.computeIfPresent(event, (_, count) -> count == 1 ? null : count - 1) == null) {
+      parkedBytes -= bytes;
+    }
+  }
+
+  /// Takes room for an event if there is some.
+  boolean tryTake(long bytes) {
     long before = unread.get();
     while (before == 0 || before + bytes <= most) {
       if (unread.compareAndSet(before, before + bytes)) {

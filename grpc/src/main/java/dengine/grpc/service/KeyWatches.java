@@ -312,7 +312,7 @@ final class KeyWatches implements AutoCloseable {
         budget.wakeOne();
         return;
       }
-      if (bytes > 0 && !budget.take(bytes, () -> send(event))) {
+      if (bytes > 0 && !budget.tryTake(bytes) && !awaitRoom(event, bytes)) {
         return;
       }
       budget.wakeOne();
@@ -329,6 +329,28 @@ final class KeyWatches implements AutoCloseable {
       // The order matters: if the call is not ready now, the ready handler requests the next event.
       idle.set(true);
       requestNext();
+    }
+
+    /// @return whether there is room after all; otherwise the event is sent later, or the watch
+    // ends
+    private boolean awaitRoom(WatchEvent event, long bytes) {
+      if (!budget.park(event, bytes)) {
+        end(
+            Status.UNAVAILABLE.withDescription(
+                "the watch ended: the events that clients have not read take all their memory; watch again"));
+        return false;
+      }
+      boolean taken =
+          budget.take(
+              bytes,
+              () -> {
+                budget.unpark(event, bytes);
+                send(event);
+              });
+      if (taken) {
+        budget.unpark(event, bytes);
+      }
+      return taken;
     }
 
     private synchronized boolean isOver() {

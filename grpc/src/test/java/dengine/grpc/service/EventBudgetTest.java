@@ -32,4 +32,15 @@ final class EventBudgetTest {
     budget.give(500);
     assertThat(woken).containsExactly(1);
   }
+
+  @Test
+  void eventsThatWaitCountOnceHoweverManyWatchesHaveThem() {
+    assertThat(budget.park("shared", 60)).isTrue();
+    assertThat(budget.park("shared", 60)).isTrue();
+    budget.unpark("shared", 60);
+    assertThat(budget.park("other", 1)).isFalse();
+
+    budget.unpark("shared", 60);
+    assertThat(budget.park("other", 1)).isTrue();
+  }
 }

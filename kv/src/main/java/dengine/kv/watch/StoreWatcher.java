@@ -46,6 +46,9 @@ final class StoreWatcher implements BufferedWatch.Source {
   /// Revision up to which all events were delivered, as long as the watch is unsynced.
   long deliveredUpTo;
 
+  /// Whether [UnreadEvents] knows of it.
+  boolean mayHoldEvents;
+
   /// Whether the watch waits for room in its buffer. Set before an event is offered and reset when
   /// it was taken, so that room which appears in between is not overlooked.
   volatile boolean blocked;
@@ -81,7 +84,8 @@ final class StoreWatcher implements BufferedWatch.Source {
     release();
   }
 
-  private void release() {
+  /// The watch has its last event.
+  void release() {
     if (over.compareAndSet(false, true)) {
       owner.ended(this);
     }

@@ -25,9 +25,13 @@ final class WatchDispatcher {
   /// Most changes to read before other work gets its turn.
   private static final int CHANGES_PER_TURN = 1024;
 
+  /// For the unread events of all watches.
+  private static final int PART_OF_HEAP = 16;
+
   private final ChangeHistory history;
   private final WatchLimits limits;
   private final Clock clock;
+  private final UnreadEvents unread;
   private final RandomGenerator random;
 
   /// The synced watches of keys.
@@ -58,6 +62,8 @@ final class WatchDispatcher {
     this.limits = limits;
     this.clock = clock;
     this.random = random;
+    long share = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
+    this.unread = new UnreadEvents(Math.max(share, limits.bufferBytes()), this::drop);
   }
 
   /// Events of changes delivered so far.
@@ -121,6 +127,7 @@ final class WatchDispatcher {
       }
       deliveredUpTo = Math.max(deliveredUpTo, change.completes());
       deliver(change);
+      unread.enforce();
       position++;
     }
     if (position <= head.sequence()) {
@@ -170,14 +177,14 @@ final class WatchDispatcher {
       }
       WatchEvent event;
       if (watcher.withPrevious) {
-        full = full == null ? change.event(key, true) : full;
+        full = full == null ? unread.made(change.event(key, true)) : full;
         event = full;
       } else {
-        plain = plain == null ? change.event(key, false) : plain;
+        plain = plain == null ? unread.made(change.event(key, false)) : plain;
         event = plain;
       }
       if (watcher.watch.offer(event)) {
-        countDelivered();
+        countDelivered(watcher);
       } else {
         endOverflown(
             watcher,
@@ -206,7 +213,8 @@ final class WatchDispatcher {
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
-  private void countDelivered() {
+  private void countDelivered(StoreWatcher to) {
+    unread.heldBy(to);
     delivered++;
   }
 
@@ -216,7 +224,8 @@ final class WatchDispatcher {
   private boolean catchUp() {
     boolean more = false;
     for (StoreWatcher watcher : List.copyOf(unsynced)) {
-      more |= !watcher.blocked && catchUp(watcher);
+      more |= !watcher.blocked && unsynced.contains(watcher) && catchUp(watcher);
+      unread.enforce();
     }
     return more;
   }
@@ -260,10 +269,10 @@ final class WatchDispatcher {
       return false;
     }
     watcher.blocked = true;
-    boolean taken = watcher.watch.offer(change.event(change.copyKey(), watcher.withPrevious));
+    boolean taken = watcher.watch.offer(unread.ofThePast(change, watcher.withPrevious));
     if (taken) {
       watcher.blocked = false;
-      countDelivered();
+      countDelivered(watcher);
     }
     return taken;
   }
@@ -329,15 +338,26 @@ final class WatchDispatcher {
 
   /// Ends a watch that has lost events after this revision.
   private void endOverflown(StoreWatcher watcher, long upTo, String why) {
-    long last = Math.max(upTo, watcher.from - 1);
     countOverflow();
-    end(
-        watcher,
-        new WatchEvent.Canceled(
-            last,
-            Reason.BUFFER_OVERFLOW,
-            history.oldestRevision(),
-            "the watch was too slow: " + why + "; watch again from revision " + (last + 1)));
+    end(watcher, overflow(Math.max(upTo, watcher.from - 1), why));
+  }
+
+  private void drop(StoreWatcher watcher) {
+    String why =
+        "the unread events of all watches took more than 1/" + PART_OF_HEAP + " of the heap";
+    if (watcher.watch.drop(last -> overflow(last, why)) && !watcher.hasEnded()) {
+      countOverflow();
+      remove(watcher);
+      watcher.release();
+    }
+  }
+
+  private WatchEvent.Canceled overflow(long last, String why) {
+    return new WatchEvent.Canceled(
+        last,
+        Reason.BUFFER_OVERFLOW,
+        history.oldestRevision(),
+        "the watch was too slow: " + why + "; watch again from revision " + (last + 1));
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // one writer

@@ -301,4 +301,41 @@ final class WatchesTest {
     watch.iterator().forEachRemaining(events::add);
     assertThat(events).hasSize(10).last().isInstanceOf(WatchEvent.Canceled.class);
   }
+
+  @Test
+  void watchesThatCatchUpShareTheirEvents() {
+    open(WatchLimits.DEFAULT);
+    put("x");
+    Watch one = watch(WatchOptions.DEFAULT.from(1));
+    Watch other = watch(WatchOptions.DEFAULT.from(1));
+    execution.settle();
+
+    assertThat(one.next()).isSameAs(other.next());
+  }
+
+  @Test
+  void watchesThatNobodyReadsKeepOnlyAPartOfTheHeap() {
+    open(WatchLimits.DEFAULT);
+    long share = Runtime.getRuntime().maxMemory() / 16 / (1 << 20);
+    Watch modest = watches.watch(Watched.key(OTHER), WatchOptions.DEFAULT).join();
+    TestBatch.apply(store, new Command.Put(OTHER, SLASH));
+    List<Watch> unread = new ArrayList<>();
+    for (int i = 0; i < 3 * share; i++) {
+      unread.add(watch(WatchOptions.DEFAULT.bufferSize(1)));
+      execution.settle();
+      put("x".repeat(1 << 20));
+      execution.settle();
+    }
+
+    long kept = 0;
+    for (Watch watch : unread) {
+      if (watch.next() instanceof WatchEvent.Canceled last) {
+        assertThat(last.revision()).isEqualTo(watch.revision());
+      } else {
+        kept++;
+      }
+    }
+    assertThat(kept).isBetween(share / 2, share * 3 / 2);
+    assertThat(modest.next()).isInstanceOf(WatchEvent.Put.class);
+  }
 }

@@ -1,0 +1,111 @@
+package dengine.kv.watch;
+
+import dengine.api.WatchEvent;
+import dengine.api.spi.BufferedWatch;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/// Bounds the events in the buffers of all watches together, also of those that have ended and were
+/// not read to their end. An event that many wait for is in memory once, and counts once.
+///
+/// Nothing is counted when an event is read. Instead the buffers are looked at whenever a quarter
+// of
+/// the bound has been made anew. Belongs to the dispatcher's worker.
+final class UnreadEvents {
+
+  private static final int SHARED_EVENTS = 4096;
+  private static final int FEW_WATCHES = 1024;
+
+  private record Shared(long number, WeakReference<WatchEvent> event) {}
+
+  private record Backlog(StoreWatcher watcher, long bytes) {}
+
+  private final long mostBytes;
+  private final Consumer<StoreWatcher> drop;
+  private final List<StoreWatcher> holders = new ArrayList<>();
+  private final Map<Long, Shared> ofThePast = new HashMap<>();
+  private long made;
+  private int mostHolders = FEW_WATCHES;
+
+  /// @param drop ends a watch, and takes its events
+  UnreadEvents(long mostBytes, Consumer<StoreWatcher> drop) {
+    this.mostBytes = mostBytes;
+    this.drop = drop;
+  }
+
+  /// Counts a new event.
+  WatchEvent made(WatchEvent event) {
+    made += BufferedWatch.bytesOf(event);
+    return event;
+  }
+
+  /// An event for a watch that catches up. Thousands do so at once when another node has failed, so
+  /// they get the same one while any of them still has it.
+  WatchEvent ofThePast(RecordedChange change, boolean withPrevious) {
+    long number = 2 * change.sequence() + (withPrevious ? 1 : 0);
+    Shared known = ofThePast.get(number % SHARED_EVENTS);
+    WatchEvent event = known != null && known.number == number ? known.event.get() : null;
+    if (event == null) {
+      event = made(change.event(change.copyKey(), withPrevious));
+      ofThePast.put(number % SHARED_EVENTS, new Shared(number, new WeakReference<>(event)));
+    }
+    return event;
+  }
+
+  /// A watch has got an event.
+  void heldBy(StoreWatcher watcher) {
+    if (!watcher.mayHoldEvents) {
+      watcher.mayHoldEvents = true;
+      holders.add(watcher);
+    }
+  }
+
+  /// Drops the watches that are furthest behind, if all together hold too much.
+  void enforce() {
+    if (made < mostBytes / 4 && holders.size() < mostHolders) {
+      return;
+    }
+    made = 0;
+    List<Backlog> backlogs = new ArrayList<>();
+    for (StoreWatcher watcher : holders) {
+      long bytes = watcher.watch.waitingBytes();
+      watcher.mayHoldEvents = bytes > 0;
+      if (bytes > 0) {
+        backlogs.add(new Backlog(watcher, bytes));
+      }
+    }
+    holders.removeIf(watcher -> !watcher.mayHoldEvents);
+    mostHolders = Math.max(FEW_WATCHES, 2 * holders.size());
+    if (backlogs.stream().mapToLong(Backlog::bytes).sum() > mostBytes) {
+      backlogs.sort(Comparator.comparingLong(Backlog::bytes));
+      keepWhatFits(backlogs);
+    }
+  }
+
+  private void keepWhatFits(List<Backlog> backlogs) {
+    Set<WatchEvent> kept = Collections.newSetFromMap(new IdentityHashMap<>());
+    long total = 0;
+    for (Backlog backlog : backlogs) {
+      List<WatchEvent> waiting = backlog.watcher.watch.waiting();
+      List<WatchEvent> own = waiting.stream().filter(event -> !kept.contains(event)).toList();
+      // A place in the buffer takes memory too.
+      long bytes =
+          own.stream().mapToLong(BufferedWatch::bytesOf).sum()
+              + (long) Integer.BYTES * waiting.size();
+      if (total > 0 && total + bytes > mostBytes) {
+        drop.accept(backlog.watcher);
+      } else {
+        total += bytes;
+        kept.addAll(own);
+      }
+    }
+  }
+}
