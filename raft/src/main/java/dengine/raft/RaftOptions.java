@@ -151,7 +151,7 @@ public record RaftOptions(
   /// For how long a leader and a voter may hear nothing from each other while their connection
   /// stands.
   Duration patience() {
-    return electionTimeout.multipliedBy(leaderPatience);
+    return Duration.ofNanos(Math.multiplyExact(electionTimeout.toNanos(), leaderPatience));
   }
 
   /// These options with other timing.

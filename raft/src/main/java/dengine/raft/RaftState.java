@@ -2,6 +2,7 @@ package dengine.raft;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -264,7 +265,7 @@ final class RaftState {
 
   /// The lowest index that the disk is reading for a peer; [Long#MAX_VALUE] if there is none.
   long firstReadForPeers() {
-    return peerReads.stream().min(Long::compare).orElse(Long.MAX_VALUE);
+    return peerReads.isEmpty() ? Long.MAX_VALUE : Collections.min(peerReads);
   }
 
   /// Takes on a new term or vote and persists it.
