@@ -349,8 +349,7 @@ public final class EmbeddedEngine implements AutoCloseable {
     }
 
     /// Opens a port with the engine, and closes it before the engine:
-    // `EtcdServer.at("127.0.0.1:2379")`
-    /// of `dengine-etcd` makes it an etcd.
+    /// `EtcdServer.at("127.0.0.1:2379")` of `dengine-etcd` makes it an etcd.
     public Builder serve(Function<EmbeddedEngine, ? extends AutoCloseable> port) {
       ports.add(port);
       return this;

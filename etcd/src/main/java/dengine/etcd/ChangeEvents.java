@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The events of one change, made when the first watch needs them and shared by all. For one
-// thread.
+/// thread.
 final class ChangeEvents {
 
   private final KeyValueStore store;

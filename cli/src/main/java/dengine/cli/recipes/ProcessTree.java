@@ -36,7 +36,7 @@ final class ProcessTree {
   }
 
   /// Waits for the program, and after a signal also for the others. An interruption terminates
-  // them.
+  /// them.
   ///
   /// @return the program's exit code
   int awaitEnd() {

@@ -174,9 +174,8 @@ public interface StateMachine extends AutoCloseable {
     void complete(int i, Object result);
 
     /// Asks to end the batch with the i-th entry, which was applied just now, because the results
-    // or
-    /// changes so far take much memory. If [#size] is `i + 1` afterwards, the others follow in the
-    /// next batch; otherwise they have to be applied now.
+    /// or changes so far take much memory. If [#size] is `i + 1` afterwards, the others follow in
+    /// the next batch; otherwise they have to be applied now.
     default void endAfter(int i) {}
   }
 }

@@ -41,7 +41,7 @@ final class InboundPacer {
   private static final int WAITING_BYTES = 48 << 10;
 
   /// So many are read at a time in any case: one that never pauses must not keep all others
-  // waiting.
+  /// waiting.
   private static final int LEAST_TURNS = 4;
 
   private static final long TICK_MILLIS = 3;

@@ -68,8 +68,7 @@ final class EventBudget {
   }
 
   /// Counts an event that waits for room, until [#unpark]. It has left the buffer of its watch,
-  // where
-  /// it was counted so far; many watches may have the same one.
+  /// where it was counted so far; many watches may have the same one.
   ///
   /// @return false if too much waits already
   synchronized boolean park(Object event, long bytes) {

@@ -332,7 +332,7 @@ final class KeyWatches implements AutoCloseable {
     }
 
     /// @return whether there is room after all; otherwise the event is sent later, or the watch
-    // ends
+    ///     ends
     private boolean awaitRoom(WatchEvent event, long bytes) {
       if (!budget.park(event, bytes)) {
         end(

@@ -17,8 +17,7 @@ import java.util.function.Consumer;
 /// not read to their end. An event that many wait for is in memory once, and counts once.
 ///
 /// Nothing is counted when an event is read. Instead the buffers are looked at whenever a quarter
-// of
-/// the bound has been made anew. Belongs to the dispatcher's worker.
+/// of the bound has been made anew. Belongs to the dispatcher's worker.
 final class UnreadEvents {
 
   private static final int SHARED_EVENTS = 4096;
