@@ -65,4 +65,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- For checking comments: generated ones take longer than all others together, and nobody can mend them. -->
+    <profile>
+      <id>handwritten</id>
+      <properties>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

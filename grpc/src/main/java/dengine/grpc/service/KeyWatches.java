@@ -337,7 +337,8 @@ final class KeyWatches implements AutoCloseable {
       if (!budget.park(event, bytes)) {
         end(
             Status.UNAVAILABLE.withDescription(
-                "the watch ended: the events that clients have not read take all their memory; watch again"));
+                "the watch ended: the events that clients have not read take all their"
+                    + " memory; watch again"));
         return false;
       }
       boolean taken =
