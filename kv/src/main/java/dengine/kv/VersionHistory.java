@@ -353,6 +353,9 @@ public final class VersionHistory {
     lastForgotten = revision;
     oldestChanges = on ? revision + 1 : OFF;
     floor = on ? revision : OFF;
+    for (Change change = first; change != null; change = change.next) {
+      change.replaced = null;
+    }
     newest.clear();
     marks.clear();
     times.clear();

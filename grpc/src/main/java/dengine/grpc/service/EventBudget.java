@@ -23,6 +23,9 @@ final class EventBudget {
   /// While others wait for room, a watch must read what it was sent within this time.
   private static final long PATIENCE_NANOS = 10_000_000_000L;
 
+  /// Such an event may always wait: each watch has one at most.
+  private static final int SMALL_BYTES = 1 << 10;
+
   private static final long CHECK_MILLIS = 1000;
 
   private final long most;
@@ -73,7 +76,7 @@ final class EventBudget {
   /// @return false if too much waits already
   synchronized boolean park(Object event, long bytes) {
     if (!parked.containsKey(event)) {
-      if (parkedBytes > most / 2) {
+      if (parkedBytes > most / 2 && bytes > SMALL_BYTES) {
         return false;
       }
       parkedBytes += bytes;

@@ -345,8 +345,8 @@ final class KeyWatches implements AutoCloseable {
           budget.take(
               bytes,
               () -> {
+                send(event); // first, so that it keeps its place if it has to wait again
                 budget.unpark(event, bytes);
-                send(event);
               });
       if (taken) {
         budget.unpark(event, bytes);

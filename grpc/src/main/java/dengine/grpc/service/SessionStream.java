@@ -289,9 +289,10 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       Command command = waiting.element();
       long charge = charge(command);
       boolean room = memory.hasRoomBeside(processed.get(), charge);
+      boolean reads = isRead(command) || readSizes.expected(command) > SURPRISE_BYTES;
       // What waits behind a read keeps the requests of other clients from being read.
-      boolean inTheWay = !room && isRead(command) && inFlight == 0 && waitingBytes > RESPONSE_BYTES;
-      if (!room && !inTheWay && (isRead(command) || inFlight > 0 || !memory.takeSpareWrite())) {
+      boolean inTheWay = !room && reads && inFlight == 0 && waitingBytes > RESPONSE_BYTES;
+      if (!room && !inTheWay && (reads || inFlight > 0 || !memory.takeSpareWrite())) {
         return;
       }
       waiting.remove();

@@ -38,9 +38,9 @@ final class EventBudgetTest {
     assertThat(budget.park("shared", 60)).isTrue();
     assertThat(budget.park("shared", 60)).isTrue();
     budget.unpark("shared", 60);
-    assertThat(budget.park("other", 1)).isFalse();
+    assertThat(budget.park("other", 2000)).isFalse();
 
     budget.unpark("shared", 60);
-    assertThat(budget.park("other", 1)).isTrue();
+    assertThat(budget.park("other", 2000)).isTrue();
   }
 }

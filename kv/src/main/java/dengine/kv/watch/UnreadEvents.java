@@ -5,7 +5,6 @@ import dengine.api.spi.BufferedWatch;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -21,11 +20,21 @@ import java.util.function.Consumer;
 final class UnreadEvents {
 
   private static final int SHARED_EVENTS = 4096;
+  private static final int LITTLE_BYTES = 1024;
   private static final int FEW_WATCHES = 1024;
 
   private record Shared(long number, WeakReference<WatchEvent> event) {}
 
-  private record Backlog(StoreWatcher watcher, long bytes) {}
+  private record Backlog(StoreWatcher watcher, long bytes) {
+
+    /// Who comes first is kept: those with little, then by how recent their oldest event is.
+    long rank() {
+      List<WatchEvent> waiting = watcher.watch.waiting();
+      return bytes <= LITTLE_BYTES || waiting.isEmpty()
+          ? Long.MIN_VALUE
+          : -waiting.getFirst().revision();
+    }
+  }
 
   private final long mostBytes;
   private final Consumer<StoreWatcher> drop;
@@ -84,8 +93,13 @@ final class UnreadEvents {
     holders.removeIf(watcher -> !watcher.mayHoldEvents);
     mostHolders = Math.max(FEW_WATCHES, 2 * holders.size());
     if (backlogs.stream().mapToLong(Backlog::bytes).sum() > mostBytes) {
-      backlogs.sort(Comparator.comparingLong(Backlog::bytes));
-      keepWhatFits(backlogs);
+      // Ranks are taken once: the buffers are being read meanwhile.
+      keepWhatFits(
+          backlogs.stream()
+              .map(one -> Map.entry(one.rank(), one))
+              .sorted(Map.Entry.comparingByKey())
+              .map(Map.Entry::getValue)
+              .toList());
     }
   }
 

@@ -327,8 +327,11 @@ final class WatchesTest {
       execution.settle();
     }
 
-    long kept = 0;
-    for (Watch watch : unread) {
+    assertThat(unread.subList(unread.size() - (int) share / 2, unread.size()))
+        .as("the latest")
+        .allMatch(watch -> watch.next() instanceof WatchEvent.Put);
+    long kept = share / 2;
+    for (Watch watch : unread.subList(0, unread.size() - (int) share / 2)) {
       if (watch.next() instanceof WatchEvent.Canceled last) {
         assertThat(last.revision()).isEqualTo(watch.revision());
       } else {
