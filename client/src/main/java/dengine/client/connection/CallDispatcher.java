@@ -313,15 +313,21 @@ public final class CallDispatcher implements Endpoint.Owner {
       call.refused(refusal);
       tryLater(call, Duration.ZERO);
     } else if (failure instanceof NotFoundException missing && missing.isSession()) {
-      DEngineException unknown = numbers.sessionEnded(call);
-      if (unknown == null) {
-        tryLater(call, Duration.ZERO);
-      } else {
-        fail(call, unknown);
-      }
+      sessionEnded(endpoint, call);
     } else {
       refused(endpoint, call, failure);
     }
+  }
+
+  private void sessionEnded(Endpoint endpoint, PendingCall<?> call) {
+    DEngineException unknown = numbers.sessionEnded(call);
+    if (unknown == null) {
+      call.sent = false;
+      tryLater(call, Duration.ZERO);
+    } else {
+      fail(call, unknown);
+    }
+    endpoint.takeOutgoing().forEach(this::route); // writes among them wait for the next session
   }
 
   /// Nothing is to be gained by another attempt, except by one of a write that may be sent again.
@@ -383,10 +389,16 @@ public final class CallDispatcher implements Endpoint.Owner {
   @Override
   public void suspected(Endpoint endpoint, List<PendingCall<?>> movable) {
     routing.avoid(endpoint);
+    List<PendingCall<?>> moving = new ArrayList<>();
     for (PendingCall<?> call : movable) {
-      call.sentBefore |= call.sent && call.command.isWrite();
+      if (call.sent && numbers.begins(call.command)) {
+        fail(call, PendingCall.broken("the server is silent")); // another session is begun
+      } else {
+        call.sentBefore |= call.sent && call.command.isWrite();
+        moving.add(call);
+      }
     }
-    reroute(movable);
+    reroute(moving);
   }
 
   @Override

@@ -348,7 +348,7 @@ final class Endpoint implements SessionStream.Owner {
   public void silent(SessionStream from) {
     if (from == session && !suspect) {
       suspect = true;
-      List<PendingCall<?>> movable = takeSent(PendingCall::mayBeSentAgain);
+      List<PendingCall<?>> movable = takeSent(PendingCall::movesOnSuspicion);
       movable.addAll(takeOutgoing());
       owner.suspected(this, movable);
     }
@@ -398,7 +398,7 @@ final class Endpoint implements SessionStream.Owner {
     return most / 2 + loop.random(most / 2 + 1);
   }
 
-  private List<PendingCall<?>> takeOutgoing() {
+  List<PendingCall<?>> takeOutgoing() {
     List<PendingCall<?>> taken = new ArrayList<>(outgoing);
     outgoing.clear();
     return taken;

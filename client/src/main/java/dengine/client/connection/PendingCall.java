@@ -40,7 +40,7 @@ final class PendingCall<T> {
   /// Whether it has had to wait for a session.
   boolean heldBack;
 
-  /// Whether it counts for the limits of the client.
+  /// Whether it counts for the limits of the client: all do but the beginning of a session.
   boolean counted;
 
   /// When it may be sent again, by [dengine.client.ClientLoop#nanoTime].
@@ -82,6 +82,14 @@ final class PendingCall<T> {
   boolean mayHaveLostReads() {
     return unknownOutcomes >= MOST_UNKNOWN
         && !TransactionCommand.readsNothing(command.message().getTransaction());
+  }
+
+  /// Whether it leaves a server that may only be slow. What a transaction has read may be on its
+  /// way, and too large to be remembered.
+  boolean movesOnSuspicion() {
+    return !counted
+        || (mayBeSentAgain()
+            && TransactionCommand.readsNothing(command.message().getTransaction()));
   }
 
   void refused(RejectedException why) {
