@@ -39,6 +39,9 @@ final class EtcdStoreFile {
   private final SnapshotPoint point;
   private final Map<Long, Long> leases = new TreeMap<>();
 
+  /// The leases of our own clients, which stay behind unless they have keys.
+  private final Map<Long, Long> sessions = new TreeMap<>();
+
   /// Of each record: its revision, and the size of its value in etcd's store.
   private long[] revisions = new long[1 << 10];
 
@@ -66,7 +69,8 @@ final class EtcdStoreFile {
     try (InputStream in = snapshot.stream()) {
       StateInput state = new StateInput(in, point.position().index(), point.time());
       for (LeaseTable.Stored lease : state.leases()) {
-        leases.put(lease.id(), Math.max(1, TimeUnit.MILLISECONDS.toSeconds(lease.ttl())));
+        (lease.answers().length == 0 ? leases : sessions)
+            .put(lease.id(), Math.max(1, TimeUnit.MILLISECONDS.toSeconds(lease.ttl())));
       }
       while (state.next()) {
         // The empty key has the rules of access.
@@ -90,6 +94,10 @@ final class EtcdStoreFile {
 
   private long lease(long deadline) {
     if (deadline <= 0) {
+      Long ofSession = sessions.get(-deadline);
+      if (ofSession != null) {
+        leases.put(-deadline, ofSession);
+      }
       return -deadline;
     }
     long left = TimeUnit.MILLISECONDS.toSeconds(deadline - point.time());

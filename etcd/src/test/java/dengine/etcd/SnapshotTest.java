@@ -2,9 +2,11 @@ package dengine.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.api.Bytes;
 import dengine.api.Operation;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
+import dengine.api.WriteNumber;
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.etcd.bolt.BoltFile;
@@ -50,7 +52,9 @@ final class SnapshotTest {
       long lease = client.leases().grant(Duration.ofMinutes(5)).id();
       client.put("leased", "x", TimeToLive.of(lease));
       client.put("timed", "x", Duration.ofMinutes(1));
-      client.delete("k8");
+      long session = client.leases().grant(Duration.ofMinutes(5)).id();
+      long last =
+          client.async().numbered(new WriteNumber(session, 1, 0)).delete(Bytes.of("k8")).join();
 
       Path file = folder.resolve("etcd.db");
       download(server.address(), file);
@@ -66,6 +70,15 @@ final class SnapshotTest {
               found.add(parse(value.toArray(ValueLayout.JAVA_BYTE)));
             });
         store.forEach("lease", (_, _) -> leases[0]++);
+        List<Long> compacted = new ArrayList<>();
+        store.forEach(
+            "meta",
+            (name, value) -> {
+              if (Bytes.wrap(name.toArray(ValueLayout.JAVA_BYTE)).text().endsWith("CompactRev")) {
+                compacted.add(value.asByteBuffer().getLong());
+              }
+            });
+        assertThat(compacted).hasSize(2).allMatch(revision -> revision >= last);
       }
       assertThat(found).hasSize(KEYS - 1 + 4);
       assertThat(revisions)
