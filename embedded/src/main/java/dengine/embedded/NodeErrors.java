@@ -82,7 +82,8 @@ final class NodeErrors {
   }
 
   private static String message(NodeException.QuotaExceeded full) {
-    return ("the data on node %d has reached its limit: %.1f of %.1f MiB (limits.max_data_size);"
+    return ("the data on node %d has reached its limit for this write:"
+            + " %.1f of %.1f MiB (limits.max_data_size);"
             + " delete keys, or raise the limit on all nodes")
         .formatted(
             full.node(),

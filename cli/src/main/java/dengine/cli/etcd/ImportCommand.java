@@ -182,7 +182,7 @@ public final class ImportCommand implements Callable<Integer> {
             names.stream()
                 .filter(key -> client.get(key).isPresent())
                 .findFirst()
-                .map(Bytes::toString)
+                .map(key -> "the key " + key)
                 .orElse("a key");
         throw new CommandException(
             ExitCode.NEGATIVE,

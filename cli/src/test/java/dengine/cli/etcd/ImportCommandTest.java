@@ -94,7 +94,8 @@ final class ImportCommandTest {
     client().put("many/299", "mine");
 
     assertThat(shell.run("import", snapshot.toString(), "--prefix", "many/")).isOne();
-    assertThat(shell.err).contains("the cluster has many/299 already", "of 270", "--replace");
+    assertThat(shell.err)
+        .contains("the cluster has the key many/299 already", "of 270", "--replace");
     assertThat(text("many/299")).isEqualTo("mine");
 
     assertThat(shell.run("import", snapshot.toString(), "--prefix", "many/", "--replace")).isZero();
