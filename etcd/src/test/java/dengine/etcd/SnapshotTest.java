@@ -70,15 +70,7 @@ final class SnapshotTest {
               found.add(parse(value.toArray(ValueLayout.JAVA_BYTE)));
             });
         store.forEach("lease", (_, _) -> leases[0]++);
-        List<Long> compacted = new ArrayList<>();
-        store.forEach(
-            "meta",
-            (name, value) -> {
-              if (Bytes.wrap(name.toArray(ValueLayout.JAVA_BYTE)).text().endsWith("CompactRev")) {
-                compacted.add(value.asByteBuffer().getLong());
-              }
-            });
-        assertThat(compacted).hasSize(2).allMatch(revision -> revision >= last);
+        assertThat(compactions(store)).hasSize(2).allMatch(revision -> revision >= last);
       }
       assertThat(found).hasSize(KEYS - 1 + 4);
       assertThat(revisions)
@@ -94,6 +86,18 @@ final class SnapshotTest {
       assertThat(found.getLast().getLease()).isNotZero();
       assertThat(leases[0]).isEqualTo(2);
     }
+  }
+
+  private static List<Long> compactions(BoltFile store) {
+    List<Long> compacted = new ArrayList<>();
+    store.forEach(
+        "meta",
+        (name, value) -> {
+          if (Bytes.wrap(name.toArray(ValueLayout.JAVA_BYTE)).text().endsWith("CompactRev")) {
+            compacted.add(value.asByteBuffer().getLong());
+          }
+        });
+    return compacted;
   }
 
   private static KeyValue parse(byte[] value) {
