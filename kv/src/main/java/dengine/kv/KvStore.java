@@ -12,6 +12,7 @@ import dengine.api.Scan;
 import dengine.api.Values;
 import dengine.engine.spi.Capacity;
 import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.MvccState;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
@@ -133,7 +134,7 @@ public final class KvStore implements KeyValueStore {
   @Override
   public long growth(byte[] command) {
     if (TransactionCommand.is(command)) {
-      return TransactionCommand.growth(command, this::growth);
+      return TransactionCommand.growth(command, this::growth, LeaseTable::bytesOf);
     }
     if (LeaseCommand.is(command)) {
       return LeaseCommand.growth(command);

@@ -14,7 +14,6 @@ import dengine.api.RangeQuery.Order;
 import dengine.api.ReadPolicy;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
-import dengine.kv.lease.LeaseTable;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -25,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -119,28 +119,33 @@ public record TransactionCommand(Transaction transaction) {
   /// How much the state grows at most.
   ///
   /// @param ofCommand by how much for an encoded [Command]
-  public static long growth(byte[] encoded, ToLongFunction<byte[]> ofCommand) {
+  /// @param ofLeasedKey by how much if a key of this length gets a lease
+  public static long growth(
+      byte[] encoded, ToLongFunction<byte[]> ofCommand, IntToLongFunction ofLeasedKey) {
     try {
-      return growth(decode(encoded).transaction, ofCommand);
+      return growth(decode(encoded).transaction, ofCommand, ofLeasedKey);
     } catch (MalformedCommandException malformed) {
       return 0;
     }
   }
 
-  private static long growth(Transaction transaction, ToLongFunction<byte[]> ofCommand) {
+  private static long growth(
+      Transaction transaction, ToLongFunction<byte[]> ofCommand, IntToLongFunction ofLeasedKey) {
     return Math.max(
-        growth(transaction.operations(), ofCommand), growth(transaction.alternatives(), ofCommand));
+        growth(transaction.operations(), ofCommand, ofLeasedKey),
+        growth(transaction.alternatives(), ofCommand, ofLeasedKey));
   }
 
-  private static long growth(List<Operation> operations, ToLongFunction<byte[]> ofCommand) {
+  private static long growth(
+      List<Operation> operations, ToLongFunction<byte[]> ofCommand, IntToLongFunction ofLeasedKey) {
     long growth = 0;
     for (Operation operation : operations) {
       growth +=
           switch (operation) {
             case Operation.Put put -> ofCommand.applyAsLong(command(put));
             case Operation.Touch touch when Command.leaseOf(millis(touch.ttl())) != 0 ->
-                LeaseTable.bytesOf(touch.key().length());
-            case Operation.Nested nested -> growth(nested.transaction(), ofCommand);
+                ofLeasedKey.applyAsLong(touch.key().length());
+            case Operation.Nested nested -> growth(nested.transaction(), ofCommand, ofLeasedKey);
             default -> 0;
           };
     }

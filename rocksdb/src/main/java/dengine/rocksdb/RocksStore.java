@@ -215,7 +215,7 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public long growth(byte[] command) {
     if (TransactionCommand.is(command)) {
-      return TransactionCommand.growth(command, this::growth);
+      return TransactionCommand.growth(command, this::growth, LeaseTable::bytesOf);
     }
     if (LeaseCommand.is(command)) {
       return LeaseCommand.growth(command);
