@@ -3,6 +3,7 @@ package dengine.fuzz;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.Arrays;
 
 /// Fails a decoder whose processor time or memory grows faster than its input. What is counted is
 /// all that is allocated, also what is garbage at once. A call that goes beyond is made again,
@@ -14,9 +15,13 @@ public final class Meter {
 
   private static final long CONSTANT_NANOS = Duration.ofMillis(100).toNanos();
 
-  /// Enough for a linear decoder on a slow machine, far too little for a quadratic one.
+  /// Enough for a linear decoder, far too little for a quadratic one.
   private static final long NANOS_PER_BYTE = 500;
 
+  /// The times above hold for a machine that makes so many exceptions in [#YARDSTICK_NANOS].
+  private static final int YARDSTICK_STEPS = 20_000;
+
+  private static final double YARDSTICK_NANOS = 10e6;
   private static final int TRIES = 4;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -57,10 +62,21 @@ public final class Meter {
       nanos = Math.min(nanos, THREADS.getCurrentThreadCpuTime() - start);
       bytes = Math.min(bytes, THREADS.getCurrentThreadAllocatedBytes() - allocated);
     }
+    if (nanos > mostNanos) {
+      mostNanos = Math.round(mostNanos * slowness());
+    }
     if (nanos > mostNanos || bytes > mostBytes) {
       throw new IllegalStateException(
           "an input of %d bytes cost %d us and %d bytes, permitted are %d us and %d bytes"
               .formatted(inputBytes, nanos / 1000, bytes, mostNanos / 1000, mostBytes));
     }
+  }
+
+  /// By which factor this thread is slower at present than the limits assume; at least 1.
+  private static double slowness() {
+    Exception[] made = new Exception[YARDSTICK_STEPS];
+    long start = THREADS.getCurrentThreadCpuTime();
+    Arrays.setAll(made, step -> new IllegalArgumentException("step " + step));
+    return Math.max(1, (THREADS.getCurrentThreadCpuTime() - start) / YARDSTICK_NANOS);
   }
 }
