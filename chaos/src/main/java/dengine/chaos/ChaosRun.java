@@ -59,7 +59,7 @@ final class ChaosRun {
     workload.start(connections);
     Nemesis nemesis = new Nemesis(cluster, faults, workload::answers, options.seed);
     nemesis.start();
-    String lasted = letRun(workload, watchers, coordination);
+    String lasted = letRun(nemesis, workload, watchers, coordination);
     nemesis.stop();
     // Clients go on for a moment: the histories must show that the cluster serves again.
     TimeUnit.MILLISECONDS.sleep(MILLIS_AFTER_FAULTS);
@@ -95,7 +95,10 @@ final class ChaosRun {
   ///
   /// @return for the report: how long that was, and what for
   private String letRun(
-      RegisterWorkload workload, WatcherFleet watchers, CoordinationWorkload coordination)
+      Nemesis nemesis,
+      RegisterWorkload workload,
+      WatcherFleet watchers,
+      CoordinationWorkload coordination)
       throws InterruptedException {
     long start = System.nanoTime();
     TimeUnit.SECONDS.sleep(options.seconds);
@@ -109,6 +112,9 @@ final class ChaosRun {
         break;
       }
       waitedFor = missing;
+      if (faults.processesKilled() >= options.minKills) {
+        nemesis.killRarely();
+      }
       TimeUnit.MILLISECONDS.sleep(100);
     }
     String lasted = "lasted " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start) + " s";

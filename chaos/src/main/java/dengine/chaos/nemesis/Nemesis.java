@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/// Kills, pauses and networkFaults nodes, each kind of fault in a thread of its own, so that they
+/// Kills, pauses and cuts off nodes, each kind of fault in a thread of its own, so that they
 /// overlap in every way. Each fault ends after a while, so that a majority is never gone for long.
 public final class Nemesis {
 
@@ -24,6 +24,9 @@ public final class Nemesis {
   /// other.
   private static final Duration MAX_WAIT = Duration.ofSeconds(15);
 
+  /// Rare kills wait for that many answers so many times more.
+  private static final int RARE_KILL_WAITS = 10;
+
   private final ClusterUnderTest cluster;
   private final FaultCounts counts;
   private final LongSupplier answers;
@@ -33,6 +36,7 @@ public final class Nemesis {
   private final List<NetworkFault> networkFaults = new ArrayList<>();
 
   private volatile boolean running = true;
+  private volatile boolean killsRarely;
 
   private enum NetworkFault {
     ISOLATE_LEADER,
@@ -72,6 +76,11 @@ public final class Nemesis {
     threads.forEach(Thread::start);
   }
 
+  /// Lets nodes live longer from now on: a slow watch overflows only on a node that outlives it.
+  public void killRarely() {
+    killsRarely = true;
+  }
+
   /// Waits until the present faults have ended, and leaves the cluster whole.
   public void stop() throws InterruptedException {
     running = false;
@@ -87,13 +96,17 @@ public final class Nemesis {
     Random random = new Random(seed);
     try {
       while (running) {
-        long enough = answers.getAsLong() + ANSWERS_BETWEEN;
-        waitUntil(() -> answers.getAsLong() >= enough);
+        awaitAnswers();
         fault.inject(random);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private void awaitAnswers() throws InterruptedException {
+    long enough = answers.getAsLong() + ANSWERS_BETWEEN;
+    waitUntil(() -> answers.getAsLong() >= enough);
   }
 
   /// Gives up silently after [#MAX_WAIT], and when the nemesis is stopped.
@@ -105,6 +118,9 @@ public final class Nemesis {
   }
 
   private void kill(RandomGenerator random) throws InterruptedException {
+    for (int i = 0; killsRarely && i < RARE_KILL_WAITS; i++) {
+      awaitAnswers();
+    }
     sleep(random, 800, 2_200);
     int percent = random.nextInt(100);
     if (percent < 6) {
