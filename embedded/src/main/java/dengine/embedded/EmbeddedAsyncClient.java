@@ -131,7 +131,10 @@ final class EmbeddedAsyncClient implements AsyncClient {
   public CompletableFuture<Values> getMany(List<Bytes> keys, ReadPolicy policy) {
     List<Bytes> wanted = List.copyOf(keys);
     return read(
-        policy, () -> store.limits().checkKeys(wanted), () -> store.getMany(wanted), node::execute);
+        policy,
+        () -> store.limits().checkKeys(wanted),
+        () -> store.getMany(wanted),
+        wanted.size() == 1 ? Runnable::run : node::execute);
   }
 
   @Override
