@@ -148,6 +148,7 @@ final class LeaderLogic {
 
   void onTick(Role.Leader leader) {
     appendTimeEntry(leader);
+    readIndex.onTick(leader);
     if (leader.transfer.isPresent() && state.now() >= leader.transfer.get().deadline()) {
       endTransfer(leader, Optional.of(new Refusal.Invalid("the transfer timed out")));
     }
@@ -186,7 +187,7 @@ final class LeaderLogic {
   }
 
   long nextDeadline(Role.Leader leader) {
-    long due = Math.min(leader.heartbeatDue, leader.commitNoticeDue);
+    long due = Math.min(leader.heartbeatDue, Math.min(leader.commitNoticeDue, leader.askOthersDue));
     return leader
         .transfer
         .map(t -> Math.min(due, t.deadline()))

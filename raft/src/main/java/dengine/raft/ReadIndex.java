@@ -8,7 +8,13 @@ import java.util.List;
 /// One round of heartbeats confirms the leadership for all reads that wait. Reads that arrive
 /// during a round wait for the next one, which starts as soon as this one is confirmed. A round
 /// number is never used twice, and an answer counts only for its own term (rule R2).
+///
+/// Rounds in quick succession ask only the majority that answered first. That halves the messages,
+/// and changes nothing about what confirms a round.
 final class ReadIndex {
+
+  /// The other voters are asked after this fraction of the heartbeat interval.
+  private static final int PATIENCE_FRACTION = 20;
 
   private final RaftState state;
   private final Replication replication;
@@ -45,12 +51,31 @@ final class ReadIndex {
     leader.readsWaiting.clear();
     leader.round++;
     leader.roundIndex = state.commit();
+    // Once for each heartbeat all compete again, so that a nearer peer gets its place back.
+    boolean all = state.now() >= leader.askAllFrom;
+    if (all) {
+      leader.askAllFrom = state.now() + state.options().heartbeatInterval().toNanos();
+    }
     for (Progress peer : leader.peers.values()) {
-      if (state.membership().isVoter(peer.peer())) {
+      if (all ? state.membership().isVoter(peer.peer()) : leader.quickest.contains(peer)) {
         replication.heartbeat(leader, peer);
       }
     }
+    long patience = state.options().heartbeatInterval().toNanos() / PATIENCE_FRACTION;
+    leader.askOthersDue = all ? Long.MAX_VALUE : state.now() + patience;
     concludeRound(leader);
+  }
+
+  /// Asks the voters that were spared, if the round is late.
+  void onTick(Role.Leader leader) {
+    if (state.now() >= leader.askOthersDue) {
+      leader.askOthersDue = Long.MAX_VALUE;
+      for (Progress peer : leader.peers.values()) {
+        if (state.membership().isVoter(peer.peer()) && !leader.quickest.contains(peer)) {
+          replication.heartbeat(leader, peer);
+        }
+      }
+    }
   }
 
   /// Serves the reads of the current round if a majority has confirmed it.
@@ -60,6 +85,13 @@ final class ReadIndex {
     }
     state.emit(new Effect.ServeReads(List.copyOf(leader.readsInRound), leader.roundIndex));
     leader.readsInRound.clear();
+    leader.askOthersDue = Long.MAX_VALUE;
+    leader.quickest.clear();
+    for (Progress peer : leader.peers.values()) {
+      if (peer.round() >= leader.round && state.membership().isVoter(peer.peer())) {
+        leader.quickest.add(peer);
+      }
+    }
     startRound(leader);
   }
 

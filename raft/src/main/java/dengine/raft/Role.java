@@ -86,6 +86,15 @@ sealed interface Role {
 
     long roundIndex;
 
+    /// The peers that sufficed to confirm the last round, and are asked first for the next.
+    final List<Progress> quickest = new ArrayList<>();
+
+    /// When the other voters are asked as well.
+    long askOthersDue = Long.MAX_VALUE;
+
+    /// A round that starts from this time on asks all voters at once.
+    long askAllFrom = Long.MIN_VALUE;
+
     Optional<Transfer> transfer = Optional.empty();
 
     /// Set once a peer may have received [Message.CampaignNow]: voters no longer protect this

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.raft.simulation.Scenario;
 import dengine.raft.simulation.SmallLimits;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,30 @@ final class ReadIndexTest {
   }
 
   @Test
+  void theNextRoundAsksThePeerThatWasFirstAndTheOtherOnlyIfThatIsLate() {
+    Scenario s = Scenario.of(3).elects(1).beats(1).reads(1, "r1");
+    s.delivers(1, 3).delivers(3, 1).deliversAll().effects();
+
+    assertThat(asked(s.reads(1, "r2").effects())).containsExactly(3);
+
+    Duration patience = RaftOptions.DEFAULT.heartbeatInterval().dividedBy(20);
+    assertThat(s.raft(1).nextDeadline()).isEqualTo(s.now() + patience.toNanos());
+    s.crashes(3).timesOut(1).deliversAll();
+    assertThat(s.effects()).anyMatch(e -> serves(e, "r2"));
+    assertThat(asked(s.reads(1, "r3").effects())).containsExactly(2);
+
+    s.deliversAll().beats(1).effects();
+    assertThat(asked(s.reads(1, "r4").effects())).containsExactly(2, 3);
+  }
+
+  private static List<Integer> asked(List<Effect> effects) {
+    return effects.stream()
+        .filter(Effect.Send.class::isInstance)
+        .map(send -> ((Effect.Send) send).to())
+        .toList();
+  }
+
+  @Test
   @DisplayName("R2: a read of a leader that was deposed meanwhile is refused")
   void aReadOfADeposedLeaderIsRefused() {
     Scenario s = Scenario.of(3).elects(1).beats(1).isolates(1).reads(1, "r");
@@ -80,8 +105,7 @@ final class ReadIndexTest {
     s.reads(1, "r").deliversAll();
 
     assertThat(s.raft(1).applied()).isEqualTo(1);
-    assertThat(s.effects())
-        .contains(new Effect.ServeReads(java.util.List.of(new Scenario.Name("r")), 2));
+    assertThat(s.effects()).contains(new Effect.ServeReads(List.of(new Scenario.Name("r")), 2));
   }
 
   @Test
