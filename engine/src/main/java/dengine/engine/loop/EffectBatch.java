@@ -4,6 +4,7 @@ import dengine.engine.event.PendingCall;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
+import dengine.raft.Message;
 import dengine.raft.SnapshotPoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,10 +90,10 @@ final class EffectBatch {
 
   /// Passes on everything else: messages to peers, work for the applier, snapshot transfers.
   void toOthers(EventLoop.Components components) {
-    for (Effect.Send send : sends) {
-      components.transport().send(send.to(), send.message());
+    while (!sends.isEmpty()) {
+      int peer = sends.getFirst().to();
+      components.transport().sendAll(peer, takeMessagesTo(peer));
     }
-    sends.clear();
     for (ApplierWork next : applierWork) {
       switch (next) {
         case Entries(List<Entry> entries, List<PendingCall.Write> calls) ->
@@ -110,6 +111,23 @@ final class EffectBatch {
     snapshotSends.clear();
     snapshotFetches.forEach(components.snapshots().transfers()::fetch);
     snapshotFetches.clear();
+  }
+
+  private List<Message> takeMessagesTo(int peer) {
+    List<Message> messages = new ArrayList<>();
+    int kept = 0;
+    for (int i = 0; i < sends.size(); i++) {
+      Effect.Send send = sends.get(i);
+      if (send.to() == peer) {
+        messages.add(send.message());
+      } else {
+        sends.set(kept++, send);
+      }
+    }
+    while (sends.size() > kept) {
+      sends.removeLast();
+    }
+    return messages;
   }
 
   /// Drops all effects: the turn has failed.

@@ -1,6 +1,7 @@
 package dengine.engine.spi;
 
 import dengine.raft.Message;
+import java.util.List;
 import java.util.function.Supplier;
 
 /// Carries messages between the nodes of a cluster. Best effort: a message may be lost, and a loss
@@ -33,6 +34,16 @@ public interface Transport extends AutoCloseable {
   /// a [Message.Forward] would be done twice. The queue of a peer has a limit in bytes. Beyond it
   /// the transport drops messages and reports the peer as unreachable.
   void send(int to, Message message);
+
+  /// As [#send], for all that the node has for a peer at present: nothing is gained by waiting for
+  /// more.
+  ///
+  /// @param messages valid during the call only
+  default void sendAll(int to, List<Message> messages) {
+    for (Message message : messages) {
+      send(to, message);
+    }
+  }
 
   /// Closes connections and releases ports. No call follows.
   @Override

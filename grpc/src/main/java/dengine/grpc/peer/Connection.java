@@ -2,9 +2,12 @@ package dengine.grpc.peer;
 
 import dengine.engine.spi.Capacity;
 
-/// One attempt to connect to a peer, and the connection if it succeeds. All methods but
-/// [#awaitClosed] are called on the event loop of its [PeerLink].
+/// One attempt to connect to a peer, and the connection if it succeeds. Unless they say otherwise,
+/// methods are called on the event loop of its [PeerLink].
 interface Connection {
+
+  /// The largest packet for [#sendAtOnce]. Copying more would hold its sender up.
+  int SMALL_PACKET_BYTES = 32 << 10;
 
   interface Factory {
     /// Creates a connection that is not open yet.
@@ -35,6 +38,18 @@ interface Connection {
   boolean canSend();
 
   void send(byte[] packet);
+
+  /// Whether it pays to encode a packet for [#sendAtOnce]. Any thread.
+  default boolean maySendAtOnce() {
+    return false;
+  }
+
+  /// Sends a small packet on the calling thread, if that needs no waiting. Any thread.
+  ///
+  /// @return false if nothing of it was sent
+  default boolean sendAtOnce(byte[] packet) {
+    return false;
+  }
 
   /// Checks whether the peer still answers. Called twice a second.
   void checkAlive();

@@ -101,9 +101,9 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     this.requestMemory = requestMemory;
     this.options = options;
     this.security = security;
-    this.plain = new PlainNegotiator(options.maxMessageBytes(), closed::get);
     this.peerService =
         new PeerService(options, security, log, this::arrived, address -> pacer().exempt(address));
+    this.plain = new PlainNegotiator(peerService, options.maxMessageBytes(), closed::get);
     this.loops =
         new NioEventLoopGroup(
             Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
@@ -402,13 +402,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
         new Handshake(options.clusterId(), options.nodeId(), id, PeerCodec.VERSION);
     Connection.Factory factory =
         (target, failures, owner) ->
-            new GrpcConnection(
-                target,
-                channel -> security.secure(channel, failures),
-                handshake,
-                options,
-                loop,
-                owner);
+            new PeerConnection(target, security.tls(failures), handshake, options, loop, owner);
     return new PeerLink(
         id, address, () -> fallbacks.get(id), options, loop, factory, messages, log);
   }
@@ -443,6 +437,16 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   }
 
   @Override
+  public void sendAll(int to, List<Message> messages) {
+    PeerLink link = peerLinks.get(to);
+    if (link != null) {
+      link.sendAll(messages);
+    } else {
+      missingAddresses.dropped(to);
+    }
+  }
+
+  @Override
   public void close() {
     if (!closed.compareAndSet(false, true)) {
       return;
@@ -450,8 +454,8 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     security.close();
     health.enterTerminalState();
     peerLinks.close();
+    peerService.close(); // first, so that peers are told why
     server.shutdown();
-    peerService.close();
     try {
       if (!server.awaitTermination(CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
         server.shutdownNow();

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /// The headers with which every connection between peers begins: cluster, sender, addressee and
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// @param to the node id the sender expects at the other end
 /// @param version the protocol version the sender speaks
 record Handshake(long cluster, int from, int to, int version) {
+
+  /// Its length as the first frame of a [FramedStream].
+  static final int BYTES = Long.BYTES + 3 * Integer.BYTES;
 
   /// Passes messages through as bytes.
   static final MethodDescriptor.Marshaller<byte[]> RAW_BYTES = new RawBytes();
@@ -38,6 +42,23 @@ record Handshake(long cluster, int from, int to, int version) {
   private static final Metadata.Key<String> FROM = key("dengine-from");
   private static final Metadata.Key<String> TO = key("dengine-to");
   private static final Metadata.Key<String> VERSION = key("dengine-protocol");
+
+  byte[] encode() {
+    return ByteBuffer.allocate(BYTES)
+        .putLong(cluster)
+        .putInt(from)
+        .putInt(to)
+        .putInt(version)
+        .array();
+  }
+
+  static Handshake decode(byte[] frame) throws MalformedPacketException {
+    if (frame.length != BYTES) {
+      throw new MalformedPacketException("a handshake of " + frame.length + " bytes, not " + BYTES);
+    }
+    ByteBuffer in = ByteBuffer.wrap(frame);
+    return new Handshake(in.getLong(), in.getInt(), in.getInt(), in.getInt());
+  }
 
   /// The headers to send.
   Metadata headers() {

@@ -4,6 +4,7 @@ import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Transport.Receiver;
 import dengine.raft.Message;
 import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -40,7 +41,11 @@ final class PeerLink implements Connection.Owner {
   private @Nullable String known;
 
   private volatile @Nullable String connectedTo;
-  private @Nullable Connection connection;
+  private volatile @Nullable Connection connection;
+
+  /// Whether the event loop may have taken messages from the queue that it has not sent yet.
+  private volatile boolean draining;
+
   private @Nullable Future<?> retry;
   private @Nullable Future<?> checks;
   private @Nullable Connection lastConnection;
@@ -79,6 +84,19 @@ final class PeerLink implements Connection.Owner {
   /// Queues a message, or drops it when too much waits or there is no connection. Never blocks.
   void send(Message message) {
     sendQueue.add(message);
+  }
+
+  /// The same, but on the calling thread if they are few and no earlier message waits.
+  void sendAll(List<Message> messages) {
+    Connection present = connection;
+    // In this order: a message leaves the queue only after `draining` is set.
+    if (present != null && present.maySendAtOnce() && sendQueue.isEmpty() && !draining) {
+      byte[] packet = SendQueue.smallPacket(messages);
+      if (packet != null && present.sendAtOnce(packet)) {
+        return;
+      }
+    }
+    messages.forEach(sendQueue::add);
   }
 
   /// The address of the peer may have changed. A connection to the old address is replaced.
@@ -236,13 +254,15 @@ final class PeerLink implements Connection.Owner {
       }
       return;
     }
+    draining = true;
     while (present.canSend()) {
       byte[] packet = sendQueue.nextPacket();
       if (packet == null) {
-        return;
+        break;
       }
       present.send(packet);
     }
+    draining = false;
   }
 
   private void reportLoss() {

@@ -5,6 +5,7 @@ import dengine.tls.NodeTls;
 import dengine.tls.TlsFileException;
 import dengine.tls.TlsMode;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,11 +49,17 @@ public final class PeerSecurity implements AutoCloseable {
   /// @param failures attempts that failed since the last success. A node that only prefers TLS
   ///     tries two by two: the peer may not have its certificates yet
   public NettyChannelBuilder secure(NettyChannelBuilder channel, int failures) {
+    SslContext tls = tls(failures);
+    return tls == null ? channel.usePlaintext() : channel.sslContext(tls);
+  }
+
+  /// What protects a connection to a peer after so many failures; null for nothing.
+  @Nullable SslContext tls(int failures) {
     if (certificates == null || !certificates.mode().connectsByTls()) {
-      return channel.usePlaintext();
+      return null;
     }
     boolean plain = certificates.mode() == TlsMode.PREFER && failures / 2 % 2 == 1;
-    return plain ? channel.usePlaintext() : channel.sslContext(certificates.forPeers());
+    return plain ? null : certificates.forPeers();
   }
 
   /// See [dengine.grpc.auth.ConnectionTrust#isClient].

@@ -22,20 +22,24 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What arrives in the clear or has been decrypted: gRPC, and HTTP/1.1 for those who have no gRPC,
-/// if somebody serves that. The first bytes tell them apart.
+/// What arrives in the clear or has been decrypted: gRPC, the frames of peers, and HTTP/1.1 if
+/// somebody serves that. The first bytes tell them apart.
 final class PlainNegotiator implements ProtocolNegotiator {
 
   /// How every connection of HTTP/2 begins (RFC 9113, 3.4).
   private static final byte[] PREFACE = "PRI ".getBytes(StandardCharsets.US_ASCII);
 
+  private static final byte[] FRAMES = FramedStream.PREFACE.getBytes(StandardCharsets.US_ASCII);
+
+  private final PeerService peers;
   private final int maxMessageBytes;
   private final BooleanSupplier isClosing;
   private volatile @Nullable Supplier<ChannelHandler> http;
 
   /// @param maxMessageBytes most bytes of one message of gRPC
   /// @param isClosing whether the transport ends its connections
-  PlainNegotiator(int maxMessageBytes, BooleanSupplier isClosing) {
+  PlainNegotiator(PeerService peers, int maxMessageBytes, BooleanSupplier isClosing) {
+    this.peers = peers;
     this.isClosing = isClosing;
     this.maxMessageBytes = maxMessageBytes;
   }
@@ -79,11 +83,22 @@ final class PlainNegotiator implements ProtocolNegotiator {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-      if (in.readableBytes() < PREFACE.length) {
+      boolean framed = agrees(in, FRAMES);
+      if (in.readableBytes() < (framed ? FRAMES : PREFACE).length) {
         return;
       }
       Supplier<ChannelHandler> served = http;
-      if (served == null || isHttp2(in)) {
+      if (framed) {
+        in.skipBytes(FRAMES.length);
+        Attributes origin =
+            attributes(context).toBuilder()
+                .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, context.channel().remoteAddress())
+                .build();
+        context.pipeline().addAfter(context.name(), null, new CloseGuard());
+        context
+            .pipeline()
+            .addAfter(context.name(), null, new FramedCall(peers, origin, maxMessageBytes));
+      } else if (served == null || agrees(in, PREFACE)) {
         PacedFrames.install(context, grpc, maxMessageBytes);
         ChannelHandler next = InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
         context.pipeline().addAfter(context.name(), null, next);
@@ -119,9 +134,10 @@ final class PlainNegotiator implements ProtocolNegotiator {
               .build();
     }
 
-    private static boolean isHttp2(ByteBuf in) {
-      for (int i = 0; i < PREFACE.length; i++) {
-        if (in.getByte(in.readerIndex() + i) != PREFACE[i]) {
+    /// Whether the bytes that have come so far agree with a preface.
+    private static boolean agrees(ByteBuf in, byte[] preface) {
+      for (int i = 0; i < Math.min(preface.length, in.readableBytes()); i++) {
+        if (in.getByte(in.readerIndex() + i) != preface[i]) {
           return false;
         }
       }

@@ -14,14 +14,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Chunks of a snapshot (`Transfer.Piece`) wait in a queue of their own. A packet carries at most
 /// one, next to other messages or when it is its turn, so that a heartbeat sent now leaves with the
-/// next packet however much of the snapshot waits. Ahead of it is only what gRPC has already
-/// buffered: about a megabyte ([GrpcConnection]), 10 ms of a gigabit. In return at least every
+/// next packet however much of the snapshot waits. Ahead of it is only what the stream has
+/// buffered: about a megabyte ([PacketStream]), 10 ms of a gigabit. In return at least every
 /// second packet carries a chunk, so that a busy log does not starve a transfer. All other messages
 /// keep their order.
 final class SendQueue {
 
-  /// A packet takes no further message beyond this size, so that gRPC does not buffer more than it
-  /// needs.
+  /// A packet takes no further message beyond this size, so that little waits outside this queue.
   private static final int PACKET_BYTES = 256 << 10;
 
   private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
@@ -67,6 +66,23 @@ final class SendQueue {
   /// requests a fetch afterwards, which finds the message.
   void setAccepting(boolean nowAccepting) {
     accepting = nowAccepting;
+  }
+
+  boolean isEmpty() {
+    return queuedBytes.get() == 0;
+  }
+
+  /// One small packet with all these messages; null if they do not fit.
+  static byte @Nullable [] smallPacket(List<Message> messages) {
+    int bytes = 0;
+    for (Message message : messages) {
+      bytes += PeerCodec.size(message);
+      if (bytes > Connection.SMALL_PACKET_BYTES - PeerCodec.HEADER_BYTES
+          || PeerCodec.carriesMembers(message)) {
+        return null;
+      }
+    }
+    return PeerCodec.encode(messages, bytes, false);
   }
 
   /// The next packet, as full as the waiting messages allow; null if none waits.

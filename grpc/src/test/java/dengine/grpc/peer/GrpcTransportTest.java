@@ -8,14 +8,20 @@ import dengine.grpc.peer.RecordingReceiver.Arrival;
 import dengine.raft.Entry;
 import dengine.raft.Message;
 import dengine.raft.Position;
+import dengine.tls.NodeTls;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
 import java.net.BindException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -52,13 +58,82 @@ final class GrpcTransportTest {
     one.start(new RecordingReceiver());
 
     for (int term = 1; term <= 5000; term++) {
-      one.send(2, term % 100 == 0 ? large(term) : new Message.Outdated(term));
+      Message message = term % 100 == 0 ? large(term) : new Message.Outdated(term);
+      if (term % 7 == 0) {
+        one.send(2, message);
+      } else {
+        one.sendAll(2, List.of(message));
+      }
+      if (term == 1) {
+        await().atMost(Duration.ofSeconds(30)).until(() -> one.connectedTo(2).isPresent());
+      }
     }
 
     for (int term = 1; term <= 5000; term++) {
       Arrival arrival = received.next();
       assertThat(arrival.message().term()).isEqualTo(term);
       assertThat(arrival.from()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aPeerThatKnowsNoFramesIsReachedByGrpc() throws Exception {
+    RecordingReceiver received = new RecordingReceiver();
+    PeerService service =
+        new PeerService(
+            TransportOptions.of("127.0.0.1:0", CLUSTER, 2),
+            PeerSecurity.of(NodeTls.OFF),
+            new PeerLog(new SilentLogger()),
+            _ -> {},
+            _ -> {});
+    service.start(received);
+    Server released =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .addService(service.definition())
+            .build()
+            .start();
+    opened.add(released::shutdownNow);
+    GrpcTransport one = listen(1, CLUSTER);
+    RecordingReceiver sender = new RecordingReceiver();
+    one.peer(2, "127.0.0.1:" + released.getPort());
+    one.start(sender);
+
+    for (int term = 1; term <= 3; term++) {
+      one.sendAll(2, List.of(new Message.Outdated(term)));
+      assertThat(received.next()).isEqualTo(new Arrival(1, new Message.Outdated(term)));
+    }
+    assertThat(sender.losses).isEmpty();
+  }
+
+  @Test
+  void framesThatDoNotFitAreRefusedWithTheReason() throws Exception {
+    GrpcTransport two = listen(2, CLUSTER);
+    RecordingReceiver received = new RecordingReceiver();
+    two.start(received);
+    byte[] valid = new Handshake(CLUSTER, 1, 2, PeerCodec.VERSION).encode();
+    byte[] foreign = new Handshake(CLUSTER + 1, 1, 2, PeerCodec.VERSION).encode();
+    byte[] packet = PeerCodec.encode(List.of(new Message.Outdated(1)), 9, false);
+    byte[] damaged = packet.clone();
+    damaged[10] ^= 1;
+
+    assertThat(answerTo(two, foreign, packet)).contains("cluster id is 8");
+    assertThat(answerTo(two, packet)).contains("a handshake of 17 bytes");
+    assertThat(answerTo(two, new byte[21])).contains("21 bytes exceeds the limit of 20");
+    assertThat(answerTo(two, valid, damaged, packet)).contains("checksum");
+    assertThat(received.arrivals).isEmpty();
+  }
+
+  /// All that the node sends until it closes a connection with these frames.
+  private static String answerTo(GrpcTransport node, byte[]... frames) throws Exception {
+    try (Socket peer = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+      DataOutputStream out = new DataOutputStream(new BufferedOutputStream(peer.getOutputStream()));
+      out.writeBytes(FramedStream.PREFACE);
+      for (byte[] frame : frames) {
+        out.writeInt(frame.length);
+        out.write(frame);
+      }
+      out.flush();
+      return new String(peer.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
     }
   }
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.raft.Message;
 import dengine.tls.NodeTls;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -72,6 +73,31 @@ final class InboundPacerTest {
     memory.hold(-3 * MIB);
     assertThat(large).allMatch(end -> end.join().isOk());
     assertThat(server.isPacing()).isFalse();
+  }
+
+  @Test
+  void peersAreNeverHeldBackWhetherTheySendFramesOrCalls() throws Exception {
+    serve(LONG);
+    RecordingReceiver received = new RecordingReceiver();
+    server.start(received);
+    memory.hold(3 * MIB);
+    var _ = put(connect(), LARGE);
+    await().atMost(LONG).until(server::isPacing);
+    Message large = new Message.Forward.Propose(1, 1, 1, new byte[MIB]);
+
+    var call = connect().newCall(Handshake.LINK, CallOptions.DEFAULT);
+    call.start(new ClientCall.Listener<>() {}, new Handshake(7, 2, 1, PeerCodec.VERSION).headers());
+    call.sendMessage(PeerCodec.encode(List.of(large), PeerCodec.size(large), false));
+    assertThat(received.next().from()).isEqualTo(2);
+
+    try (var peer =
+        GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 7, 3).withTimeouts(LONG, LONG))) {
+      peer.peer(1, server.address());
+      peer.start(new RecordingReceiver());
+      peer.send(1, large);
+      assertThat(received.next().from()).isEqualTo(3);
+    }
+    assertThat(served).hasValue(0);
   }
 
   @Test

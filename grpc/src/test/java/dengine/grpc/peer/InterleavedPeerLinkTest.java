@@ -47,6 +47,26 @@ public class InterleavedPeerLinkTest {
   }
 
   @Test
+  void aMessageThatIsSentAtOnceOvertakesNoQueuedOne() {
+    Lincheck.runConcurrentTest(
+        RARE,
+        () -> {
+          ModelNetwork network = new ModelNetwork(OPTIONS);
+          PeerLink link = network.create(2, () -> "here:1", network);
+          link.start();
+          network.threads.await();
+          ModelThreads.share(network, link);
+          ModelThreads.run(
+              network.threads,
+              () -> {
+                link.send(MESSAGES.get(0));
+                link.sendAll(List.of(MESSAGES.get(1)));
+              });
+          require(network.sent.size() == 2 && inOrder(network.sent, 0), network.sent);
+        });
+  }
+
+  @Test
   void noMoreThanTheBoundWaitsForAPeerThatDoesNotReadAndLossesAreReported() {
     int room = 2 * PeerCodec.size(MESSAGES.getFirst());
     Lincheck.runConcurrentTest(

@@ -104,6 +104,17 @@ final class ModelNetwork implements Connection.Factory, Receiver, PeerLinks.Fact
     }
 
     @Override
+    public boolean maySendAtOnce() {
+      return true;
+    }
+
+    @Override
+    public boolean sendAtOnce(byte[] packet) {
+      send(packet);
+      return true;
+    }
+
+    @Override
     public void checkAlive() {}
 
     @Override

@@ -1,15 +1,8 @@
 package dengine.grpc.peer;
 
 import dengine.engine.spi.Capacity;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,32 +11,26 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A [Connection] that is one gRPC stream on a channel of its own. A shared channel would back off
-/// for up to two minutes and cache resolved names, while a node that returns must be reached within
-/// about a second.
+/// A [Connection] that looks its peer up, opens a [PacketStream] and checks that it stays alive.
+/// It tries frames first. Release 0.1.0 and proxies of HTTP/2 do not know them, and get gRPC.
 ///
 /// Its state belongs to one event loop.
-final class GrpcConnection implements Connection {
-
-  /// Bytes that gRPC buffers before the send queue waits.
-  private static final int WINDOW_BYTES = 1 << 20;
+final class PeerConnection implements Connection {
 
   /// A check that comes later than this means that this process was paused, not that the peer is
   /// silent.
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final String address;
-  private final UnaryOperator<NettyChannelBuilder> security;
+  private final @Nullable SslContext tls;
   private final Handshake handshake;
   private final TransportOptions options;
   private final EventLoop loop;
   private final Owner owner;
 
-  private volatile @Nullable ManagedChannel channel;
-  private @Nullable ClientCall<byte[], byte[]> call;
+  private volatile @Nullable PacketStream stream;
   private boolean accepted;
   private volatile boolean closed;
 
@@ -52,16 +39,16 @@ final class GrpcConnection implements Connection {
 
   private long checkedAt;
 
-  /// @param security protects the channel, or leaves it in the clear
-  GrpcConnection(
+  /// @param tls null for a connection in the clear
+  PeerConnection(
       String address,
-      UnaryOperator<NettyChannelBuilder> security,
+      @Nullable SslContext tls,
       Handshake handshake,
       TransportOptions options,
       EventLoop loop,
       Owner owner) {
     this.address = address;
-    this.security = security;
+    this.tls = tls;
     this.handshake = handshake;
     this.options = options;
     this.loop = loop;
@@ -81,42 +68,46 @@ final class GrpcConnection implements Connection {
   }
 
   private void connect(InetSocketAddress target) {
-    if (closed) {
-      return;
+    Listener listener = new Listener();
+    Runnable byGrpc =
+        () -> {
+          echoAskedAt = System.nanoTime();
+          begin(new GrpcStream(loop, tls, listener), target);
+        };
+    begin(new FramedStream(loop, tls, listener, byGrpc), target);
+  }
+
+  private void begin(PacketStream next, InetSocketAddress target) {
+    if (!closed) {
+      stream = next;
+      next.open(target, handshake);
     }
-    ManagedChannel opened =
-        security
-            .apply(NettyChannelBuilder.forAddress(target))
-            .channelType(NioSocketChannel.class)
-            .eventLoopGroup(loop)
-            .directExecutor()
-            // Peers are reached directly, whatever proxy the machine is configured with.
-            .proxyDetector(host -> null)
-            .disableRetry()
-            .withOption(
-                ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
-            .maxInboundMessageSize(1024)
-            .build();
-    channel = opened;
-    ClientCall<byte[], byte[]> started =
-        opened.newCall(Handshake.LINK, CallOptions.DEFAULT.withOnReadyThreshold(WINDOW_BYTES));
-    call = started;
-    started.start(new Listener(), handshake.headers());
-    started.request(1);
   }
 
   @Override
   public boolean canSend() {
-    ClientCall<byte[], byte[]> present = call;
-    return accepted && !closed && present != null && present.isReady();
+    PacketStream present = stream;
+    return accepted && !closed && present != null && present.hasRoom();
   }
 
   @Override
   public void send(byte[] packet) {
-    ClientCall<byte[], byte[]> present = call;
+    PacketStream present = stream;
     if (present != null && !closed) {
-      present.sendMessage(packet);
+      present.send(packet);
     }
+  }
+
+  @Override
+  public boolean maySendAtOnce() {
+    PacketStream present = stream;
+    return present != null && present.maySendAtOnce();
+  }
+
+  @Override
+  public boolean sendAtOnce(byte[] packet) {
+    PacketStream present = stream;
+    return present != null && present.sendAtOnce(packet);
   }
 
   /// Without this check, a connection whose other end vanished silently would look healthy until
@@ -147,16 +138,16 @@ final class GrpcConnection implements Connection {
   @Override
   public void close() {
     closed = true;
-    ManagedChannel present = channel;
+    PacketStream present = stream;
     if (present != null) {
-      present.shutdownNow();
+      present.close();
     }
   }
 
   @Override
   public boolean awaitClosed(long millis) throws InterruptedException {
-    ManagedChannel present = channel;
-    return present == null || present.awaitTermination(millis, TimeUnit.MILLISECONDS);
+    PacketStream present = stream;
+    return present == null || present.awaitClosed(millis);
   }
 
   private void onLoop(Runnable step) {
@@ -172,49 +163,45 @@ final class GrpcConnection implements Connection {
     }
   }
 
-  private final class Listener extends ClientCall.Listener<byte[]> {
+  private final class Listener implements PacketStream.Listener {
 
     @Override
-    public void onHeaders(Metadata headers) {
+    public void accepted() {
       onLoop(
           () -> {
             accepted = true;
             echoAskedAt = 0;
             if (!closed) {
-              owner.ready(GrpcConnection.this);
+              owner.ready(PeerConnection.this);
             }
           });
     }
 
     @Override
-    public void onReady() {
+    public void hasRoom() {
       onLoop(
           () -> {
             if (accepted && !closed) {
-              owner.ready(GrpcConnection.this);
+              owner.ready(PeerConnection.this);
             }
           });
     }
 
     @Override
-    public void onMessage(byte[] echo) {
+    public void echoed(byte[] echo) {
       onLoop(
           () -> {
             echoAskedAt = 0;
             Capacity capacity = PeerCodec.capacity(echo);
             if (capacity != null && !closed) {
-              owner.reported(GrpcConnection.this, capacity);
-            }
-            ClientCall<byte[], byte[]> present = call;
-            if (present != null) {
-              present.request(1);
+              owner.reported(PeerConnection.this, capacity);
             }
           });
     }
 
     @Override
-    public void onClose(Status status, Metadata trailers) {
-      onLoop(() -> owner.lost(GrpcConnection.this, PeerLink.reason(status)));
+    public void ended(String why) {
+      onLoop(() -> owner.lost(PeerConnection.this, why));
     }
   }
 

@@ -1,0 +1,174 @@
+package dengine.grpc.peer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// The incoming end of a [FramedStream]. To the [PeerService] it is a call like those of gRPC,
+/// so both kinds pass the same checks. Owned by the connection's event loop.
+final class FramedCall extends ChannelInboundHandlerAdapter {
+
+  /// First byte of an answer: the handshake is accepted.
+  static final byte ACCEPTED = 1;
+
+  /// First byte of an answer: an echo follows.
+  static final byte ECHO = 2;
+
+  /// First byte of the last answer: the reason follows, as text.
+  static final byte ENDED = 3;
+
+  /// Most bytes of an answer.
+  static final int ANSWER_BYTES = 4096;
+
+  private static final System.Logger LOGGER = System.getLogger(FramedCall.class.getName());
+  private static final long CHECK_SECONDS = 5;
+
+  /// A peer asks for an echo twice a second. After so many checks without a byte it is gone.
+  private static final int SILENT_CHECKS = 4;
+
+  private final ServerCallHandler<byte[], byte[]> service;
+  private final Attributes attributes;
+  private final int maxPacketBytes;
+  private final FrameReader frames = new FrameReader();
+  private ServerCall.@Nullable Listener<byte[]> listener;
+  private @Nullable Future<?> checks;
+  private int silentChecks;
+  private volatile boolean ended;
+
+  /// @param attributes the remote address, and the session of TLS if there is one
+  FramedCall(ServerCallHandler<byte[], byte[]> service, Attributes attributes, int maxPacketBytes) {
+    this.service = service;
+    this.attributes = attributes;
+    this.maxPacketBytes = maxPacketBytes;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    checks =
+        context
+            .executor()
+            .scheduleWithFixedDelay(
+                () -> check(context), CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    if (checks != null) {
+      checks.cancel(false);
+    }
+    if (listener != null) {
+      listener.onCancel();
+    }
+  }
+
+  private void check(ChannelHandlerContext context) {
+    if (listener == null || ++silentChecks >= SILENT_CHECKS) {
+      var _ = context.close();
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object bytes) {
+    ByteBuf in = (ByteBuf) bytes;
+    silentChecks = 0;
+    try {
+      while (in.isReadable() && !ended) {
+        byte[] frame = frames.next(in, listener == null ? Handshake.BYTES : maxPacketBytes);
+        if (frame != null && listener != null) {
+          listener.onMessage(frame);
+        } else if (frame != null) {
+          listener = service.startCall(new Call(context), Handshake.decode(frame).headers());
+        }
+      }
+    } catch (MalformedPacketException e) {
+      end(context, Status.DATA_LOSS.withDescription("malformed packet: " + e.getMessage()));
+    } finally {
+      in.release();
+    }
+  }
+
+  /// gRPC's handlers behind this one have read nothing.
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {}
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    LOGGER.log(
+        cause instanceof IOException ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
+        "the connection of a peer failed",
+        cause);
+    ended = true;
+    var _ = context.close();
+  }
+
+  private void end(ChannelHandlerContext context, Status status) {
+    ended = true;
+    answer(context, ENDED, PeerLink.reason(status).getBytes(UTF_8));
+    var _ = context.close();
+  }
+
+  private static void answer(ChannelHandlerContext context, byte kind, byte[] content) {
+    // A peer that reads no answers gets no more.
+    if (context.channel().isWritable()) {
+      int length = Math.min(content.length, ANSWER_BYTES - 1);
+      byte[] answer = ByteBuffer.allocate(1 + length).put(kind).put(content, 0, length).array();
+      var _ = context.writeAndFlush(FrameWriter.frame(context.channel(), answer));
+    }
+  }
+
+  /// May be closed by any thread.
+  private final class Call extends ServerCall<byte[], byte[]> {
+
+    private final ChannelHandlerContext context;
+
+    Call(ChannelHandlerContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public void request(int messages) {}
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+      answer(context, ACCEPTED, new byte[0]);
+    }
+
+    @Override
+    public void sendMessage(byte[] echo) {
+      answer(context, ECHO, echo);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      end(context, status);
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return !context.channel().isActive();
+    }
+
+    @Override
+    public Attributes getAttributes() {
+      return attributes;
+    }
+
+    @Override
+    public MethodDescriptor<byte[], byte[]> getMethodDescriptor() {
+      return Handshake.LINK;
+    }
+  }
+}

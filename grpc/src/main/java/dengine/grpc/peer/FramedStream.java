@@ -1,0 +1,217 @@
+package dengine.grpc.peer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+
+/// Packets in bare frames on a socket, which takes less than half the work of gRPC and HTTP/2. The
+/// other end is a [FramedCall].
+final class FramedStream implements PacketStream {
+
+  /// How the connection begins. For any server of HTTP this is a whole, wrong request, so it
+  /// answers or closes at once.
+  static final String PREFACE = "DENGINE-PEER-FRAMES / 1\r\n\r\n";
+
+  private final EventLoop loop;
+  private final @Nullable SslContext tls;
+  private final Listener listener;
+  private final Runnable notUnderstood;
+  private final FrameReader answers = new FrameReader();
+  private volatile @Nullable Channel channel;
+  private volatile @Nullable FrameWriter writer;
+  private boolean ended;
+
+  /// @param tls null for a connection in the clear
+  /// @param notUnderstood called in place of the listener if somebody is at the address, but does
+  ///     not answer in frames
+  FramedStream(
+      EventLoop loop, @Nullable SslContext tls, Listener listener, Runnable notUnderstood) {
+    this.loop = loop;
+    this.tls = tls;
+    this.listener = listener;
+    this.notUnderstood = notUnderstood;
+  }
+
+  @Override
+  public void open(InetSocketAddress target, Handshake handshake) {
+    SocketChannel socket;
+    try {
+      socket = SocketChannel.open();
+    } catch (IOException e) {
+      end(reason(e));
+      return;
+    }
+    Channel opened = new NioSocketChannel(socket);
+    channel = opened;
+    if (tls != null) {
+      SslHandler handler = tls.newHandler(opened.alloc(), target.getHostString(), target.getPort());
+      // As gRPC does: the certificates' trust manager gets the same question from both.
+      SSLParameters parameters = handler.engine().getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      handler.engine().setSSLParameters(parameters);
+      opened.pipeline().addLast(handler);
+    }
+    var _ =
+        new Bootstrap()
+            .group(loop)
+            .channelFactory((ChannelFactory<Channel>) () -> opened)
+            .option(
+                ChannelOption.WRITE_BUFFER_WATER_MARK,
+                new WriteBufferWaterMark(WINDOW_BYTES / 2, WINDOW_BYTES))
+            .handler(new Answers(socket, handshake))
+            .connect(target)
+            .addListener(
+                connected -> {
+                  if (!connected.isSuccess()) {
+                    end(reason(connected.cause()));
+                  }
+                });
+  }
+
+  @Override
+  public boolean hasRoom() {
+    Channel present = channel;
+    return present != null && present.isWritable();
+  }
+
+  @Override
+  public void send(byte[] packet) {
+    FrameWriter present = writer;
+    if (present != null) {
+      present.write(packet);
+    }
+  }
+
+  @Override
+  public boolean maySendAtOnce() {
+    return tls == null && writer != null;
+  }
+
+  @Override
+  public boolean sendAtOnce(byte[] packet) {
+    FrameWriter present = writer;
+    return present != null && present.tryWrite(packet);
+  }
+
+  @Override
+  public void close() {
+    ended = true;
+    writer = null;
+    Channel present = channel;
+    ChannelHandlerContext first = present == null ? null : present.pipeline().firstContext();
+    if (first != null) {
+      var _ = first.close(); // past TLS, which would wait until all is written
+    }
+  }
+
+  @Override
+  public boolean awaitClosed(long millis) throws InterruptedException {
+    Channel present = channel;
+    return present == null || present.closeFuture().await(millis, TimeUnit.MILLISECONDS);
+  }
+
+  private void end(String why) {
+    if (!ended) {
+      close();
+      listener.ended(why);
+    }
+  }
+
+  private void broke(String why) {
+    if (writer != null) {
+      end(why);
+    } else if (!ended) {
+      close();
+      notUnderstood.run();
+    }
+  }
+
+  private static String reason(Throwable cause) {
+    return "UNAVAILABLE io exception (" + cause.getMessage() + ")";
+  }
+
+  private final class Answers extends ChannelInboundHandlerAdapter {
+
+    private final SocketChannel socket;
+    private final Handshake handshake;
+
+    Answers(SocketChannel socket, Handshake handshake) {
+      this.socket = socket;
+      this.handshake = handshake;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      var _ = context.write(Unpooled.copiedBuffer(PREFACE, UTF_8));
+      var _ = context.writeAndFlush(FrameWriter.frame(context.channel(), handshake.encode()));
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object bytes) {
+      ByteBuf in = (ByteBuf) bytes;
+      try {
+        while (in.isReadable() && !ended) {
+          byte[] answer = answers.next(in, FramedCall.ANSWER_BYTES);
+          if (answer != null) {
+            take(context.channel(), answer);
+          }
+        }
+      } catch (MalformedPacketException e) {
+        broke(reason(e));
+      } finally {
+        in.release();
+      }
+    }
+
+    private void take(Channel from, byte[] answer) {
+      byte kind = answer.length == 0 ? 0 : answer[0];
+      if (kind == FramedCall.ACCEPTED && writer == null) {
+        writer = new FrameWriter(from, tls == null ? socket : null);
+        listener.accepted();
+      } else if (kind == FramedCall.ECHO && writer != null) {
+        listener.echoed(Arrays.copyOfRange(answer, 1, answer.length));
+      } else if (kind == FramedCall.ENDED) {
+        end(new String(answer, 1, answer.length - 1, UTF_8));
+      } else {
+        broke("an answer of the unknown kind " + kind);
+      }
+    }
+
+    /// Netty says so in the middle of a write, which has to end before the next begins.
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+      if (context.channel().isWritable()) {
+        loop.execute(listener::hasRoom);
+      }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      broke("UNAVAILABLE the connection was closed");
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      broke(reason(cause));
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package dengine.grpc.peer;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Packets in one call of gRPC, on a channel of its own. A shared channel would back off for up to
+/// two minutes, while a node that returns must be reached within about a second.
+final class GrpcStream implements PacketStream {
+
+  private final EventLoop loop;
+  private final @Nullable SslContext tls;
+  private final Listener listener;
+  private volatile @Nullable ManagedChannel channel;
+  private @Nullable ClientCall<byte[], byte[]> call;
+
+  /// @param tls null for a connection in the clear
+  GrpcStream(EventLoop loop, @Nullable SslContext tls, Listener listener) {
+    this.loop = loop;
+    this.tls = tls;
+    this.listener = listener;
+  }
+
+  @Override
+  public void open(InetSocketAddress target, Handshake handshake) {
+    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(target);
+    ManagedChannel opened =
+        (tls == null ? builder.usePlaintext() : builder.sslContext(tls))
+            .channelType(NioSocketChannel.class)
+            .eventLoopGroup(loop)
+            .directExecutor()
+            // Peers are reached directly, whatever proxy the machine is configured with.
+            .proxyDetector(host -> null)
+            .disableRetry()
+            .maxInboundMessageSize(1024)
+            .build();
+    channel = opened;
+    ClientCall<byte[], byte[]> started =
+        opened.newCall(Handshake.LINK, CallOptions.DEFAULT.withOnReadyThreshold(WINDOW_BYTES));
+    call = started;
+    started.start(new Answers(started), handshake.headers());
+    started.request(1);
+  }
+
+  @Override
+  public boolean hasRoom() {
+    return call != null && call.isReady();
+  }
+
+  @Override
+  public void send(byte[] packet) {
+    if (call != null) {
+      call.sendMessage(packet);
+    }
+  }
+
+  @Override
+  public void close() {
+    ManagedChannel present = channel;
+    if (present != null) {
+      present.shutdownNow();
+    }
+  }
+
+  @Override
+  public boolean awaitClosed(long millis) throws InterruptedException {
+    ManagedChannel present = channel;
+    return present == null || present.awaitTermination(millis, TimeUnit.MILLISECONDS);
+  }
+
+  private final class Answers extends ClientCall.Listener<byte[]> {
+
+    private final ClientCall<byte[], byte[]> answered;
+
+    Answers(ClientCall<byte[], byte[]> answered) {
+      this.answered = answered;
+    }
+
+    @Override
+    public void onHeaders(Metadata headers) {
+      listener.accepted();
+    }
+
+    @Override
+    public void onReady() {
+      listener.hasRoom();
+    }
+
+    @Override
+    public void onMessage(byte[] echo) {
+      listener.echoed(echo);
+      answered.request(1);
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      listener.ended(PeerLink.reason(status));
+    }
+  }
+}
