@@ -257,11 +257,10 @@ final class Progress {
 
   /// The connection broke, so what was in flight is lost. A probe keeps its position: it is still
   /// the best guess of where the logs agree, while starting at `match` could send everything again.
+  /// The next one waits for a sign of life, or each write would read the log for a dead peer.
   void disconnected() {
-    switch (state) {
-      case PROBE -> allowProbe();
-      case REPLICATE -> probeFrom(match + 1);
-      case SNAPSHOT -> {}
+    if (isReplicating()) {
+      probeFrom(match + 1);
     }
   }
 

@@ -36,6 +36,18 @@ final class ReplicationTest {
   }
 
   @Test
+  void aPeerThatIsDownIsProbedOnceAndThenOnlyWhenItAnswers() {
+    Scenario s = Scenario.of(3).elects(1).crashes(3);
+    s.tellsUnreachable(1, 3).proposes(1, "a").deliversAll().effects();
+
+    s.tellsUnreachable(1, 3).proposes(1, "b").deliversAll();
+    assertThat(s.effects()).noneMatch(e -> e instanceof Effect.Send send && send.to() == 3);
+
+    s.starts(3).beats(1).beats(1);
+    assertThat(s.raft(3).last()).isEqualTo(s.raft(1).last());
+  }
+
+  @Test
   @DisplayName("L2: a follower commits only what a request of this leader covered")
   void aFollowerCommitsOnlyWhatARequestCovered() {
     // n1 has an old tail up to 3; the new leader's request covers 1, and its commit index is far
