@@ -57,7 +57,9 @@ final class ReadIndex {
       leader.askAllFrom = state.now() + state.options().heartbeatInterval().toNanos();
     }
     for (Progress peer : leader.peers.values()) {
-      if (all ? state.membership().isVoter(peer.peer()) : leader.quickest.contains(peer)) {
+      // A follower that answers one of these reads waits for the commit index.
+      boolean needed = all || leader.quickest.contains(peer) || peer.sentCommit() < state.commit();
+      if (needed && state.membership().isVoter(peer.peer())) {
         replication.heartbeat(leader, peer);
       }
     }

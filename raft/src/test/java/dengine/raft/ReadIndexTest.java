@@ -77,6 +77,14 @@ final class ReadIndexTest {
     assertThat(asked(s.reads(1, "r4").effects())).containsExactly(2, 3);
   }
 
+  @Test
+  void aPeerThatLacksTheCommitIndexIsNotSpared() {
+    Scenario s = Scenario.of(3).elects(1).beats(1).reads(1, "r1").deliversAll();
+    s.proposes(1, "a").deliversAll().effects();
+
+    assertThat(asked(s.reads(1, "r2").effects())).containsExactly(2, 3);
+  }
+
   private static List<Integer> asked(List<Effect> effects) {
     return effects.stream()
         .filter(Effect.Send.class::isInstance)
