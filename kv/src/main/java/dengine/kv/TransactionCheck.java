@@ -38,14 +38,9 @@ final class TransactionCheck {
     int reads;
     boolean hasQueries;
 
-    static Branch ofPut(Bytes key) {
-      Branch put = new Branch();
-      put.keys.add(key);
-      return put;
-    }
-
     boolean removes(Bytes key) {
-      return deleted.contains(key) || ranges.stream().anyMatch(range -> range.contains(key));
+      return deleted.contains(key)
+          || (!ranges.isEmpty() && ranges.stream().anyMatch(range -> range.contains(key)));
     }
   }
 
@@ -115,12 +110,12 @@ final class TransactionCheck {
           key(put.key());
           value("value", put.value());
           Limits.checkTtl(TransactionCommand.millis(put.ttl()));
-          add(field, written, Branch.ofPut(put.key()));
+          add(field, written, put.key());
         }
         case Operation.Touch touch -> {
           key(touch.key());
           Limits.checkTtl(TransactionCommand.millis(touch.ttl()));
-          add(field, written, Branch.ofPut(touch.key()));
+          add(field, written, touch.key());
         }
         case Operation.Delete(Bytes key) -> {
           key(key);
@@ -145,6 +140,12 @@ final class TransactionCheck {
     return written;
   }
 
+  private static void add(String field, Branch before, Bytes written) {
+    if (before.removes(written) || !before.keys.add(written)) {
+      throw twice(field, written);
+    }
+  }
+
   /// Adds what an operation writes to what those before it write. What the two branches of a nested
   /// transaction write may be the same: that is not compared with each other.
   private static void add(String field, Branch before, Branch next) {
@@ -153,8 +154,8 @@ final class TransactionCheck {
         throw twice(field, key);
       }
     }
-    for (Bytes key : before.keys) {
-      if (next.removes(key)) {
+    for (Bytes key : next.ranges.isEmpty() ? next.deleted : before.keys) {
+      if (before.keys.contains(key) && next.removes(key)) {
         throw twice(field, key);
       }
     }
