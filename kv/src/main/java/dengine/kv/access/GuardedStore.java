@@ -214,15 +214,16 @@ public final class GuardedStore implements KeyValueStore {
     /// What the caller may not do; empty if it is permitted. Bytes that are no command are passed
     /// on: the store says what is wrong with them.
     private Optional<String> refusal(AccessRules rules, CallerCommand asked) {
+      if (rules.isAdministrator(asked.caller())) {
+        return Optional.empty();
+      }
       try {
         byte[] plain = NumberedCommand.plain(asked.command());
         if (TransactionCommand.is(plain)) {
           return rules.forbidden(asked.caller(), TransactionCommand.decode(plain).transaction());
         }
         if (CompactCommand.is(asked.command())) {
-          return rules.isAdministrator(asked.caller())
-              ? Optional.empty()
-              : Optional.of("compact the history: that takes the role " + Role.ADMIN);
+          return Optional.of("compact the history: that takes the role " + Role.ADMIN);
         }
         if (LeaseCommand.is(asked.command())) {
           return forbidden(rules, asked.caller(), LeaseCommand.decode(asked.command()).request());
@@ -235,9 +236,7 @@ public final class GuardedStore implements KeyValueStore {
         return Optional.empty();
       }
       if (command.keyLength == 0) {
-        return rules.isAdministrator(asked.caller())
-            ? Optional.empty()
-            : Optional.of("change users and roles");
+        return Optional.of("change users and roles");
       }
       Bytes key = command.key();
       if (!rules.mayWrite(asked.caller(), key)) {
@@ -254,7 +253,7 @@ public final class GuardedStore implements KeyValueStore {
 
     /// Every user may have leases; to end one takes the right to write all of its keys.
     private Optional<String> forbidden(AccessRules rules, Caller caller, LeaseRequest request) {
-      if (!rules.isAdministrator(caller) && !rules.knows(caller)) {
+      if (!rules.knows(caller)) {
         return Optional.of("use leases");
       }
       return request instanceof LeaseRequest.Revoke(long id)
