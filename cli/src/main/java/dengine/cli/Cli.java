@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.IFactory;
@@ -20,6 +21,9 @@ final class Cli {
 
   static final String DEBUG_VARIABLE = "DENGINE_DEBUG";
 
+  private static final List<Class<?>> ABOUT_OTHERS =
+      List.of(CommandLine.HelpCommand.class, CompletionCommand.class, ManPageCommand.class);
+
   private Cli() {}
 
   /// Runs a command line and waits until the command ends.
@@ -29,7 +33,7 @@ final class Cli {
     PrintWriter err = new PrintWriter(context.err(), true, StandardCharsets.UTF_8);
     PrintWriter out = new PrintWriter(context.out(), true, StandardCharsets.UTF_8);
     CommandLine line =
-        parser(context)
+        parser(context, neededFor(arguments))
             .setOut(out)
             .setErr(err)
             .setParameterExceptionHandler((e, args) -> usage(e, err))
@@ -44,10 +48,29 @@ final class Cli {
     return code;
   }
 
+  /// Examining all commands takes longer than most of them run.
+  private static List<Class<?>> neededFor(String... arguments) {
+    if (arguments.length > 0) {
+      for (Class<?> command : Root.COMMANDS) {
+        if (!ABOUT_OTHERS.contains(command)
+            && Objects.requireNonNull(command.getAnnotation(CommandLine.Command.class))
+                .name()
+                .equals(arguments[0])) {
+          return List.of(command);
+        }
+      }
+    }
+    return Root.COMMANDS;
+  }
+
   static CommandLine parser(CommandContext context) {
-    CommandLine line =
-        new CommandLine(Root.class, new Commands(context))
-            .setCaseInsensitiveEnumValuesAllowed(true);
+    return parser(context, Root.COMMANDS);
+  }
+
+  private static CommandLine parser(CommandContext context, List<Class<?>> commands) {
+    CommandLine line = new CommandLine(Root.class, new Commands(context));
+    commands.forEach(line::addSubcommand);
+    line.setCaseInsensitiveEnumValuesAllowed(true);
     // What follows the name belongs to the program that they run.
     List<String> runners = List.of("lock", "elect");
     line.getSubcommands()

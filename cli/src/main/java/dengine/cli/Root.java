@@ -26,6 +26,7 @@ import dengine.cli.security.UserCommand;
 import dengine.cli.storage.LogCommand;
 import dengine.cli.storage.RecoverCommand;
 import dengine.cli.storage.SnapshotCommand;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Option;
@@ -40,46 +41,48 @@ import picocli.CommandLine.ScopeType;
     synopsisSubcommandLabel = "COMMAND",
     commandListHeading = "%nCommands:%n",
     optionListHeading = "%nOptions:%n",
-    parameterListHeading = "%n",
-    subcommands = {
-      ServerCommand.class,
-      DevCommand.class,
-      PutCommand.class,
-      GetCommand.class,
-      DeleteCommand.class,
-      CasCommand.class,
-      TxnCommand.class,
-      ScanCommand.class,
-      WatchCommand.class,
-      LeaseCommand.class,
-      TtlCommand.class,
-      CompactCommand.class,
-      LockCommand.class,
-      ElectCommand.class,
-      StatusCommand.class,
-      LifecycleCommand.class,
-      TopCommand.class,
-      MemberCommand.class,
-      TransferCommand.class,
-      DrainCommand.class,
-      SnapshotCommand.class,
-      ImportCommand.class,
-      LogCommand.class,
-      RecoverCommand.class,
-      AuthCommand.class,
-      UserCommand.class,
-      RoleCommand.class,
-      CertCommand.class,
-      BenchCommand.class,
-      DoctorCommand.class,
-      ConfigCommand.class,
-      VersionCommand.class,
-      HelpCommand.class,
-      CompletionCommand.class,
-      ManPageCommand.class,
-      TrainCommand.class,
-    })
+    parameterListHeading = "%n")
 final class Root {
+
+  /// In the order of the help. Not in the annotation, because picocli would always examine all.
+  static final List<Class<?>> COMMANDS =
+      List.of(
+          ServerCommand.class,
+          DevCommand.class,
+          PutCommand.class,
+          GetCommand.class,
+          DeleteCommand.class,
+          CasCommand.class,
+          TxnCommand.class,
+          ScanCommand.class,
+          WatchCommand.class,
+          LeaseCommand.class,
+          TtlCommand.class,
+          CompactCommand.class,
+          LockCommand.class,
+          ElectCommand.class,
+          StatusCommand.class,
+          LifecycleCommand.class,
+          TopCommand.class,
+          MemberCommand.class,
+          TransferCommand.class,
+          DrainCommand.class,
+          SnapshotCommand.class,
+          ImportCommand.class,
+          LogCommand.class,
+          RecoverCommand.class,
+          AuthCommand.class,
+          UserCommand.class,
+          RoleCommand.class,
+          CertCommand.class,
+          BenchCommand.class,
+          DoctorCommand.class,
+          ConfigCommand.class,
+          VersionCommand.class,
+          HelpCommand.class,
+          CompletionCommand.class,
+          ManPageCommand.class,
+          TrainCommand.class);
 
   @Option(
       names = {"-v", "--verbose"},
