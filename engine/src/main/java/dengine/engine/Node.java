@@ -88,6 +88,9 @@ public final class Node implements AutoCloseable {
             parts.execution()::execute,
             self -> NodeLifecycle.components(parts, recovery, self, this::stopItself),
             this::stopItself);
+    if (stateMachine.neverWaits()) {
+      loop.components().transport().sharedThread().ifPresent(loop::runOn);
+    }
   }
 
   void start() {

@@ -1,13 +1,11 @@
 package dengine.etcd;
 
 import dengine.engine.Node;
-import dengine.engine.NodeStatus;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.Token;
-import dengine.raft.Membership;
 import io.grpc.BindableService;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -77,12 +75,7 @@ final class LeaderForwarding implements ServerInterceptor {
   }
 
   private Optional<String> leader() {
-    NodeStatus status = node.status();
-    Membership members = status.configuration().membership();
-    return Optional.of(status.leader())
-        .filter(id -> id != 0)
-        .map(id -> members.member(id).address())
-        .filter(address -> !address.isEmpty());
+    return Optional.of(node.condition().leaderAddress()).filter(address -> !address.isEmpty());
   }
 
   /// The leader sees the certificate of this node, so it gets the caller by a token.

@@ -149,6 +149,7 @@ public final class StandaloneEngine implements AutoCloseable {
       ServerConfig config, PeerSecurity security, @Nullable HttpEndpoints http) {
     EngineConfig engineConfig = EmbeddedEngine.located(EngineSetup.of(config));
     GrpcTransport transport = listen(config, security, engineConfig);
+    transport.expectCalls();
     transport.expectServices(true); // a node that joins may take long to start
     for (ClusterMember member : config.members()) {
       if (member.id() != config.nodeId()) {

@@ -36,6 +36,9 @@ public final class Applier {
   private static final int INLINE_ENTRIES = 8;
   private static final long INLINE_NANOS = 200_000;
 
+  /// After this time a thread that applies in slices leaves the rest to a carrier.
+  private static final long SLICES_NANOS = 2_000_000;
+
   /// Notified after each batch, on the thread that applies.
   @FunctionalInterface
   public interface Progress {
@@ -89,6 +92,12 @@ public final class Applier {
 
   /// How long the last batch took. Written by the thread that applies, read by the event loop.
   private volatile long lastNanos;
+
+  private volatile long lastNanosPerEntry;
+  private volatile boolean inSlices;
+
+  /// How long the present turn of the event loop has applied slices. Owned by the loop.
+  private long slicesNanos;
 
   /// The deadline that was last posted to the event loop.
   private Event.Due due = new Event.Due(Long.MAX_VALUE, false);
@@ -147,8 +156,42 @@ public final class Applier {
   /// state machine promises to be quick, and its last batch was quick: a slow one must not hold up
   /// the network or the log.
   public void apply(List<Entry> entries, List<PendingCall.Write> calls) {
+    if (inSlices) {
+      applyInSlices(entries, calls);
+      return;
+    }
     boolean quick = neverWaits && entries.size() <= INLINE_ENTRIES && lastNanos < INLINE_NANOS;
     executor.submit(new Entries(entries, calls), quick);
+  }
+
+  /// From now on the calling thread applies larger batches too, as far as it gets in a short time.
+  public void preferCallingThread() {
+    inSlices = true;
+  }
+
+  /// The turn of the event loop has brought all its entries.
+  public void endTurn() {
+    slicesNanos = 0;
+  }
+
+  private void applyInSlices(List<Entry> entries, List<PendingCall.Write> calls) {
+    long start = clock.nanoTime() - slicesNanos;
+    int firstCall = 0;
+    for (int from = 0; from < entries.size(); ) {
+      long fitting = (SLICES_NANOS - slicesNanos) / Math.max(1, lastNanosPerEntry);
+      boolean here = fitting > 0 && isIdle();
+      int left = entries.size() - from;
+      int to = from + (here ? Math.clamp(fitting, 1, Math.min(INLINE_ENTRIES, left)) : left);
+      int endCall = firstCall;
+      while (endCall < calls.size() && calls.get(endCall).index() <= entries.get(to - 1).index()) {
+        endCall++;
+      }
+      executor.submit(
+          new Entries(entries.subList(from, to), calls.subList(firstCall, endCall)), here);
+      from = to;
+      firstCall = endCall;
+      slicesNanos = clock.nanoTime() - start;
+    }
   }
 
   /// Completes these reads as soon as `index` is applied. Refuses them if too many wait already: a
@@ -265,6 +308,7 @@ public final class Applier {
     try {
       stateMachine.apply(batch);
       lastNanos = clock.nanoTime() - start;
+      lastNanosPerEntry = lastNanos / batch.size();
     } catch (RuntimeException | Error failure) {
       broken = true;
       String where = batch.entries.getFirst() + ".." + batch.entries.getLast();

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -42,6 +43,7 @@ public final class SerialExecutor<T> {
   private volatile int lastBatch;
 
   private volatile @Nullable Thread runner;
+  private volatile @Nullable Executor sharedThread;
 
   /// @param work runs one batch; must not throw, and must not keep the list
   public SerialExecutor(Executor carrier, int maxBatch, Consumer<List<T>> work) {
@@ -49,6 +51,19 @@ public final class SerialExecutor<T> {
     this.maxBatch = maxBatch;
     this.work = work;
     this.batch = new ArrayList<>(maxBatch);
+  }
+
+  /// Has this thread run the batches in place of the carrier. It has other work too, so after a few
+  /// in a row the carrier goes on; as it does once the thread rejects tasks.
+  public void runOn(Executor thread) {
+    sharedThread = thread;
+  }
+
+  /// Has the carrier run what waits for the thread of [#runOn].
+  public void leaveToCarrier() {
+    if (sharedThread != null && unclaimed.get()) {
+      carrier.execute(this::drain);
+    }
   }
 
   /// Whether the calling thread is running a batch: then it must not wait for another one.
@@ -69,7 +84,7 @@ public final class SerialExecutor<T> {
     queue.add(item);
     if (backlog.getAndIncrement() == 0 && !(inline && runInline())) {
       unclaimed.set(true);
-      carrier.execute(this::drain);
+      handOver();
     }
   }
 
@@ -85,7 +100,7 @@ public final class SerialExecutor<T> {
       submissions.run();
     } finally {
       if (held) {
-        carrier.execute(this::drain);
+        handOver();
       }
     }
   }
@@ -95,7 +110,7 @@ public final class SerialExecutor<T> {
   public void takeOver() {
     if (claim() && !runBatch()) {
       unclaimed.set(true);
-      carrier.execute(this::drain);
+      handOver();
     }
   }
 
@@ -108,6 +123,32 @@ public final class SerialExecutor<T> {
       }
     }
     return false;
+  }
+
+  private void handOver() {
+    Executor shared = sharedThread;
+    if (shared != null) {
+      try {
+        shared.execute(this::runShared);
+        return;
+      } catch (RejectedExecutionException ended) {
+        sharedThread = null;
+      }
+    }
+    carrier.execute(this::drain);
+  }
+
+  private void runShared() {
+    if (!claim()) {
+      return;
+    }
+    for (int round = 0; round < INLINE_ROUNDS; round++) {
+      if (runBatch()) {
+        return;
+      }
+    }
+    unclaimed.set(true);
+    carrier.execute(this::drain);
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // a hint: nothing depends on it but the size of batches
@@ -145,7 +186,7 @@ public final class SerialExecutor<T> {
       if (!worked && backlog.addAndGet(-count) > 0) {
         // The work threw, against its contract. The remaining items must not wait for ever.
         unclaimed.set(true);
-        carrier.execute(this::drain);
+        handOver();
       }
     }
     return backlog.addAndGet(-count) == 0;

@@ -103,6 +103,7 @@ final class EffectBatch {
       }
     }
     applierWork.clear();
+    components.applier().endTurn();
     for (Effect.ServeReads reads : servedReads) {
       components.applier().serve(reads.tickets(), reads.index());
     }

@@ -115,6 +115,13 @@ public final class EventLoop implements EventQueue {
     return components;
   }
 
+  /// Runs turns, and applies what is quickly applied, on the thread of the network. Called before
+  /// the start, and only for a state machine that never waits.
+  public void runOn(Executor networkThread) {
+    executor.runOn(networkThread);
+    components.applier().preferCallingThread();
+  }
+
   /// Takes a call. The loop ends it in any case.
   public void submit(PendingCall call) {
     executor.submit(call, crowd <= FEW_CALLS);
@@ -146,6 +153,7 @@ public final class EventLoop implements EventQueue {
   /// Completes the future with the node's status, also when the node has stopped.
   public void requestStatus(CompletableFuture<NodeStatus> answer) {
     executor.submit(new LoopEvent.StatusRequest(answer), true);
+    executor.leaveToCarrier(); // the shared thread may be the one that waits for the answer
   }
 
   /// Publishes that the node is about to stop, or has stopped.

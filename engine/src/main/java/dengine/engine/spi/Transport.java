@@ -2,6 +2,8 @@ package dengine.engine.spi;
 
 import dengine.raft.Message;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /// Carries messages between the nodes of a cluster. Best effort: a message may be lost, and a loss
@@ -43,6 +45,12 @@ public interface Transport extends AutoCloseable {
     for (Message message : messages) {
       send(to, message);
     }
+  }
+
+  /// The thread on which messages and calls arrive, if the node is to do its short work there too.
+  /// That pays where no processor is free for another thread. Asked once, before [#start].
+  default Optional<Executor> sharedThread() {
+    return Optional.empty();
   }
 
   /// Closes connections and releases ports. No call follows.

@@ -6,6 +6,7 @@ import dengine.engine.MemorySnapshots;
 import dengine.engine.SteppedExecution;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.RecordedEvents;
+import dengine.engine.spi.Clock;
 import dengine.engine.spi.StateMachine;
 import dengine.raft.Entry;
 import dengine.raft.Event;
@@ -30,6 +31,8 @@ final class ApplierTest {
   private final List<String> progress = new ArrayList<>();
   private final List<Applier.ViewResult> views = new ArrayList<>();
   private boolean machineIsBroken;
+  private long nanosPerEntry;
+  private long applyingNanos;
   private long nextDeadline = Long.MAX_VALUE;
 
   private final Applier applier =
@@ -38,10 +41,37 @@ final class ApplierTest {
           AppliedStates.nothing(),
           store,
           (index, bytes) -> progress.add(index + " " + bytes),
-          threads,
+          new Clock() {
+            @Override
+            public long nanoTime() {
+              return threads.nanoTime() + applyingNanos;
+            }
+
+            @Override
+            public long wallMillis() {
+              return threads.wallMillis();
+            }
+          },
           10,
           threads::execute,
           events);
+
+  @Test
+  void aTurnAppliesSlicesForTwoMillisecondsAndTheCarrierTheRest() {
+    nanosPerEntry = 100_000;
+    applier.preferCallingThread();
+
+    applier.apply(entries(1, 10), List.of());
+    applier.apply(entries(11, 40), List.of());
+    applier.endTurn();
+    applier.apply(entries(41, 41), List.of());
+    assertThat(machine)
+        .containsExactly("apply 1..8", "apply 9..10", "apply 11..18", "apply 19..20");
+
+    threads.settle();
+    applier.apply(entries(42, 42), List.of());
+    assertThat(machine).endsWith("apply 21..40", "apply 41..41", "apply 42..42");
+  }
 
   @Test
   void aViewIsTakenBetweenTwoBatchesAndSaysWhereItIs() {
@@ -203,6 +233,7 @@ final class ApplierTest {
 
     @Override
     public void apply(Batch batch) {
+      applyingNanos += batch.size() * nanosPerEntry;
       machine.add("apply " + batch.index(0) + ".." + batch.index(batch.size() - 1));
     }
 

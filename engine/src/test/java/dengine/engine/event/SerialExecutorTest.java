@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,35 @@ final class SerialExecutorTest {
 
     assertThat(runners).containsExactly(Thread.currentThread());
     assertThat(executor.backlog()).isZero();
+  }
+
+  @Test
+  void aSharedThreadRunsAFewBatchesAndLeavesTheRestToTheCarrier() {
+    List<Integer> done = new ArrayList<>();
+    List<Runnable> shared = new ArrayList<>();
+    List<Runnable> carrier = new ArrayList<>();
+    SerialExecutor<Integer> executor = new SerialExecutor<>(carrier::add, 1, done::addAll);
+    executor.runOn(shared::add);
+    List.of(1, 2, 3, 4, 5).forEach(item -> executor.submit(item, false));
+    assertThat(carrier).isEmpty();
+
+    shared.removeFirst().run();
+    assertThat(done).containsExactly(1, 2, 3, 4);
+    carrier.removeFirst().run();
+
+    executor.submit(6, false);
+    executor.leaveToCarrier();
+    carrier.removeFirst().run();
+    assertThat(done).endsWith(6);
+    shared.removeFirst().run();
+
+    executor.runOn(
+        _ -> {
+          throw new RejectedExecutionException();
+        });
+    executor.submit(7, false);
+    carrier.removeFirst().run();
+    assertThat(done).containsExactly(1, 2, 3, 4, 5, 6, 7);
   }
 
   @Test

@@ -68,6 +68,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
 
   private final TransportOptions options;
   private final PeerSecurity security;
+  private final int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
   private final EventLoopGroup loops;
   private final RequestMemory requestMemory;
   private final InboundPacer pacer;
@@ -86,6 +87,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   private final Server server;
   private final Map<Integer, String> fallbacks = new ConcurrentHashMap<>();
   private final PeerLinks peerLinks = new PeerLinks(this::link);
+  private volatile boolean sharesThread;
   private volatile boolean up;
   private volatile boolean serving;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -106,8 +108,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     this.plain = new PlainNegotiator(peerService, options.maxMessageBytes(), closed::get);
     this.loops =
         new NioEventLoopGroup(
-            Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-            new DefaultThreadFactory("dengine-" + options.nodeId() + "-net", true));
+            threads, new DefaultThreadFactory("dengine-" + options.nodeId() + "-net", true));
     this.pacer = new InboundPacer(requestMemory, loops, patience);
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
     try {
@@ -383,6 +384,17 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   /// Tasks must not block.
   public Executor executor() {
     return loops;
+  }
+
+  /// Says that the node's calls arrive here, and not from threads of an application. If the machine
+  /// is so small that there is one event loop, the node then works on it.
+  public void expectCalls() {
+    sharesThread = threads == 1;
+  }
+
+  @Override
+  public Optional<Executor> sharedThread() {
+    return sharesThread ? Optional.of(loops.next()) : Optional.empty();
   }
 
   @Override
