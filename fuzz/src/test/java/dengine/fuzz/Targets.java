@@ -1,5 +1,6 @@
 package dengine.fuzz;
 
+import dengine.grpc.peer.FrameTarget;
 import dengine.grpc.peer.HandshakeTarget;
 import dengine.grpc.peer.PacketTarget;
 import dengine.grpc.service.RequestTarget;
@@ -34,6 +35,7 @@ final class Targets {
           new StateTarget(),
           new PacketTarget(),
           new HandshakeTarget(),
+          new FrameTarget(),
           new SessionTarget(),
           new RequestTarget(),
           new ConfigTarget());

@@ -23,7 +23,7 @@ final class FrameWriter {
   private final ReentrantLock lock = new ReentrantLock();
 
   /// Direct, or the JDK would keep such a buffer for each thread that writes.
-  private @Nullable ByteBuffer buffer;
+  private final ByteBuffer buffer;
 
   /// The part of the last frame that the socket did not take.
   private @Nullable ByteBuf rest;
@@ -35,6 +35,9 @@ final class FrameWriter {
   FrameWriter(Channel channel, @Nullable WritableByteChannel socket) {
     this.channel = channel;
     this.socket = socket;
+    this.buffer =
+        ByteBuffer.allocateDirect(
+            socket == null ? 0 : Integer.BYTES + Connection.SMALL_PACKET_BYTES);
     this.finishing = new EventLoopTask(channel.eventLoop(), this::writeRest);
   }
 
@@ -68,9 +71,6 @@ final class FrameWriter {
     try {
       if (unfinished > 0 || rest != null) {
         return false;
-      }
-      if (buffer == null) {
-        buffer = ByteBuffer.allocateDirect(Integer.BYTES + Connection.SMALL_PACKET_BYTES);
       }
       socket.write(buffer.clear().putInt(content.length).put(content).flip());
       if (buffer.hasRemaining()) {

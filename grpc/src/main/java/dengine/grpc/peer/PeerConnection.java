@@ -23,6 +23,8 @@ final class PeerConnection implements Connection {
   /// silent.
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final System.Logger LOGGER = System.getLogger(PeerConnection.class.getName());
+
   private final String address;
   private final @Nullable SslContext tls;
   private final Handshake handshake;
@@ -172,6 +174,13 @@ final class PeerConnection implements Connection {
             accepted = true;
             echoAskedAt = 0;
             if (!closed) {
+              if (stream instanceof GrpcStream) {
+                LOGGER.log(
+                    System.Logger.Level.INFO,
+                    "event=peer-by-grpc address={0} detail=\"it took no frames, which are faster: an earlier release, or a proxy of HTTP/2\"",
+                    address);
+              }
+              checkAlive(); // the first echo says that the peer runs this release
               owner.ready(PeerConnection.this);
             }
           });
