@@ -26,7 +26,9 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +42,8 @@ record EtcdCalls(Channel channel, Duration deadline) {
   /// How many small keys there are.
   static final int KEYS = 10_000;
 
+  private static final int PUTS_TOGETHER = 100;
+  private static final int FILLERS = 16;
   private static final List<ByteString> NAMES =
       IntStream.range(0, KEYS).mapToObj(i -> text("k" + (1_000_000 + i))).toList();
   private static final ByteString VALUE = ByteString.copyFrom(Payload.random(Payload.VALUE_BYTES));
@@ -64,6 +68,22 @@ record EtcdCalls(Channel channel, Duration deadline) {
 
   CompletableFuture<?> put(String key, ByteString value) {
     return call(KVGrpc.getPutMethod(), putRequest(text(key), value));
+  }
+
+  /// Stores so many further keys, by some transactions at a time.
+  void fill(int keys) {
+    Queue<CompletableFuture<?>> underWay = new ArrayDeque<>();
+    for (int from = 0; from < keys; from += PUTS_TOGETHER) {
+      TxnRequest.Builder request = TxnRequest.newBuilder();
+      for (int key = from; key < Math.min(keys, from + PUTS_TOGETHER); key++) {
+        request.addSuccessBuilder().setRequestPut(putRequest(text("m" + (1_000_000 + key)), VALUE));
+      }
+      underWay.add(call(KVGrpc.getTxnMethod(), request.build()));
+      if (underWay.size() == FILLERS) {
+        underWay.remove().join();
+      }
+    }
+    underWay.forEach(CompletableFuture::join);
   }
 
   /// A linearizable read of one key.

@@ -33,6 +33,7 @@ public final class EtcdCommand implements Callable<Integer> {
 
   /// A group of rows.
   enum Work {
+    IDLE,
     PUT,
     GET,
     FOLLOWERS,
@@ -42,6 +43,7 @@ public final class EtcdCommand implements Callable<Integer> {
     LOCK,
     LEASE,
     FAILOVER,
+    RECOVERY,
     LARGE
   }
 
@@ -55,6 +57,9 @@ public final class EtcdCommand implements Callable<Integer> {
 
   @Option(names = "--work", paramLabel = "KIND", split = ",", description = "What is measured.")
   List<Work> work = List.of(Work.values());
+
+  @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
+  int keys = 1_000_000;
 
   /// For picocli.
   public EtcdCommand() {}
@@ -107,6 +112,8 @@ public final class EtcdCommand implements Callable<Integer> {
       case LOCK -> lock(turns);
       case LEASE -> leases(turns);
       case FAILOVER -> failover(turns);
+      case RECOVERY -> recovery(turns);
+      case IDLE -> idle(turns);
       case LARGE -> largeValues(turns);
     }
   }
@@ -194,8 +201,7 @@ public final class EtcdCommand implements Callable<Integer> {
         long killed = System.nanoTime();
         cluster.kill(leader);
         gaps[i] = secondsUntil(killed, cluster, (leader + 1) % nodes, calls -> calls.put(0));
-        cluster.restart(leader);
-        starts[i] = secondsUntil(System.nanoTime(), cluster, leader, calls -> calls.get(0));
+        starts[i] = secondsToRestart(cluster, leader);
       }
       System.out.printf(
           Locale.ROOT,
@@ -203,6 +209,50 @@ public final class EtcdCommand implements Callable<Integer> {
           cluster.name(),
           Comparison.median(gaps),
           Comparison.median(starts));
+    }
+  }
+
+  /// A follower misses the writing of all keys and catches up; then it is killed, and stopped.
+  private void recovery(Turns turns) throws IOException {
+    for (ServerCluster cluster : turns.both()) {
+      int follower = (cluster.leader() + 1) % nodes;
+      cluster.kill(follower);
+      long start = System.nanoTime();
+      leader(cluster).fill(keys);
+      double written = (System.nanoTime() - start) / 1e9;
+      double caughtUp = secondsToRestart(cluster, follower);
+      cluster.kill(follower);
+      double afterKill = secondsToRestart(cluster, follower);
+      cluster.stop(follower);
+      System.out.printf(
+          Locale.ROOT,
+          "    %s: takes %,d keys in %.1f s; a follower without them reads %.1f s after its start,"
+              + " %.1f s after a kill, %.1f s after a stop%n",
+          cluster.name(),
+          keys,
+          written,
+          caughtUp,
+          afterKill,
+          secondsToRestart(cluster, follower));
+    }
+  }
+
+  private static double secondsToRestart(ServerCluster cluster, int node) throws IOException {
+    cluster.restart(node);
+    return secondsUntil(System.nanoTime(), cluster, node, calls -> calls.get(0));
+  }
+
+  private void idle(Turns turns) throws InterruptedException {
+    Thread.sleep(options.warmUp());
+    Duration time = options.slot().multipliedBy(options.slots());
+    List<Duration> before = turns.both().stream().map(ServerCluster::processorTime).toList();
+    Thread.sleep(time);
+    for (int i = 0; i < before.size(); i++) {
+      ServerCluster cluster = turns.both().get(i);
+      double share =
+          100.0 * cluster.processorTime().minus(before.get(i)).toNanos() / time.toNanos();
+      System.out.printf(
+          Locale.ROOT, "    %s: idle, %.1f %% of a processor%n", cluster.name(), share);
     }
   }
 

@@ -85,6 +85,12 @@ final class ServerCluster implements AutoCloseable {
     processes.get(node).destroyForcibly().onExit().join();
   }
 
+  /// Ends a node in good order.
+  void stop(int node) {
+    processes.get(node).destroy();
+    processes.get(node).onExit().join();
+  }
+
   void restart(int node) throws IOException {
     processes.set(node, launch(node));
   }
