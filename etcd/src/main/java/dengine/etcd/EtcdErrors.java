@@ -139,6 +139,9 @@ final class EtcdErrors {
       case MembershipChangeRefusedException _, SnapshotFailedException _ ->
           error(Status.FAILED_PRECONDITION, message);
       case NotLeaderException _ -> error(Status.UNAVAILABLE, "etcdserver: leader changed");
+      // No timeout, and no other attempt helps: the caller has to learn what does.
+      case ClusterUnavailableException _ when message.contains("not all members") ->
+          error(Status.UNAVAILABLE, message);
       case ClusterUnavailableException _, OutcomeUnknownException _ ->
           error(Status.UNAVAILABLE, "etcdserver: request timed out");
       case ClosedException _, EngineStoppedException _ ->

@@ -2,6 +2,7 @@ package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.proto.etcd.AuthEnableRequest;
@@ -12,6 +13,8 @@ import dengine.proto.etcd.AuthUserListRequest;
 import dengine.proto.etcd.AuthenticateRequest;
 import dengine.proto.etcd.ClusterGrpc;
 import dengine.proto.etcd.KVGrpc;
+import dengine.proto.etcd.LeaseGrantRequest;
+import dengine.proto.etcd.LeaseGrpc;
 import dengine.proto.etcd.MemberAddRequest;
 import dengine.proto.etcd.MemberListRequest;
 import dengine.proto.etcd.MemberRemoveRequest;
@@ -26,6 +29,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +87,19 @@ final class EtcdEndpointsTest {
             .isEqualTo(value);
       }
     }
+  }
+
+  @Test
+  void theFirstLeaseSaysThatItNeedsAllMembers() {
+    int leader = cluster.awaitLeader();
+    cluster.stop(leader % 3 + 1);
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> !cluster.engine(leader).node().areMembersCurrent());
+
+    var leases = LeaseGrpc.newBlockingStub(channels.get(leader - 1));
+    assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(9).build()))
+        .hasMessageContainingAll("UNAVAILABLE", "start and update all of them");
   }
 
   @Test
