@@ -67,7 +67,8 @@ final class SecureEtcdTest {
     auth.putRole(new Role("app", List.of(Permission.key(Permission.Access.READ_WRITE, "foo"))));
     auth.grant("root", Role.ADMIN);
     auth.grant("ada", "app");
-    auth.putRole(new Role("other", List.of(Permission.key(Permission.Access.WRITE, "bar"))));
+    auth.putRole(
+        new Role("other", List.of(Permission.prefix(Permission.Access.READ_WRITE, "bar"))));
     auth.grant("bob", "other");
     auth.enable();
   }
@@ -138,6 +139,15 @@ final class SecureEtcdTest {
     assertThat(post("bob", "kv/txn", "{'success':[{'request_put':" + join + "}]}"))
         .contains("permission denied");
     assertThat(post("bob", "lease/keepalive", "{'ID':7}")).contains("permission denied");
+    // The first answer begins the stream, so the failure is one of its lines.
+    assertThat(post("bob", "lease/keepalive", "{'ID':0}{'ID':7}"))
+        .contains("'grpc_code':7", "'http_code':403");
+
+    post("bob", "lease/grant", "{'ID':8,'TTL':600}");
+    for (String path : List.of("lock/lock", "election/campaign")) {
+      assertThat(post("bob", path, "{'name':'YmFy','lease':7}")).contains("permission denied");
+      assertThat(post("bob", path, "{'name':'YmFy','lease':8}")).contains("'key'");
+    }
   }
 
   @Test

@@ -2,6 +2,7 @@ package dengine.cli.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.KeyRange;
@@ -9,13 +10,24 @@ import dengine.api.RangeQuery;
 import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
 import dengine.etcd.bolt.BoltFile;
+import dengine.proto.etcd.KVGrpc;
+import dengine.proto.etcd.LeaseGrantRequest;
+import dengine.proto.etcd.LeaseGrpc;
+import dengine.proto.etcd.MaintenanceGrpc;
+import dengine.proto.etcd.PutRequest;
+import dengine.proto.etcd.SnapshotRequest;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.zip.GZIPInputStream;
@@ -83,6 +95,43 @@ final class ImportCommandTest {
     assertThat(client().get(Bytes.of((byte) 0, (byte) 0xff))).isPresent();
     assertThat(client().leases().status(0x4711).orElseThrow().keys())
         .containsExactly(Bytes.of("leased/1"), Bytes.of("leased/2"));
+  }
+
+  @Test
+  void thoseWhoWaitForALockKeepTheirOrder() throws IOException {
+    List<String> waiters = List.of("lock/c", "lock/a", "lock/b");
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(server.address(), InsecureChannelCredentials.create()).build();
+    try (OutputStream out = Files.newOutputStream(snapshot)) {
+      long lease =
+          LeaseGrpc.newBlockingStub(channel)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
+              .getID();
+      // The first is the last to be changed.
+      for (String key : List.of("lock/c", "lock/a", "lock/b", "lock/c")) {
+        var _ =
+            KVGrpc.newBlockingStub(channel)
+                .put(
+                    PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(key))
+                        .setLease(lease)
+                        .build());
+      }
+      var parts =
+          MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
+      while (parts.hasNext()) {
+        parts.next().getBlob().writeTo(out);
+      }
+      client().leases().revoke(lease);
+    } finally {
+      channel.shutdownNow();
+    }
+
+    assertThat(shell.run("import", snapshot.toString())).as(shell.err).isZero();
+
+    assertThat(waiters.stream().map(key -> client().get(key).orElseThrow().createRevision()))
+        .isSorted()
+        .doesNotHaveDuplicates();
   }
 
   private String text(String key) {
