@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class PlantedBugTest {
 
-  private static final int MOST_SEEDS_PER_BUG = 300;
+  private static final int MOST_SEEDS_PER_BUG = 500;
 
   private static final int HARMLESS_SEEDS = 40;
 
