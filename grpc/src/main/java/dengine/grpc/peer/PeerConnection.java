@@ -177,7 +177,8 @@ final class PeerConnection implements Connection {
               if (stream instanceof GrpcStream) {
                 LOGGER.log(
                     System.Logger.Level.INFO,
-                    "event=peer-by-grpc address={0} detail=\"it took no frames, which are faster: an earlier release, or a proxy of HTTP/2\"",
+                    "event=peer-by-grpc address={0} detail=\"it took no frames, which are"
+                        + " faster: an earlier release, or a proxy of HTTP/2\"",
                     address);
               }
               checkAlive(); // the first echo says that the peer runs this release
