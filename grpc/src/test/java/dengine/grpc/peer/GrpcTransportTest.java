@@ -88,7 +88,7 @@ final class GrpcTransportTest {
             _ -> {});
     service.start(received);
     Server released =
-        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(service.definition())
             .build()
             .start();
