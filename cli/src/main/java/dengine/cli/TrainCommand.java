@@ -82,6 +82,7 @@ final class TrainCommand implements Callable<Integer> {
   }
 
   private void run(Path configFile, List<String> addresses) {
+    run(List.of("--help")); // examines all commands
     run(List.of("config", "--config", configFile.toString()));
     String endpoints = addresses.stream().collect(Collectors.joining(","));
     for (List<String> command : COMMANDS) {
