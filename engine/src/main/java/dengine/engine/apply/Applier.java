@@ -161,7 +161,16 @@ public final class Applier {
       return;
     }
     boolean quick = neverWaits && entries.size() <= INLINE_ENTRIES && lastNanos < INLINE_NANOS;
-    executor.submit(new Entries(entries, calls), quick);
+    executor.submit(new Entries(entries, calls), quick && !mayTakeLong(entries));
+  }
+
+  private boolean mayTakeLong(List<Entry> entries) {
+    for (Entry entry : entries) {
+      if (entry.kind() == Entry.Kind.COMMAND && stateMachine.mayTakeLong(entry.payload())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /// From now on the calling thread applies larger batches too, as far as it gets in a short time.
@@ -179,9 +188,9 @@ public final class Applier {
     int firstCall = 0;
     for (int from = 0; from < entries.size(); ) {
       long fitting = (SLICES_NANOS - slicesNanos) / Math.max(1, lastNanosPerEntry);
-      boolean here = fitting > 0 && isIdle();
-      int left = entries.size() - from;
-      int to = from + (here ? Math.clamp(fitting, 1, Math.min(INLINE_ENTRIES, left)) : left);
+      int slice = Math.clamp(fitting, 1, Math.min(INLINE_ENTRIES, entries.size() - from));
+      boolean here = fitting > 0 && isIdle() && !mayTakeLong(entries.subList(from, from + slice));
+      int to = here ? from + slice : entries.size();
       int endCall = firstCall;
       while (endCall < calls.size() && calls.get(endCall).index() <= entries.get(to - 1).index()) {
         endCall++;

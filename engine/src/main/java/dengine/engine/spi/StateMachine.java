@@ -68,6 +68,12 @@ public interface StateMachine extends AutoCloseable {
     return false;
   }
 
+  /// Whether this command is an exception to [#neverWaits], and must be applied on another thread.
+  /// Called on the event loop, so it must be quick, and may look at nothing but the command.
+  default boolean mayTakeLong(byte[] command) {
+    return false;
+  }
+
   /// Applies committed entries. When the call returns, readers on every thread must see the effects
   /// of the whole batch.
   ///

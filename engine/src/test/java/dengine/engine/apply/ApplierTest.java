@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Views, restored snapshots and applied entries, in order.
 final class ApplierTest {
@@ -31,6 +33,7 @@ final class ApplierTest {
   private final List<String> progress = new ArrayList<>();
   private final List<Applier.ViewResult> views = new ArrayList<>();
   private boolean machineIsBroken;
+  private boolean quick;
   private long nanosPerEntry;
   private long applyingNanos;
   private long nextDeadline = Long.MAX_VALUE;
@@ -55,6 +58,32 @@ final class ApplierTest {
           10,
           threads::execute,
           events);
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCommandThatMayTakeLongIsNeverAppliedByTheEventLoop(boolean inSlices) {
+    quick = true;
+    Applier inline =
+        new Applier(
+            new Machine(),
+            AppliedStates.nothing(),
+            store,
+            (_, _) -> {},
+            threads,
+            10,
+            threads::execute,
+            events);
+    if (inSlices) {
+      inline.preferCallingThread();
+    }
+
+    inline.apply(entries(1, 1), List.of());
+    inline.apply(List.of(new Entry(2, 1, 2, Entry.Kind.COMMAND, new byte[1])), List.of());
+    assertThat(inline.applied()).isEqualTo(1);
+
+    threads.settle();
+    assertThat(inline.applied()).isEqualTo(2);
+  }
 
   @Test
   void aTurnAppliesSlicesForTwoMillisecondsAndTheCarrierTheRest() {
@@ -226,6 +255,17 @@ final class ApplierTest {
   }
 
   private final class Machine implements StateMachine {
+
+    @Override
+    public boolean neverWaits() {
+      return quick;
+    }
+
+    @Override
+    public boolean mayTakeLong(byte[] command) {
+      return command.length > 0;
+    }
+
     @Override
     public long nextDeadline() {
       return nextDeadline;

@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 /// never serves data by a right that ended before the data was written.
 public final class GuardedStore implements KeyValueStore {
 
+  /// Copying a larger command out of its wrapping costs more than waking a thread for it.
+  private static final int LARGE_BYTES = 16 << 10;
+
   private final KeyValueStore inner;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile AccessRules rules;
@@ -375,6 +378,15 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public boolean neverWaits() {
     return inner.neverWaits();
+  }
+
+  @Override
+  public boolean mayTakeLong(byte[] command) {
+    if (command.length > LARGE_BYTES) {
+      return true;
+    }
+    byte[] plain = NumberedCommand.plain(CallerCommand.plain(command));
+    return CommandCost.mayTakeLong(plain) || inner.mayTakeLong(plain);
   }
 
   @Override

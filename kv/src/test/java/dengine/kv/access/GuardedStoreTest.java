@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
+import dengine.api.Operation;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.PermissionDeniedException;
@@ -15,11 +17,14 @@ import dengine.api.Role;
 import dengine.api.Scan;
 import dengine.api.Swap;
 import dengine.api.TimeToLive;
+import dengine.api.Transaction;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.Command;
+import dengine.kv.CompactCommand;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.TestBatch;
+import dengine.kv.TransactionCommand;
 import dengine.kv.lease.LeaseCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -74,6 +79,25 @@ final class GuardedStoreTest {
   }
 
   /// A default method that is not passed on would hide what the store behind can do.
+  @Test
+  void commandsOnAnyNumberOfKeysMayTakeLong() {
+    Transaction all = Transaction.of(new Operation.DeleteRange(KeyRange.all()));
+    assertThat(
+            List.of(
+                new TransactionCommand(all).encode(),
+                new TransactionCommand(Transaction.of(new Operation.Nested(all))).encode(),
+                new LeaseCommand(new LeaseRequest.Revoke(7)).encode(),
+                new CompactCommand(7).encode()))
+        .allMatch(store::mayTakeLong)
+        .allMatch(command -> store.mayTakeLong(new CallerCommand(Caller.NOBODY, command).encode()));
+    assertThat(
+            List.of(
+                new TransactionCommand(Transaction.of(Operation.put("a", "1"))).encode(),
+                new Command.Delete(Bytes.of("a")).encode(),
+                new byte[0]))
+        .noneMatch(store::mayTakeLong);
+  }
+
   @Test
   void everythingThatAStoreCanDoIsPassedOn() {
     assertThat(KeyValueStore.class.getMethods())
