@@ -100,7 +100,7 @@ public final class Applier {
   private long slicesNanos;
 
   /// The deadline that was last posted to the event loop.
-  private Event.Due due = new Event.Due(Long.MAX_VALUE, false);
+  private volatile Event.Due due = new Event.Due(Long.MAX_VALUE, false);
 
   private boolean broken;
   private volatile boolean closing;
@@ -165,6 +165,9 @@ public final class Applier {
   }
 
   private boolean mayTakeLong(List<Entry> entries) {
+    if (entries.getLast().time() >= due.clusterTime()) {
+      return true; // anything may be due, such as a lease with all keys
+    }
     for (Entry entry : entries) {
       if (entry.kind() == Entry.Kind.COMMAND && stateMachine.mayTakeLong(entry.payload())) {
         return true;

@@ -61,7 +61,7 @@ final class ApplierTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aCommandThatMayTakeLongIsNeverAppliedByTheEventLoop(boolean inSlices) {
+  void longCommandsAndDeadlinesAreNeverAppliedByTheEventLoop(boolean inSlices) {
     quick = true;
     Applier inline =
         new Applier(
@@ -77,12 +77,17 @@ final class ApplierTest {
       inline.preferCallingThread();
     }
 
+    nextDeadline = 3;
     inline.apply(entries(1, 1), List.of());
     inline.apply(List.of(new Entry(2, 1, 2, Entry.Kind.COMMAND, new byte[1])), List.of());
     assertThat(inline.applied()).isEqualTo(1);
 
     threads.settle();
+    inline.apply(entries(3, 3), List.of());
     assertThat(inline.applied()).isEqualTo(2);
+
+    threads.settle();
+    assertThat(inline.applied()).isEqualTo(3);
   }
 
   @Test
