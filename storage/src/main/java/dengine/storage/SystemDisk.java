@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -98,14 +99,18 @@ final class SystemDisk implements Disk {
     if (Files.isDirectory(absolute)) {
       return;
     }
-    if (Files.exists(absolute)) {
-      throw new IOException(absolute + " is not a directory: choose another path");
-    }
     Path parent = absolute.getParent();
     if (parent != null) {
       createDirectory(parent);
     }
-    Files.createDirectory(absolute, onlyOwner(absolute, "rwx------"));
+    try {
+      Files.createDirectory(absolute, onlyOwner(absolute, "rwx------"));
+    } catch (FileAlreadyExistsException taken) {
+      // Another node may just have made the same parent.
+      if (!Files.isDirectory(absolute)) {
+        throw new IOException(absolute + " is not a directory: choose another path");
+      }
+    }
     if (parent != null) {
       forceDirectory(parent);
     }

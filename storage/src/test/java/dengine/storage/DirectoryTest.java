@@ -25,9 +25,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +42,28 @@ class DirectoryTest {
 
   private Path directory() {
     return parent.resolve("some").resolve("data");
+  }
+
+  @Test
+  void nodesThatStartTogetherMayShareMissingParents(@TempDir Path root) throws Exception {
+    Path parent = root.resolve("a/".repeat(40));
+    CyclicBarrier together = new CyclicBarrier(4);
+    List<Future<Path>> made = new ArrayList<>();
+    try (ExecutorService nodes = Executors.newCachedThreadPool()) {
+      for (int node = 0; node < together.getParties(); node++) {
+        Path own = parent.resolve("node-" + node);
+        made.add(
+            nodes.submit(
+                () -> {
+                  together.await();
+                  Disk.system().createDirectory(own);
+                  return own;
+                }));
+      }
+    }
+    for (Future<Path> own : made) {
+      assertThat(own.get()).isDirectory();
+    }
   }
 
   @Test
