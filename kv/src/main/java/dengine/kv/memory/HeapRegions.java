@@ -1,9 +1,8 @@
 package dengine.kv.memory;
 
 import java.lang.management.ManagementFactory;
-import javax.management.JMException;
-import javax.management.ObjectName;
-import javax.management.openmbean.CompositeData;
+import java.lang.management.PlatformManagedObject;
+import java.lang.reflect.Method;
 
 /// What an array really takes of the heap. G1 divides the heap into regions, and gives an array
 /// that is larger than half a region whole regions of its own: with regions of 1 MiB, a value of
@@ -15,11 +14,13 @@ final class HeapRegions {
 
   private HeapRegions() {}
 
-  /// Bytes of heap that a byte array of this length takes.
-  static long bytesOf(int length) {
-    return bytesOf(length, REGION_BYTES);
+  /// The size of this heap's regions. The first call takes long: it must not be part of a write.
+  static long regionBytes() {
+    return REGION_BYTES;
   }
 
+  /// Bytes of heap that a byte array of this length takes.
+  ///
   /// @param region size of a region in bytes, 0 for a heap without regions
   static long bytesOf(int length, long region) {
     long object = (long) length + OBJECT_HEADER;
@@ -28,17 +29,16 @@ final class HeapRegions {
 
   private static long readRegionBytes() {
     try {
+      // By reflection, because a runtime may lack the module; the MBean server takes long to start.
+      Class<? extends PlatformManagedObject> diagnostics =
+          Class.forName("com.sun.management.HotSpotDiagnosticMXBean")
+              .asSubclass(PlatformManagedObject.class);
+      Method getOption = diagnostics.getMethod("getVMOption", String.class);
       Object option =
-          ManagementFactory.getPlatformMBeanServer()
-              .invoke(
-                  new ObjectName("com.sun.management:type=HotSpotDiagnostic"),
-                  "getVMOption",
-                  new Object[] {"G1HeapRegionSize"},
-                  new String[] {String.class.getName()});
-      return option instanceof CompositeData data
-          ? Long.parseLong(String.valueOf(data.get("value")))
-          : 0;
-    } catch (JMException | RuntimeException e) {
+          getOption.invoke(ManagementFactory.getPlatformMXBean(diagnostics), "G1HeapRegionSize");
+      return Long.parseLong(
+          String.valueOf(getOption.getReturnType().getMethod("getValue").invoke(option)));
+    } catch (ReflectiveOperationException | RuntimeException e) {
       return 0; // another virtual machine, or one without its management
     }
   }

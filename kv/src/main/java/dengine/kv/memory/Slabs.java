@@ -98,6 +98,8 @@ public final class Slabs {
   /// A slab without live records. No reader needs it that works at revision `since` or a later one.
   private record Retired(Slab slab, long since) {}
 
+  private final long regionBytes = HeapRegions.regionBytes();
+
   Slabs() {
     // Has no room: the first record opens a real one.
     open = new Slab(new byte[0], 0);
@@ -229,7 +231,7 @@ public final class Slabs {
     }
     ELEMENT.setRelease(slabs, index, slab);
     allBytes += bytes.length;
-    heapBytes += HeapRegions.bytesOf(bytes.length);
+    heapBytes += HeapRegions.bytesOf(bytes.length, regionBytes);
     return slab;
   }
 
@@ -237,7 +239,7 @@ public final class Slabs {
     int index = (int) slab.tag & INDEX_MASK;
     ELEMENT.setRelease(directory, index, null);
     allBytes -= slab.bytes.length;
-    heapBytes -= HeapRegions.bytesOf(slab.bytes.length);
+    heapBytes -= HeapRegions.bytesOf(slab.bytes.length, regionBytes);
     retiredBytes -= slab.bytes.length;
     if (freeCount == freeIndexes.length) {
       freeIndexes = Arrays.copyOf(freeIndexes, freeCount * 2);

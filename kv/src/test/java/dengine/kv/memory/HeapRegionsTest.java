@@ -2,11 +2,20 @@ package dengine.kv.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;
 
 final class HeapRegionsTest {
 
   private static final int MIB = 1 << 20;
+
+  @Test
+  void theSizeOfRegionsIsThatOfThisVirtualMachine() {
+    var diagnostics = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    assertThat(HeapRegions.regionBytes())
+        .hasToString(diagnostics.getVMOption("G1HeapRegionSize").getValue());
+  }
 
   @Test
   void anArrayOfMoreThanHalfARegionTakesWholeRegions() {
