@@ -5,6 +5,7 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.dev.DevFolder;
 import dengine.cli.dev.DevNode;
+import dengine.cli.etcd.EtcdTraining;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import java.io.ByteArrayOutputStream;
@@ -90,6 +91,7 @@ final class TrainCommand implements Callable<Integer> {
       words.addAll(List.of("--endpoints", endpoints, "--timeout", "30s"));
       run(words);
     }
+    EtcdTraining.run(addresses.getFirst());
   }
 
   private void run(List<String> words) {
