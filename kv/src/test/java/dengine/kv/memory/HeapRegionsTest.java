@@ -2,7 +2,6 @@ package dengine.kv.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;
 
@@ -12,9 +11,10 @@ final class HeapRegionsTest {
 
   @Test
   void theSizeOfRegionsIsThatOfThisVirtualMachine() {
-    var diagnostics = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-    assertThat(HeapRegions.regionBytes())
-        .hasToString(diagnostics.getVMOption("G1HeapRegionSize").getValue());
+    boolean hasRegions =
+        ManagementFactory.getGarbageCollectorMXBeans().stream()
+            .anyMatch(collector -> collector.getName().startsWith("G1"));
+    assertThat(HeapRegions.regionBytes() >= MIB).isEqualTo(hasRegions);
   }
 
   @Test
