@@ -5,9 +5,8 @@ import java.util.Locale;
 /// What a role may do with some keys.
 ///
 /// @param access reading, writing, or both
-/// @param keys one key, or the beginning of all keys that are meant; an empty one means every key
-/// @param prefix whether `keys` is the beginning of keys, not one key
-public record Permission(Access access, Bytes keys, boolean prefix) {
+/// @param range one key, all keys with one beginning, or any other range that has a key
+public record Permission(Access access, KeyRange range) {
 
   /// What may be done. Compare-and-swap needs both, because its result says whether the value is as
   /// expected.
@@ -28,9 +27,17 @@ public record Permission(Access access, Bytes keys, boolean prefix) {
   }
 
   public Permission {
-    if (keys.length() == 0 && !prefix) {
+    if (!range.contains(range.from())) {
+      throw new InvalidRequestException("range", range, "an end above its beginning");
+    }
+    if (range.isOneKey() && range.from().length() == 0) {
       throw new InvalidRequestException("key bytes", 0, "1 or more; a prefix may be empty");
     }
+  }
+
+  /// For one key, or for all keys that begin with it.
+  public Permission(Access access, Bytes keys, boolean prefix) {
+    this(access, prefix ? KeyRange.prefix(keys) : KeyRange.only(keys));
   }
 
   /// For one key.
@@ -43,26 +50,35 @@ public record Permission(Access access, Bytes keys, boolean prefix) {
     return new Permission(access, Bytes.of(prefix), true);
   }
 
+  /// Whether it is for all keys with one beginning.
+  public boolean prefix() {
+    return range.equals(KeyRange.prefix(range.from()));
+  }
+
+  /// The key, the prefix, or the beginning of the range.
+  public Bytes keys() {
+    return range.from();
+  }
+
   /// Whether it covers this key.
   public boolean includes(Bytes key) {
-    return prefix ? key.startsWith(keys) : key.equals(keys);
+    return range.contains(key);
   }
 
   /// Whether it covers all keys of a range.
-  public boolean includesAll(KeyRange range) {
-    return (prefix ? KeyRange.prefix(keys) : KeyRange.only(keys)).containsAll(range);
+  public boolean includesAll(KeyRange other) {
+    return range.containsAll(other);
   }
 
   /// Whether it covers all keys with this beginning.
   public boolean includesAll(Bytes beginning) {
-    return prefix && beginning.startsWith(keys);
+    return range.containsAll(KeyRange.prefix(beginning));
   }
 
   @Override
   public String toString() {
-    return access.name().toLowerCase(Locale.ROOT).replace('_', '-')
-        + " "
-        + keys
-        + (prefix ? "*" : "");
+    String which =
+        range.isOneKey() ? keys().toString() : prefix() ? keys() + "*" : range.toString();
+    return access.name().toLowerCase(Locale.ROOT).replace('_', '-') + " " + which;
   }
 }

@@ -226,6 +226,9 @@ final class UsersTest {
     shell.environment.put("DENGINE_PASSWORD_FILE", password.toString());
     says(shell, "user ada added", "user", "add", "ada", "--new-password-file", password.toString());
     says(shell, "role app permits: ", "role", "put", "app", "--read", "/app/*");
+    says(shell, "permits: write [a, m)", "role", "put", "app", "--range", "write", "a", "m");
+    says(shell, "write [a, m)", "role", "list");
+    assertThat(shell.run("role", "put", "app", "--range", "read", "m", "a")).isEqualTo(2);
     says(shell, "user ada has the role app", "user", "grant", "ada", "app");
     says(shell, "ada   app    password", "user", "list");
     says(shell, "no longer has the role app", "user", "revoke", "ada", "app");

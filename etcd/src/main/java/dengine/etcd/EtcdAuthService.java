@@ -384,9 +384,8 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
                 })
             .setKey(
                 one.keys().length() == 0 ? KvMessages.ZERO : ProtoValues.byteString(one.keys()));
-    if (one.prefix()) {
-      KeyRange range = KeyRange.prefix(one.keys());
-      message.setRangeEnd(range.to().map(ProtoValues::byteString).orElse(KvMessages.ZERO));
+    if (!one.range().isOneKey()) {
+      message.setRangeEnd(one.range().to().map(ProtoValues::byteString).orElse(KvMessages.ZERO));
     }
     return message.build();
   }
@@ -435,19 +434,14 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     }
   }
 
-  /// A permission for one key or for a prefix: others cannot be given here.
-  private static Permission permission(Permission.Access access, ByteString key, ByteString end) {
-    if (end.isEmpty()) {
-      return new Permission(access, ProtoValues.bytes(key), false);
-    }
+  /// The keys that a permission names; empty if there is none between its key and its end.
+  private static Optional<KeyRange> keys(ByteString key, ByteString end) {
     if (end.equals(KvMessages.ZERO) && (key.isEmpty() || key.equals(KvMessages.ZERO))) {
-      return Permission.prefix(access, "");
+      return Optional.of(KeyRange.all());
     }
-    KeyRange range = KvMessages.range(key, end);
-    if (!range.equals(KeyRange.prefix(range.from()))) {
-      throw invalid("d-engine gives permissions for single keys and for prefixes only");
-    }
-    return new Permission(access, range.from(), true);
+    return key.isEmpty()
+        ? Optional.empty()
+        : Optional.of(KvMessages.range(key, end)).filter(range -> range.contains(range.from()));
   }
 
   @Override
@@ -467,20 +461,19 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
                 case READWRITE -> Permission.Access.READ_WRITE;
                 case UNRECOGNIZED -> throw invalid("permission not given");
               };
-          Permission added =
-              permission(access, request.getPerm().getKey(), request.getPerm().getRangeEnd());
+          KeyRange keys =
+              keys(request.getPerm().getKey(), request.getPerm().getRangeEnd())
+                  .orElseThrow(() -> invalid("invalid auth management"));
           Role role = role(auth, request.getName());
-          List<Permission> all = new ArrayList<>(without(role, added));
-          all.add(added);
+          List<Permission> all = new ArrayList<>(without(role, keys));
+          all.add(new Permission(access, keys));
           auth.putRole(new Role(role.name(), all));
         },
         AuthRoleGrantPermissionResponse.newBuilder().setHeader(context.header()).build());
   }
 
-  private static List<Permission> without(Role role, Permission keys) {
-    return role.permissions().stream()
-        .filter(one -> one.prefix() != keys.prefix() || !one.keys().equals(keys.keys()))
-        .toList();
+  private static List<Permission> without(Role role, KeyRange keys) {
+    return role.permissions().stream().filter(one -> !one.range().equals(keys)).toList();
   }
 
   @Override
@@ -491,9 +484,10 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
         caller,
         auth -> {
           Role role = role(auth, request.getRole());
-          Permission gone =
-              permission(Permission.Access.READ, request.getKey(), request.getRangeEnd());
-          List<Permission> left = without(role, gone);
+          List<Permission> left =
+              keys(request.getKey(), request.getRangeEnd())
+                  .map(gone -> without(role, gone))
+                  .orElse(role.permissions());
           if (left.size() == role.permissions().size()) {
             throw precondition("permission is not granted to the role");
           }

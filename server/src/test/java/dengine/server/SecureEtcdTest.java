@@ -168,6 +168,21 @@ final class SecureEtcdTest {
   }
 
   @Test
+  void aRoleMayHaveAnyRangeThatHasAKey() throws Exception {
+    String fromXToZ = "'key':'eA==','range_end':'eg=='";
+    post("root", "auth/role/grant", "{'name':'other','perm':{" + fromXToZ + "}}");
+
+    assertThat(post("root", "auth/role/get", "{'role':'other'}")).contains(fromXToZ);
+    assertThat(post("bob", "kv/range", "{'key':'eQ=='}")).doesNotContain("permission denied");
+    assertThat(post("bob", "kv/range", "{'key':'eg=='}")).contains("permission denied");
+
+    post("root", "auth/role/revoke", "{'role':'other'," + fromXToZ + "}");
+    assertThat(post("bob", "kv/range", "{'key':'eQ=='}")).contains("permission denied");
+    String backwards = "{'name':'other','perm':{'key':'eg==','range_end':'eA=='}}";
+    assertThat(post("root", "auth/role/grant", backwards)).contains("invalid auth management");
+  }
+
+  @Test
   void aRoleMayHaveAllKeys() throws Exception {
     String all = "{'key':'AA==','range_end':'AA=='}";
     post("root", "auth/role/add", "{'name':'reader'}");

@@ -1,5 +1,7 @@
 package dengine.cli.security;
 
+import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.Role;
@@ -12,6 +14,7 @@ import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -83,11 +86,23 @@ public final class RoleCommand {
           @Nullable List<String> write,
       @Option(names = "--read-write", paramLabel = "KEY", description = "May do both; repeatable.")
           @Nullable List<String> both,
+      @Option(
+              names = "--range",
+              arity = "3",
+              paramLabel = "ACCESS FROM END",
+              hideParamSyntax = true,
+              description =
+                  "May read, write or read-write the keys from FROM up to END, which is not one of"
+                      + " them ('' for no end); repeatable.")
+          @Nullable List<String> ranges,
       @Mixin ConnectionOptions cluster) {
     List<Permission> permissions = new ArrayList<>();
     add(permissions, Access.READ, read);
     add(permissions, Access.WRITE, write);
     add(permissions, Access.READ_WRITE, both);
+    for (int i = 0; ranges != null && i < ranges.size(); i += 3) {
+      permissions.add(range(ranges.get(i), ranges.get(i + 1), ranges.get(i + 2)));
+    }
     Role role = new Role(name, permissions);
     return cluster.changeAuth(
         context, auth -> auth.putRole(role), "role " + name + " permits: " + permissions(role));
@@ -110,6 +125,22 @@ public final class RoleCommand {
         permissions.add(Permission.key(access, key));
       }
     }
+  }
+
+  private static Permission range(String access, String from, String end) {
+    KeyRange keys = end.isEmpty() ? KeyRange.from(Bytes.of(from)) : KeyRange.of(from, end);
+    if (!keys.contains(keys.from())) {
+      throw new CommandException(
+          ExitCode.USAGE, "--range " + keys + " has no key: END must come after FROM");
+    }
+    return switch (access.toLowerCase(Locale.ROOT)) {
+      case "read" -> new Permission(Access.READ, keys);
+      case "write" -> new Permission(Access.WRITE, keys);
+      case "read-write" -> new Permission(Access.READ_WRITE, keys);
+      default ->
+          throw new CommandException(
+              ExitCode.USAGE, "--range begins with read, write or read-write, not with " + access);
+    };
   }
 
   @Command(name = "remove", description = "Remove a role, and take it from all users.")

@@ -3,6 +3,7 @@ package dengine.client.admin;
 import com.google.protobuf.ByteString;
 import dengine.api.Auth;
 import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.Role;
@@ -74,7 +75,11 @@ record GrpcAuth(AdminRouting servers, Duration deadline) implements Auth {
         one.getRead() && one.getWrite()
             ? Access.READ_WRITE
             : one.getRead() ? Access.READ : Access.WRITE;
-    return new Permission(access, Bytes.wrap(one.getKeys().toByteArray()), one.getPrefix());
+    Bytes keys = Bytes.wrap(one.getKeys().toByteArray());
+    Bytes end = Bytes.wrap(one.getEnd().toByteArray());
+    return one.hasEnd()
+        ? new Permission(access, end.length() == 0 ? KeyRange.from(keys) : KeyRange.of(keys, end))
+        : new Permission(access, keys, one.getPrefix());
   }
 
   @Override
@@ -117,12 +122,16 @@ record GrpcAuth(AdminRouting servers, Duration deadline) implements Auth {
   public void putRole(Role role) {
     AuthRole.Builder message = AuthRole.newBuilder().setName(role.name());
     for (Permission one : role.permissions()) {
-      message.addPermissions(
+      AuthRole.Permission.Builder part =
           AuthRole.Permission.newBuilder()
               .setRead(one.access().reads())
               .setWrite(one.access().writes())
               .setKeys(ByteString.copyFrom(one.keys().toByteArray()))
-              .setPrefix(one.prefix()));
+              .setPrefix(one.prefix());
+      if (!one.prefix() && !one.range().isOneKey()) {
+        part.setEnd(ByteString.copyFrom(one.range().to().orElse(Bytes.EMPTY).toByteArray()));
+      }
+      message.addPermissions(part);
     }
     change(ChangeUsersRequest.newBuilder().setPutRole(message));
   }

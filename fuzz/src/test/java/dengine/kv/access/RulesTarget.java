@@ -1,5 +1,6 @@
 package dengine.kv.access;
 
+import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.Role;
@@ -34,6 +35,9 @@ public final class RulesTarget implements Target {
             .withGrant("ada", "some");
     return List.of(
         RulesCodec.encode(rules),
+        RulesCodec.encode(
+            rules.withRole(
+                new Role("some", List.of(new Permission(Access.WRITE, KeyRange.of("a", "m")))))),
         new CallerCommand(new Caller("ada", 1), new byte[] {1, 2, 0, 1, 'k'}).encode());
   }
 

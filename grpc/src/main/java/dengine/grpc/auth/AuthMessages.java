@@ -3,6 +3,7 @@ package dengine.grpc.auth;
 import dengine.api.Auth;
 import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.Role;
@@ -30,17 +31,23 @@ final class AuthMessages {
     }
     for (Role role : auth.roles()) {
       AuthRole.Builder message = AuthRole.newBuilder().setName(role.name());
-      for (Permission one : role.permissions()) {
-        message.addPermissions(
-            AuthRole.Permission.newBuilder()
-                .setRead(one.access().reads())
-                .setWrite(one.access().writes())
-                .setKeys(ProtoValues.byteString(one.keys()))
-                .setPrefix(one.prefix()));
-      }
+      role.permissions().forEach(one -> message.addPermissions(message(one)));
       list.addRoles(message);
     }
     return list.build();
+  }
+
+  private static AuthRole.Permission message(Permission one) {
+    AuthRole.Permission.Builder message =
+        AuthRole.Permission.newBuilder()
+            .setRead(one.access().reads())
+            .setWrite(one.access().writes())
+            .setKeys(ProtoValues.byteString(one.keys()))
+            .setPrefix(one.prefix());
+    if (!one.prefix() && !one.range().isOneKey()) {
+      message.setEnd(ProtoValues.byteString(one.range().to().orElse(Bytes.EMPTY)));
+    }
+    return message.build();
   }
 
   static void change(Auth auth, ChangeUsersRequest request) {
@@ -84,6 +91,10 @@ final class AuthMessages {
         one.getRead() && one.getWrite()
             ? Access.READ_WRITE
             : one.getRead() ? Access.READ : Access.WRITE;
-    return new Permission(access, Bytes.wrap(one.getKeys().toByteArray()), one.getPrefix());
+    Bytes keys = Bytes.wrap(one.getKeys().toByteArray());
+    Bytes end = Bytes.wrap(one.getEnd().toByteArray());
+    return one.hasEnd()
+        ? new Permission(access, end.length() == 0 ? KeyRange.from(keys) : KeyRange.of(keys, end))
+        : new Permission(access, keys, one.getPrefix());
   }
 }

@@ -13,6 +13,7 @@ import dengine.api.Transaction;
 import dengine.kv.Limits;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,7 +118,7 @@ public final class AccessRules {
 
   /// Whether the caller may read every key with this beginning.
   public boolean mayReadAll(Caller caller, Bytes prefix) {
-    return may(caller, one -> one.access().reads() && one.includesAll(prefix));
+    return isAdministrator(caller) || mayReadAll(caller, KeyRange.prefix(prefix));
   }
 
   /// Whether the caller may write a key.
@@ -127,12 +128,12 @@ public final class AccessRules {
 
   /// Whether the caller may read every key of a range.
   public boolean mayReadAll(Caller caller, KeyRange keys) {
-    return may(caller, one -> one.access().reads() && one.includesAll(keys));
+    return mayAll(caller, keys, Permission.Access::reads);
   }
 
   /// Whether the caller may write every key of a range.
   public boolean mayWriteAll(Caller caller, KeyRange keys) {
-    return may(caller, one -> one.access().writes() && one.includesAll(keys));
+    return mayAll(caller, keys, Permission.Access::writes);
   }
 
   /// What of a transaction a caller may not do; empty if he may do all of it. The alternatives
@@ -187,6 +188,30 @@ public final class AccessRules {
     }
     return knows(caller)
         && permissions.getOrDefault(caller.user(), List.of()).stream().anyMatch(permits);
+  }
+
+  /// Permissions that adjoin or overlap count together.
+  private boolean mayAll(Caller caller, KeyRange keys, Predicate<Permission.Access> permits) {
+    if (may(caller, one -> permits.test(one.access()) && one.includesAll(keys))) {
+      return true;
+    }
+    List<KeyRange> permitted =
+        (knows(caller) ? permissions.getOrDefault(caller.user(), List.of()) : List.<Permission>of())
+            .stream()
+                .filter(one -> permits.test(one.access()))
+                .map(Permission::range)
+                .sorted(Comparator.comparing(KeyRange::from))
+                .toList();
+    Bytes next = keys.from();
+    for (KeyRange range : permitted) {
+      if (range.contains(next)) {
+        if (range.containsAll(new KeyRange(next, keys.to()))) {
+          return true;
+        }
+        next = range.to().orElseThrow();
+      }
+    }
+    return false;
   }
 
   private boolean has(Caller caller, String role) {
@@ -273,6 +298,9 @@ public final class AccessRules {
     checkCount("permissions of " + role.name(), role.permissions().size(), MOST_PARTS);
     for (Permission one : role.permissions()) {
       checkCount("key bytes", one.keys().length(), Limits.LONGEST_KEY);
+      if (!one.range().isOneKey()) {
+        checkCount("key bytes", one.range().to().orElse(Bytes.EMPTY).length(), Limits.LONGEST_KEY);
+      }
     }
     return new AccessRules(enabled, tokenKey, accounts, put(roles, role.name(), role));
   }

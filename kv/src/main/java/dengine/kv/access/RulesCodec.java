@@ -1,6 +1,8 @@
 package dengine.kv.access;
 
 import dengine.api.Bytes;
+import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.Role;
@@ -18,6 +20,15 @@ import java.util.TreeMap;
 public final class RulesCodec {
 
   private static final int VERSION = 1;
+
+  /// Written only if a permission is for a range that is neither a key nor a prefix.
+  private static final int VERSION_WITH_RANGES = 2;
+
+  // What a permission is for.
+  private static final int KEY = 0;
+  private static final int PREFIX = 1;
+  private static final int RANGE = 2;
+
   private static final int LONGEST_SECRET = 1024;
 
   /// In the order of their codes, which are on disks.
@@ -29,7 +40,11 @@ public final class RulesCodec {
   public static byte[] encode(AccessRules rules) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeByte(VERSION);
+      boolean hasRanges =
+          rules.roles().stream()
+              .flatMap(role -> role.permissions().stream())
+              .anyMatch(one -> extent(one) == RANGE);
+      out.writeByte(hasRanges ? VERSION_WITH_RANGES : VERSION);
       out.writeBoolean(rules.isEnabled());
       writeBytes(out, rules.tokenKey());
       out.writeShort(rules.roles().size());
@@ -37,8 +52,7 @@ public final class RulesCodec {
         out.writeUTF(role.name());
         out.writeShort(role.permissions().size());
         for (Permission one : role.permissions()) {
-          out.writeByte(CODES.indexOf(one.access()) + (one.prefix() ? CODES.size() : 0));
-          writeBytes(out, one.keys().toByteArray());
+          write(out, one);
         }
       }
       out.writeShort(rules.accounts().size());
@@ -61,14 +75,26 @@ public final class RulesCodec {
     return bytes.toByteArray();
   }
 
+  private static int extent(Permission one) {
+    return one.range().isOneKey() ? KEY : one.prefix() ? PREFIX : RANGE;
+  }
+
+  private static void write(DataOutputStream out, Permission one) throws IOException {
+    out.writeByte(CODES.indexOf(one.access()) + CODES.size() * extent(one));
+    writeBytes(out, one.keys().toByteArray());
+    if (extent(one) == RANGE) {
+      writeBytes(out, one.range().to().orElse(Bytes.EMPTY).toByteArray());
+    }
+  }
+
   /// Reads what [#encode] has written.
   ///
   /// @throws IllegalArgumentException if these bytes are no rules
   public static AccessRules decode(byte[] encoded) {
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded))) {
       int version = in.readUnsignedByte();
-      if (version != VERSION) {
-        throw new IOException("format version " + version + ", known: " + VERSION);
+      if (version != VERSION && version != VERSION_WITH_RANGES) {
+        throw new IOException("format version " + version + ", known: 1 and 2");
       }
       boolean enabled = in.readBoolean();
       byte[] tokenKey = readBytes(in, LONGEST_SECRET);
@@ -95,18 +121,29 @@ public final class RulesCodec {
     String name = in.readUTF();
     List<Permission> permissions = new ArrayList<>();
     for (int left = count(in, AccessRules.MOST_PARTS); left > 0; left--) {
-      int kind = in.readUnsignedByte();
-      int kinds = CODES.size();
-      if (kind >= 2 * kinds) {
-        throw new IOException("unknown kind of permission " + kind);
-      }
-      Bytes keys = Bytes.wrap(readBytes(in, 0xffff));
-      if (keys.length() == 0 && kind < kinds) {
-        throw new IOException("a permission for no key");
-      }
-      permissions.add(new Permission(CODES.get(kind % kinds), keys, kind >= kinds));
+      permissions.add(permission(in));
     }
     return new Role(name, permissions);
+  }
+
+  private static Permission permission(DataInputStream in) throws IOException {
+    int kind = in.readUnsignedByte();
+    Bytes keys = Bytes.wrap(readBytes(in, 0xffff));
+    KeyRange range =
+        switch (kind / CODES.size()) {
+          case KEY -> KeyRange.only(keys);
+          case PREFIX -> KeyRange.prefix(keys);
+          case RANGE -> {
+            Bytes end = Bytes.wrap(readBytes(in, 0xffff));
+            yield end.length() == 0 ? KeyRange.from(keys) : KeyRange.of(keys, end);
+          }
+          default -> throw new IOException("unknown kind of permission " + kind);
+        };
+    try {
+      return new Permission(CODES.get(kind % CODES.size()), range);
+    } catch (InvalidRequestException noKey) {
+      throw new IOException("a permission for no key", noKey);
+    }
   }
 
   private static Account account(DataInputStream in) throws IOException {
