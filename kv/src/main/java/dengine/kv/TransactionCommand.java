@@ -142,7 +142,8 @@ public record TransactionCommand(Transaction transaction) {
     for (Operation operation : operations) {
       growth +=
           switch (operation) {
-            case Operation.Put put -> ofCommand.applyAsLong(command(put));
+            // No credit for a key that shrinks: transactions under way could all claim the same.
+            case Operation.Put put -> Math.max(0, ofCommand.applyAsLong(command(put)));
             case Operation.Touch touch when Command.leaseOf(millis(touch.ttl())) != 0 ->
                 ofLeasedKey.applyAsLong(touch.key().length());
             case Operation.Nested nested -> growth(nested.transaction(), ofCommand, ofLeasedKey);
