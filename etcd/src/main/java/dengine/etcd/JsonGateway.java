@@ -1,15 +1,14 @@
 package dengine.etcd;
 
 import com.google.gson.JsonObject;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.util.JsonFormat;
 import dengine.etcd.JsonRoutes.Route;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -38,9 +37,6 @@ import org.jspecify.annotations.Nullable;
 /// the client has gone.
 final class JsonGateway extends ChannelDuplexHandler {
 
-  private static final JsonFormat.Printer PRINTER =
-      JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
-
   private static final String VERSION =
       "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%2$s\",\"storage\":\"%2$s\"}"
           .formatted(MaintenanceService.RELEASE, MaintenanceService.VERSION);
@@ -60,6 +56,9 @@ final class JsonGateway extends ChannelDuplexHandler {
   private @Nullable GatewayCall<?, ?> call;
   private boolean keepsAlive;
   private boolean begun;
+
+  /// False for HTTP/1.0, whose answers end with their connection.
+  private boolean knowsChunks;
 
   /// @param hasLeader whether the node knows one
   JsonGateway(JsonRoutes routes, BooleanSupplier hasLeader) {
@@ -107,19 +106,20 @@ final class JsonGateway extends ChannelDuplexHandler {
   }
 
   private void handle(ChannelHandlerContext context, FullHttpRequest request) {
-    keepsAlive = HttpUtil.isKeepAlive(request);
+    knowsChunks = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
+    keepsAlive = knowsChunks && HttpUtil.isKeepAlive(request);
     begun = false;
     if (request.decoderResult().isFailure()) {
       keepsAlive = false;
       fail(context, Status.INVALID_ARGUMENT.withDescription("Bad Request"));
       return;
     }
-    String path = new QueryStringDecoder(request.uri()).path();
+    QueryStringDecoder target = new QueryStringDecoder(request.uri());
     if (request.method().equals(HttpMethod.GET)) {
-      get(context, path);
+      get(context, target);
       return;
     }
-    Optional<Route> route = routes.find(path);
+    Optional<Route> route = routes.find(target.path());
     if (route.isEmpty() || !request.method().equals(HttpMethod.POST)) {
       fail(context, Status.NOT_FOUND.withDescription("Not Found"));
       return;
@@ -132,16 +132,22 @@ final class JsonGateway extends ChannelDuplexHandler {
       return;
     }
     GatewayCall<?, ?> started =
-        new GatewayCall<>(route.get().method(), context.channel(), answers(context, route.get()));
+        new GatewayCall<>(
+            route.get().method(), route.get(), context.channel(), answers(context, route.get()));
     call = started;
     started.start(JsonRequests.headers(request), messages);
   }
 
-  private void get(ChannelHandlerContext context, String path) {
+  private void get(ChannelHandlerContext context, QueryStringDecoder target) {
+    String path = target.path();
+    // Probes of liveness ask so: a node without a majority gains nothing by a restart.
+    boolean alone =
+        path.equals("/livez")
+            || target.parameters().getOrDefault("serializable", List.of()).contains("true");
     switch (path) {
       case "/version" -> answer(context, HttpResponseStatus.OK, VERSION);
       case "/health", "/readyz", "/livez" -> {
-        if (path.equals("/livez") || hasLeader.getAsBoolean()) {
+        if (alone || hasLeader.getAsBoolean()) {
           answer(context, HttpResponseStatus.OK, "{\"health\":\"true\",\"reason\":\"\"}");
         } else {
           answer(
@@ -157,55 +163,47 @@ final class JsonGateway extends ChannelDuplexHandler {
   private GatewayCall.Answers answers(ChannelHandlerContext context, Route route) {
     return new GatewayCall.Answers() {
       // Sent when the call is over, because the next request begins then.
-      private String only = "{}";
+      private ByteBuf only = utf8("{}");
 
       @Override
-      public void message(byte[] response) {
-        try {
-          String json = PRINTER.print(route.response().getParserForType().parseFrom(response));
-          if (route.isStream()) {
-            stream(context, "{\"result\":" + json + "}\n");
-          } else {
-            only = json;
-          }
-        } catch (InvalidProtocolBufferException e) {
-          throw new IllegalStateException(e);
+      public void message(ByteBuf json) {
+        if (route.isStream()) {
+          stream(context, json);
+        } else {
+          only = json;
         }
       }
 
       @Override
-      public void closed(Status status) {
+      public ChannelFuture closed(Status status) {
         call = null;
         if (!status.isOk() && !begun) {
-          fail(context, status);
-        } else if (route.isStream()) {
-          if (!status.isOk()) {
-            stream(context, "{\"error\":" + streamError(status) + "}\n");
-          } else if (!begun) {
-            stream(context, "");
-          }
-          var _ = context.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
-          end(context);
-        } else {
-          answer(context, HttpResponseStatus.OK, only);
+          return send(context, http(status), utf8(error(status).toString()));
         }
+        if (!route.isStream()) {
+          return send(context, HttpResponseStatus.OK, only);
+        }
+        stream(context, utf8(status.isOk() ? "" : "{\"error\":" + streamError(status) + "}\n"));
+        ChannelFuture sent = context.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
+        end(context);
+        return sent;
       }
     };
   }
 
-  private void stream(ChannelHandlerContext context, String line) {
+  private void stream(ChannelHandlerContext context, ByteBuf line) {
     if (!begun) {
       begun = true;
       HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
       head.headers().set(HttpHeaderNames.CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON);
-      HttpUtil.setTransferEncodingChunked(head, true);
+      HttpUtil.setTransferEncodingChunked(head, knowsChunks);
       var _ = context.write(head);
     }
-    var _ = context.writeAndFlush(new DefaultHttpContent(utf8(line)));
+    var _ = context.writeAndFlush(new DefaultHttpContent(line));
   }
 
   private static ByteBuf utf8(String text) {
-    return Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
+    return Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.UTF_8));
   }
 
   private void fail(ChannelHandlerContext context, Status status) {
@@ -245,8 +243,12 @@ final class JsonGateway extends ChannelDuplexHandler {
   }
 
   private void answer(ChannelHandlerContext context, HttpResponseStatus status, String json) {
+    var _ = send(context, status, utf8(json));
+  }
+
+  private ChannelFuture send(
+      ChannelHandlerContext context, HttpResponseStatus status, ByteBuf body) {
     begun = true;
-    ByteBuf body = utf8(json);
     DefaultFullHttpResponse response =
         new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
     response.headers().set(HttpHeaderNames.CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON);
@@ -254,8 +256,9 @@ final class JsonGateway extends ChannelDuplexHandler {
     if (!keepsAlive) {
       response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     }
-    var _ = context.writeAndFlush(response);
+    ChannelFuture sent = context.writeAndFlush(response);
     end(context);
+    return sent;
   }
 
   private void end(ChannelHandlerContext context) {
