@@ -223,7 +223,8 @@ public interface Client extends AutoCloseable {
   /// Has all nodes forget what was before a revision. Nodes do so by themselves when their history
   /// reaches its bounds.
   ///
-  /// @param revision the oldest that can still be read afterwards
+  /// @param revision the oldest that can still be read afterwards. 0 forgets nothing, and has all
+  ///     nodes keep a history from now on
   /// @return the revision of the removal
   default long compact(long revision) {
     throw new UnsupportedOperationException("this client cannot compact the history");

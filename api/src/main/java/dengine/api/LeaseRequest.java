@@ -38,7 +38,14 @@ public sealed interface LeaseRequest {
   record Revoke(long id) implements LeaseRequest {}
 
   /// Looks at a lease. The answer has its status, or nothing if there is no such lease.
-  record Inspect(long id) implements LeaseRequest {}
+  ///
+  /// @param withKeys false if the answer may lack the keys, which take time where there are many
+  record Inspect(long id, boolean withKeys) implements LeaseRequest {
+    /// With its keys.
+    public Inspect(long id) {
+      this(id, true);
+    }
+  }
 
   /// The answer has all leases, in ascending order and without their keys.
   record ListAll() implements LeaseRequest {}

@@ -15,7 +15,8 @@ public final class NotFoundException extends InvalidRequestException {
     this.session = session;
   }
 
-  /// The session by whose numbers a client's writes are known has ended. The write had no effect.
+  /// The session by whose numbers a client's writes are known has ended. This attempt had no
+  /// effect; an earlier one may have.
   public static NotFoundException session(long id) {
     return new NotFoundException(
         "the client's session " + Long.toHexString(id) + " has ended", false, true);

@@ -10,7 +10,8 @@ import java.util.Optional;
 /// ```
 ///
 /// @param keys the range
-/// @param limit most entries to return; 0 for all, which must fit into one answer
+/// @param limit most entries to return; 0 for all, which must fit into one answer. In ascending
+///     order of keys there may be fewer, if they are large: see [RangeResult#more]
 /// @param revision the revision to read at; 0 for the present one. For past ones nodes have to keep
 ///     a history, see the manual
 /// @param content what to return of each key

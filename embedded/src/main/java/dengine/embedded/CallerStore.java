@@ -23,6 +23,7 @@ import dengine.engine.NodeException;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.Limits;
+import dengine.kv.RangeCollector;
 import dengine.kv.TransactionCommand;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
@@ -47,41 +48,37 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param caller null for the application
 /// @param gate closed while the node may not know the rules
+/// @param rangeReads runs the reads of many keys for callers other than the application
 /// @param number of a write that may come more than once; null for others
 record CallerStore(
     GuardedStore store,
     Node node,
     Watches watches,
     AccessGate gate,
+    RangeReads rangeReads,
     @Nullable Caller caller,
     Route route,
     @Nullable WriteNumber number) {
 
   private static final Duration MARKING = Duration.ofSeconds(5);
 
-  CallerStore(
-      GuardedStore store,
-      Node node,
-      Watches watches,
-      AccessGate gate,
-      @Nullable Caller caller,
-      Route route) {
-    this(store, node, watches, gate, caller, route, null);
-  }
+  /// A range that takes no more memory is read in about the time that its call takes anyway.
+  private static final int SMALL_RANGE_BYTES = 128 << 10;
 
   /// The same store for a write that may come more than once.
   CallerStore numbered(WriteNumber which) {
-    return new CallerStore(store, node, watches, gate, caller, route, which);
+    return new CallerStore(store, node, watches, gate, rangeReads, caller, route, which);
   }
 
   /// The same store for another caller.
   CallerStore as(Caller other) {
-    return new CallerStore(store, node, watches, gate, other, route);
+    return new CallerStore(store, node, watches, gate, rangeReads, other, route, null);
   }
 
   /// The same store with commands that the leader gets, whichever node that is.
   CallerStore viaLeader() {
-    return new CallerStore(store, node, watches, gate, caller, Route.VIA_LEADER, number);
+    return new CallerStore(
+        store, node, watches, gate, rangeReads, caller, Route.VIA_LEADER, number);
   }
 
   boolean hasCaughtUp() {
@@ -263,6 +260,56 @@ record CallerStore(
     RangeResult found = store.query(query);
     checkReadAll(query.keys());
     return found;
+  }
+
+  /// Whether a query is quickly answered. It goes through its whole range, whatever its limit.
+  boolean isSmall(RangeQuery query) {
+    return query.revision() == 0
+        ? isSmall(query.keys(), Integer.MAX_VALUE)
+        : query.keys().isOneKey();
+  }
+
+  /// Whether a page of a scan is quickly filled.
+  boolean isSmall(Scan scan) {
+    KeyRange all = KeyRange.prefix(scan.prefix());
+    Bytes from = scan.from().filter(key -> key.compareTo(all.from()) > 0).orElse(all.from());
+    return isSmall(new KeyRange(from, all.to()), scan.limit());
+  }
+
+  private boolean isSmall(KeyRange keys, int wanted) {
+    try {
+      RangeResult first =
+          store.collect(
+              RangeCollector.ofPage(RangeQuery.of(keys).limit(wanted), SMALL_RANGE_BYTES));
+      return !first.more() || first.entries().size() == wanted;
+    } catch (RuntimeException cannotTell) {
+      return false; // the read itself says what is wrong, if anything is
+    }
+  }
+
+  /// Whether the caller is the application itself, which has its own threads to spend.
+  boolean isApplication() {
+    return caller == null;
+  }
+
+  /// Whether [#withKeys] has more to say about a lease than the log's answer.
+  boolean lacksKeys(LeaseStatus lease) {
+    return lease.keys().isEmpty() && store.keysOfLease(lease.id()) > 0;
+  }
+
+  /// A lease with those of its keys that the caller may read; nothing if it has ended.
+  List<LeaseStatus> withKeys(LeaseStatus lease) {
+    Optional<LeaseStatus> now = store.lease(lease.id());
+    if (now.isEmpty()) {
+      return List.of();
+    }
+    AccessRules rules = store.rules();
+    Caller asking = caller;
+    List<Bytes> keys =
+        now.get().keys().stream()
+            .filter(key -> asking == null || rules.mayRead(asking, key))
+            .toList();
+    return List.of(new LeaseStatus(lease.id(), lease.timeToLive(), lease.remaining(), keys));
   }
 
   /// As of the last entry that was applied.

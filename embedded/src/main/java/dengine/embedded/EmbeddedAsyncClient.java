@@ -10,6 +10,7 @@ import dengine.api.Leader;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.Member;
+import dengine.api.NotFoundException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.Page;
 import dengine.api.RangeQuery;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -130,26 +132,27 @@ final class EmbeddedAsyncClient implements AsyncClient {
   @Override
   public CompletableFuture<Values> getMany(List<Bytes> keys, ReadPolicy policy) {
     List<Bytes> wanted = List.copyOf(keys);
-    return read(
-        policy,
-        () -> store.limits().checkKeys(wanted),
-        () -> store.getMany(wanted),
-        wanted.size() == 1 ? Runnable::run : node::execute);
+    Runnable check = () -> store.limits().checkKeys(wanted);
+    return wanted.size() == 1
+        ? read(policy, check, () -> store.getMany(wanted), Runnable::run)
+        : readMany(policy, check, () -> store.getMany(wanted), () -> true);
   }
 
   @Override
   public CompletableFuture<Page> scan(Scan scan) {
-    return read(
-        scan.policy(), () -> store.limits().checkScan(scan), () -> store.scan(scan), node::execute);
+    return readMany(
+        scan.policy(),
+        () -> store.limits().checkScan(scan),
+        () -> store.scan(scan),
+        () -> store.isSmall(scan));
   }
 
   @Override
   public CompletableFuture<RangeResult> query(RangeQuery query) {
-    return read(
-        query.policy(),
-        () -> store.limits().checkRange(query.keys()),
-        () -> store.query(query),
-        query.keys().isOneKey() && query.revision() == 0 ? Runnable::run : node::execute);
+    Runnable check = () -> store.limits().checkRange(query.keys());
+    return query.keys().isOneKey() && query.revision() == 0
+        ? read(query.policy(), check, () -> store.query(query), Runnable::run)
+        : readMany(query.policy(), check, () -> store.query(query), () -> store.isSmall(query));
   }
 
   @Override
@@ -161,14 +164,35 @@ final class EmbeddedAsyncClient implements AsyncClient {
   @SuppressWarnings("unchecked") // the result of every request about leases
   public CompletableFuture<List<LeaseStatus>> lease(LeaseRequest request) {
     if (request instanceof LeaseRequest.ListAll) {
-      return read(ReadPolicy.LINEARIZABLE, () -> {}, store::leases, node::execute);
+      return store.store().leaseCount() == 0
+          ? readMany(ReadPolicy.LINEARIZABLE, () -> {}, store::leases, () -> true)
+          : atPresentTime(() -> {}, () -> readLarge(store::leases));
     }
     LeaseRequest numbered =
         request instanceof LeaseRequest.Grant(long id, Duration ttl) && id == 0
             ? new LeaseRequest.Grant(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), ttl)
             : request;
     CompletableFuture<?> answer = propose(() -> store.encode(numbered), List.class);
-    return (CompletableFuture<List<LeaseStatus>>) answer;
+    CompletableFuture<List<LeaseStatus>> leases = (CompletableFuture<List<LeaseStatus>>) answer;
+    return request instanceof LeaseRequest.Inspect look && look.withKeys()
+        ? withAllKeys(leases)
+        : leases;
+  }
+
+  /// The log's answer has the keys of small leases only.
+  private CompletableFuture<List<LeaseStatus>> withAllKeys(
+      CompletableFuture<List<LeaseStatus>> applied) {
+    CompletableFuture<List<LeaseStatus>> whole = new CompletableFuture<>();
+    var _ =
+        applied.whenComplete(
+            (found, failure) ->
+                pass(
+                    whole,
+                    () ->
+                        failure == null && !found.isEmpty() && store.lacksKeys(found.getFirst())
+                            ? readLarge(() -> store.withKeys(found.getFirst()))
+                            : applied));
+    return whole;
   }
 
   @Override
@@ -211,13 +235,18 @@ final class EmbeddedAsyncClient implements AsyncClient {
 
   @Override
   public CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
-    CompletableFuture<Optional<Duration>> left = new CompletableFuture<>();
-    Supplier<CompletableFuture<Optional<Duration>>> lookup = () -> local(() -> store.timeLeft(key));
+    return atPresentTime(
+        () -> store.limits().checkKey(key), () -> local(() -> store.timeLeft(key)));
+  }
+
+  private <T> CompletableFuture<T> atPresentTime(
+      Runnable check, Supplier<CompletableFuture<T>> lookup) {
+    CompletableFuture<T> left = new CompletableFuture<>();
     // An entry that does nothing brings the store to the present time.
     var _ =
         propose(
                 () -> {
-                  store.limits().checkKey(key);
+                  check.run();
                   return store.encode(Transaction.of());
                 },
                 TransactionResult.class)
@@ -283,10 +312,14 @@ final class EmbeddedAsyncClient implements AsyncClient {
         (result, failure) -> {
           if (failure != null) {
             future.completeExceptionally(errors.toException(failure));
+          } else if (result instanceof NotFoundException ended && isUnknown(ended)) {
+            future.completeExceptionally(
+                new OutcomeUnknownException(
+                    ended.getMessage() + ": this attempt had no effect, an earlier one may have"));
           } else if (result instanceof DEngineException refused) {
             future.completeExceptionally(refused);
           } else if (result instanceof ForgottenReads known) {
-            future.completeExceptionally(forgotten(known));
+            future.completeExceptionally(NodeErrors.of(known));
           } else if (!type.isInstance(result)) {
             future.completeExceptionally(
                 new InvalidRequestException("another kind of write has this number already"));
@@ -302,12 +335,23 @@ final class EmbeddedAsyncClient implements AsyncClient {
     return future;
   }
 
-  private static OutcomeUnknownException forgotten(ForgottenReads known) {
-    return new OutcomeUnknownException(
-        "the transaction took place at revision "
-            + known.revision()
-            + (known.succeeded() ? ", its conditions were true" : ", a condition was not true")
-            + ", but what it read is no longer known");
+  /// A client on the network knows whether it has sent a write before, and decides that itself.
+  private boolean isUnknown(NotFoundException missing) {
+    return missing.isSession() && store.isApplication();
+  }
+
+  private <T> CompletableFuture<T> readLarge(Supplier<T> lookup) {
+    RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, () -> false, deadline);
+    return read(ReadPolicy.EVENTUAL, () -> {}, read, read);
+  }
+
+  private <T> CompletableFuture<T> readMany(
+      ReadPolicy policy, Runnable check, Supplier<T> lookup, BooleanSupplier isSmall) {
+    if (store.isApplication()) {
+      return read(policy, check, lookup, node::execute);
+    }
+    RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, isSmall, deadline);
+    return read(policy, check, read, read);
   }
 
   /// @param where runs the lookup once the read is confirmed: a large one must not delay the event
@@ -320,19 +364,28 @@ final class EmbeddedAsyncClient implements AsyncClient {
       if (node.appliedIndex() < leastRevision) {
         return afterLeastRevision(policy, lookup, where);
       }
-      return switch (policy) {
-        case EVENTUAL -> CompletableFuture.completedFuture(lookup.get());
-        case LEASE -> {
-          Optional<T> value = node.readWithLease(lookup);
-          yield value.isPresent()
-              ? CompletableFuture.completedFuture(value.get())
-              : linearizable(lookup, where);
-        }
-        case LINEARIZABLE -> linearizable(lookup, where);
-      };
+      if (policy != ReadPolicy.LINEARIZABLE && where instanceof RangeReads.Read<?>) {
+        CompletableFuture<T> future = new CompletableFuture<>();
+        where.execute(() -> pass(future, () -> lookUp(policy, lookup, where)));
+        return future;
+      }
+      return lookUp(policy, lookup, where);
     } catch (DEngineException invalid) {
       return CompletableFuture.failedFuture(invalid);
     }
+  }
+
+  private <T> CompletableFuture<T> lookUp(ReadPolicy policy, Supplier<T> lookup, Executor where) {
+    return switch (policy) {
+      case EVENTUAL -> CompletableFuture.completedFuture(lookup.get());
+      case LEASE -> {
+        Optional<T> value = node.readWithLease(lookup);
+        yield value.isPresent()
+            ? CompletableFuture.completedFuture(value.get())
+            : linearizable(lookup, where);
+      }
+      case LINEARIZABLE -> linearizable(lookup, where);
+    };
   }
 
   /// Reads once this node has applied the least revision.

@@ -31,6 +31,7 @@ import dengine.kv.Limits;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
+import dengine.kv.lease.ForgottenReads;
 import dengine.kv.watch.Watched;
 import java.time.Duration;
 import java.util.List;
@@ -326,6 +327,9 @@ public final class EmbeddedClient implements Client, CallerAware {
     }
     if (result instanceof DEngineException refused) {
       throw refused;
+    }
+    if (result instanceof ForgottenReads known) {
+      throw NodeErrors.of(known);
     }
     return result;
   }

@@ -72,6 +72,7 @@ public final class EmbeddedEngine implements AutoCloseable {
   private final GuardedStore store;
   private final AccessGate gate;
   private final Watches watches;
+  private final RangeReads rangeReads;
   private final Optional<NodeCertificates> certificates;
   private final ClusterView cluster;
   private final EmbeddedClient client;
@@ -94,6 +95,7 @@ public final class EmbeddedEngine implements AutoCloseable {
     this.store = store;
     this.gate = gate;
     this.watches = watches;
+    this.rangeReads = RangeReads.of(node::execute, node.clock(), !store.neverWaits());
     this.certificates = certificates;
     this.cluster = new ClusterView(node, config.members(), config.raft().electionTimeout());
     this.shutdown = new EngineShutdown(node);
@@ -122,7 +124,7 @@ public final class EmbeddedEngine implements AutoCloseable {
 
   /// The store as the application sees it, which may do everything.
   private CallerStore application() {
-    return new CallerStore(store, node, watches, gate, null, Route.THIS_NODE);
+    return new CallerStore(store, node, watches, gate, rangeReads, null, Route.THIS_NODE, null);
   }
 
   /// Starts a single node with its data in this directory.

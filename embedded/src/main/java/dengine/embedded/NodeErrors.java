@@ -13,6 +13,7 @@ import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.engine.NodeException;
+import dengine.kv.lease.ForgottenReads;
 import dengine.raft.Refusal;
 import java.time.Duration;
 import java.util.Objects;
@@ -112,5 +113,13 @@ final class NodeErrors {
 
   private static String messageOf(NodeException failure) {
     return Objects.requireNonNullElse(failure.getMessage(), "no reason given");
+  }
+
+  static OutcomeUnknownException of(ForgottenReads known) {
+    return new OutcomeUnknownException(
+        "the transaction took place at revision "
+            + known.revision()
+            + (known.succeeded() ? ", its conditions were true" : ", a condition was not true")
+            + ", but what it read is no longer known, or takes more than a 16th of the heap");
   }
 }

@@ -383,6 +383,11 @@ public final class Node implements AutoCloseable {
     carrier.execute(task);
   }
 
+  /// The clock by which deadlines pass.
+  public Clock clock() {
+    return clock;
+  }
+
   /// This node's role, its term, and the leader it follows.
   public RoleChange role() {
     return loop.leadership().role();

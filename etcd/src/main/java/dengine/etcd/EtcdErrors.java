@@ -142,6 +142,9 @@ final class EtcdErrors {
       // No timeout, and no other attempt helps: the caller has to learn what does.
       case ClusterUnavailableException _ when message.contains("not all members") ->
           error(Status.UNAVAILABLE, message);
+      // It took place, and its answer is too large: no client should simply try again.
+      case OutcomeUnknownException _ when message.contains("heap") ->
+          error(Status.RESOURCE_EXHAUSTED, message);
       case ClusterUnavailableException _, OutcomeUnknownException _ ->
           error(Status.UNAVAILABLE, "etcdserver: request timed out");
       case ClosedException _, EngineStoppedException _ ->

@@ -8,6 +8,7 @@ import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.grpc.call.ResultSize;
 import dengine.kv.Limits;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.CompactionRequest;
@@ -63,6 +64,12 @@ final class KvService extends KVGrpc.KVImplBase {
   @Override
   public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> caller) {
     AsyncClient client = context.clients().forCall();
+    if (RangeStream.hasPages(request)) {
+      // Counting checks the rights, and finds the revision at which all pages are read.
+      RangeRequest count = request.toBuilder().setCountOnly(true).build();
+      new RangeStream(context, caller, request).start(() -> read(client, count));
+      return;
+    }
     context.answer(
         caller,
         () -> read(client, request),
@@ -116,10 +123,12 @@ final class KvService extends KVGrpc.KVImplBase {
     context.answer(
         caller,
         () -> transact(client, alone, PastRanges.NONE),
-        done ->
-            done.getResponses(0).getResponseDeleteRange().toBuilder()
-                .setHeader(done.getHeader())
-                .build());
+        done -> {
+          TxnResponse whole = response(alone, done);
+          return whole.getResponses(0).getResponseDeleteRange().toBuilder()
+              .setHeader(whole.getHeader())
+              .build();
+        });
   }
 
   @Override
@@ -133,17 +142,29 @@ final class KvService extends KVGrpc.KVImplBase {
           return PastRanges.read(request, range -> read(client, range))
               .thenCompose(past -> transact(client, request, past));
         },
-        done -> done);
+        done -> response(request, done));
   }
 
-  private CompletableFuture<TxnResponse> transact(
+  /// A transaction that has taken place. Its response is made only if there is room for it.
+  private record Done(TransactionResult result, PastRanges past) implements ResultSize.Known {
+    @Override
+    public long bytes() {
+      return ResultSize.of(result) + past.bytes();
+    }
+  }
+
+  private TxnResponse response(TxnRequest request, Done done) {
+    ResponseHeader header = context.header(done.result.revision());
+    return TxnMessages.response(header, request, done.result, done.past);
+  }
+
+  private CompletableFuture<Done> transact(
       AsyncClient client, TxnRequest request, PastRanges past) {
     return commit(client, TxnMessages.transaction(request, past))
         .thenApply(
             result -> {
               past.check(request, result);
-              ResponseHeader header = context.header(result.revision());
-              return TxnMessages.response(header, request, result, past);
+              return new Done(result, past);
             });
   }
 

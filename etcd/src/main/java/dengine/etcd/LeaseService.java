@@ -120,7 +120,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
         () ->
             request.getID() < 1
                 ? CompletableFuture.completedFuture(List.<LeaseStatus>of())
-                : client.lease(new LeaseRequest.Inspect(request.getID())),
+                : client.lease(new LeaseRequest.Inspect(request.getID(), request.getKeys())),
         found -> timeToLive(request, found));
   }
 

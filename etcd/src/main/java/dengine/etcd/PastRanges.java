@@ -1,8 +1,9 @@
 package dengine.etcd;
 
-import dengine.api.Entry;
 import dengine.api.RangeResult;
 import dengine.api.TransactionResult;
+import dengine.grpc.call.ResultSize;
+import dengine.kv.AnswerMemory;
 import dengine.kv.Limits;
 import dengine.proto.etcd.RangeRequest;
 import dengine.proto.etcd.RequestOp;
@@ -68,10 +69,8 @@ final class PastRanges {
   private synchronized PastRanges add(
       RangeRequest range, @Nullable RangeResult result, @Nullable Throwable failure) {
     if (result != null) {
-      for (Entry entry : result.entries()) {
-        bytes += KvMessages.record(entry).getSerializedSize();
-      }
-      if (bytes > Limits.LARGEST_RESPONSE) {
+      bytes += ResultSize.of(result);
+      if (bytes > Math.min(Limits.LARGEST_RESPONSE, AnswerMemory.MOST)) {
         throw EtcdErrors.tooLarge();
       }
       found.put(range, result);
@@ -81,6 +80,11 @@ final class PastRanges {
           failure instanceof RuntimeException known ? known : new CompletionException(failure));
     }
     return this;
+  }
+
+  /// Bytes of memory that the results take.
+  synchronized long bytes() {
+    return bytes;
   }
 
   RangeResult result(RangeRequest range) {

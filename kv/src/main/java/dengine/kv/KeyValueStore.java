@@ -106,6 +106,11 @@ public interface KeyValueStore extends StateMachine {
   /// @throws CompactedException if the history does not reach back so far
   /// @throws InvalidRequestException if the result is too large, or the revision in the future
   default RangeResult query(RangeQuery query) {
+    return collect(new RangeCollector(query));
+  }
+
+  /// The same with a collector that decides how much of the range is read.
+  default RangeResult collect(RangeCollector collector) {
     throw new UnsupportedOperationException("this store has no queries");
   }
 
@@ -117,6 +122,11 @@ public interface KeyValueStore extends StateMachine {
   /// Number of leases.
   default int leaseCount() {
     return leases().size();
+  }
+
+  /// Number of the keys of a lease; 0 if there is no such lease.
+  default int keysOfLease(long id) {
+    return lease(id).map(lease -> lease.keys().size()).orElse(0);
   }
 
   /// A lease with its keys.

@@ -6,7 +6,6 @@ import dengine.api.Entry;
 import dengine.api.KeyValue;
 import dengine.api.LeaseStatus;
 import dengine.api.Page;
-import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
@@ -244,8 +243,8 @@ public final class KvStore implements KeyValueStore {
   }
 
   @Override
-  public RangeResult query(RangeQuery query) {
-    return present().query(query);
+  public RangeResult collect(RangeCollector collector) {
+    return present().collect(collector);
   }
 
   @Override
@@ -258,6 +257,11 @@ public final class KvStore implements KeyValueStore {
   public int leaseCount() {
     MvccState now = state;
     return now == null ? 0 : now.leases().size();
+  }
+
+  @Override
+  public int keysOfLease(long id) {
+    return present().leases().keysOf(id);
   }
 
   @Override

@@ -61,6 +61,10 @@ public record Limits(
   /// is checked when the transaction is applied.
   public static final int LARGEST_CHANGE = 64 << 20;
 
+  /// Most keys in the ranges of a transaction's conditions and queries: no write is applied while
+  /// every node goes through them. The same on all nodes, as [#LARGEST_CHANGE].
+  public static final int MOST_VISITED = 1_000_000;
+
   /// Most bytes of keys and values in any response.
   public static final int LARGEST_RESPONSE = 56 << 20;
 

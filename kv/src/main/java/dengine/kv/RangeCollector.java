@@ -27,9 +27,19 @@ public final class RangeCollector implements RecordVisitor {
   /// What an entry takes in an answer besides key and value, at most.
   private static final int ENTRY_BYTES = 64;
 
+  /// What becomes of a result that is too large.
+  private enum Excess {
+    /// Unless it has a limit and is in the order of keys: its caller expects to ask for more.
+    REFUSED,
+    CUT_OFF,
+    /// As that, but with one entry in any case, and the others are not even counted.
+    NEXT_PAGE
+  }
+
   private final RangeQuery query;
   private final long mostBytes;
-  private final boolean cutsOff;
+  private final long mostMemory;
+  private final Excess excess;
 
   /// Whether the first entries are those that count, so that the others need not be looked at.
   private final boolean inOrder;
@@ -44,18 +54,24 @@ public final class RangeCollector implements RecordVisitor {
 
   private long count;
   private long bytes;
+  private boolean lacksMemory;
 
-  /// A collector that refuses a query whose result is too large.
-  ///
-  /// @param mostBytes that the result may have
-  public RangeCollector(RangeQuery query, long mostBytes) {
-    this(query, mostBytes, false);
+  /// A collector for the answer to a query, which is refused if it is too large.
+  public RangeCollector(RangeQuery query) {
+    this(query, Limits.LARGEST_RESPONSE, AnswerMemory.MOST);
   }
 
-  private RangeCollector(RangeQuery query, long mostBytes, boolean cutsOff) {
+  /// @param mostBytes that the result may have on the wire
+  /// @param mostMemory that it may take, see [AnswerMemory]
+  RangeCollector(RangeQuery query, long mostBytes, long mostMemory) {
+    this(query, mostBytes, mostMemory, Excess.REFUSED);
+  }
+
+  private RangeCollector(RangeQuery query, long mostBytes, long mostMemory, Excess excess) {
     this.query = query;
     this.mostBytes = mostBytes;
-    this.cutsOff = cutsOff;
+    this.mostMemory = mostMemory;
+    this.excess = excess;
     this.inOrder = query.order() == Order.KEY && !query.descending();
     Comparator<Entry> by = order(query.order());
     this.order = (query.descending() ? by.reversed() : by).thenComparing(Entry::key);
@@ -74,8 +90,26 @@ public final class RangeCollector implements RecordVisitor {
 
   /// A collector that keeps the first entries that fit, and says that there are more: for a
   /// transaction, which cannot be refused any more.
-  static RangeCollector thatCutsOff(RangeQuery query, long mostBytes) {
-    return new RangeCollector(query, mostBytes, true);
+  static RangeCollector thatCutsOff(RangeQuery query, long mostBytes, long mostMemory) {
+    return new RangeCollector(query, mostBytes, mostMemory, Excess.CUT_OFF);
+  }
+
+  /// A collector that stops at the first entry without room, so its work does not grow with the
+  /// range. The result's `count` means nothing.
+  ///
+  /// @param query in ascending order of keys
+  /// @param mostMemory that the page takes, unless it has one entry; see [AnswerMemory]
+  public static RangeCollector ofPage(RangeQuery query, long mostMemory) {
+    RangeCollector page = new RangeCollector(query, Long.MAX_VALUE, mostMemory, Excess.NEXT_PAGE);
+    if (!page.inOrder) {
+      throw new IllegalArgumentException("pages are in ascending order of keys");
+    }
+    return page;
+  }
+
+  /// What is asked for.
+  public RangeQuery query() {
+    return query;
   }
 
   /// Where a range begins: at this key, or at the next one above it.
@@ -96,19 +130,37 @@ public final class RangeCollector implements RecordVisitor {
       return true;
     }
     long size = bytesOf(next);
-    if (inOrder && (isFull() || (cutsOff && bytes + size > mostBytes))) {
+    if (inOrder && (isFull() || (mayEndHere() && !fits(bytes + size, entries.size() + 1)))) {
       leftOut = next;
-      return true;
+      return excess != Excess.NEXT_PAGE;
     }
     entries.add(next);
     bytes += size;
     if (entries instanceof PriorityQueue<Entry> lastFirst) {
       shorten(lastFirst);
     }
-    if (bytes > mostBytes && entries.size() > 1) {
+    if (entries.size() > 1 && !fits(bytes, entries.size())) {
       throw tooLarge();
     }
     return true;
+  }
+
+  private boolean mayEndHere() {
+    return switch (excess) {
+      case REFUSED -> query.limit() > 0 && !entries.isEmpty();
+      case CUT_OFF -> true;
+      case NEXT_PAGE -> !entries.isEmpty();
+    };
+  }
+
+  private boolean fits(long size, int number) {
+    boolean hasMemory = memory(size, number) <= mostMemory;
+    lacksMemory |= size <= mostBytes && !hasMemory;
+    return size <= mostBytes && hasMemory;
+  }
+
+  private static long memory(long size, int number) {
+    return size + (long) number * (AnswerMemory.ENTRY_BYTES - ENTRY_BYTES);
   }
 
   @Override
@@ -117,10 +169,15 @@ public final class RangeCollector implements RecordVisitor {
   }
 
   private InvalidRequestException tooLarge() {
+    long most = lacksMemory ? mostMemory : mostBytes;
+    String why =
+        lacksMemory
+            ? " (a 16th of the node's heap; an entry counts " + AnswerMemory.ENTRY_BYTES + " more)"
+            : "";
     return new InvalidRequestException(
         "bytes of all entries in the range",
-        "more than " + mostBytes,
-        "0 to " + mostBytes + "; ask for fewer entries, or for keys only");
+        "more than " + most,
+        "0 to " + most + why + "; ask for fewer entries, or for keys only");
   }
 
   private boolean isFull() {
@@ -130,10 +187,14 @@ public final class RangeCollector implements RecordVisitor {
   /// With a limit, smaller entries may yet take the places of those that have no room.
   private void shorten(PriorityQueue<Entry> lastFirst) {
     while ((query.limit() > 0 && lastFirst.size() > query.limit())
-        || (bytes > mostBytes && (cutsOff || (query.limit() > 0 && lastFirst.size() > 1)))) {
+        || (mayLeaveOut(lastFirst.size()) && !fits(bytes, lastFirst.size()))) {
       leftOut = lastFirst.remove();
       bytes -= bytesOf(leftOut);
     }
+  }
+
+  private boolean mayLeaveOut(int number) {
+    return excess == Excess.CUT_OFF ? number > 0 : query.limit() > 0 && number > 1;
   }
 
   private static long bytesOf(Entry entry) {
@@ -150,11 +211,21 @@ public final class RangeCollector implements RecordVisitor {
     return bytes;
   }
 
+  /// Bytes of memory that the result takes.
+  long memory() {
+    return memory(bytes, entries.size());
+  }
+
+  /// Whether entries were left out that another node, with a larger heap, would have returned.
+  boolean isCutByMemory() {
+    return lacksMemory && !isFull();
+  }
+
   /// The finished result.
   ///
   /// @param revision the present one
   public RangeResult result(long revision) {
-    if (!cutsOff && leftOut != null && !isFull()) {
+    if (excess == Excess.REFUSED && !inOrder && leftOut != null && !isFull()) {
       throw tooLarge();
     }
     List<Entry> all = new ArrayList<>(entries);

@@ -12,6 +12,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.kv.lease.ForgottenReads;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -41,6 +42,12 @@ final class TransactionRun {
   /// Bytes that count for [Limits#LARGEST_CHANGE].
   private long changed;
 
+  /// Keys in the ranges of conditions and queries: they count for [Limits#MOST_VISITED].
+  private long visited;
+
+  /// Bytes of memory that are left for the answer; below 0 if it lacks a part.
+  private long memoryLeft = AnswerMemory.MOST;
+
   TransactionRun(TransactionCommand.Steps store, long revision, BatchWork work) {
     this.work = work;
     this.store = store;
@@ -49,9 +56,16 @@ final class TransactionRun {
 
   /// Does what is due.
   ///
-  /// @return a [TransactionResult], or why nothing was done
+  /// @return a [TransactionResult]; [ForgottenReads] if this node has no memory for it; or why
+  ///     nothing was done
   Object run(Transaction transaction) {
     NotFoundException missing = decide(transaction);
+    if (visited > Limits.MOST_VISITED) {
+      return new InvalidRequestException(
+          "keys in the ranges that one transaction reads",
+          "more than " + Limits.MOST_VISITED,
+          "0 to " + Limits.MOST_VISITED + ", whatever their limits; read them by a query");
+    }
     if (missing != null) {
       return missing;
     }
@@ -64,8 +78,8 @@ final class TransactionRun {
           "0 to " + Limits.LARGEST_CHANGE + "; do it in parts, such as by longer prefixes");
     }
     TransactionResult result = apply(transaction);
-    work.add(changed + queried);
-    return result;
+    work.add(changed);
+    return memoryLeft < 0 ? new ForgottenReads(result.succeeded(), revision) : result;
   }
 
   private @Nullable NotFoundException decide(Transaction transaction) {
@@ -76,6 +90,10 @@ final class TransactionRun {
             case Operation.Nested(Transaction nested) -> decide(nested);
             case Operation.Get _ -> {
               hasReads = true;
+              yield null;
+            }
+            case Operation.Query(RangeQuery query) when !query.keys().isOneKey() -> {
+              store.visit(query.keys(), false, (_, _, _) -> mayVisit());
               yield null;
             }
             case Operation.Put put -> missingLease(TransactionCommand.millis(put.ttl()));
@@ -91,6 +109,11 @@ final class TransactionRun {
       }
     }
     return null;
+  }
+
+  private boolean mayVisit() {
+    visited++;
+    return visited <= Limits.MOST_VISITED;
   }
 
   private @Nullable NotFoundException missing(Operation.Touch touch) {
@@ -142,7 +165,7 @@ final class TransactionRun {
         (_, _, entry) -> {
           seen[0] = true;
           holds[0] = holds(each, entry.get());
-          return holds[0];
+          return holds[0] && mayVisit();
         });
     return seen[0] ? holds[0] : holds(each, null);
   }
@@ -192,15 +215,19 @@ final class TransactionRun {
 
   private Optional<KeyValue> get(Bytes key) {
     Optional<KeyValue> found = Optional.ofNullable(store.find(key)).map(Entry::keyValue);
-    found.ifPresent(record -> work.add(record.value().length()));
-    return found;
+    int bytes = found.map(record -> record.value().length()).orElse(0);
+    work.add(bytes);
+    memoryLeft -= bytes;
+    return memoryLeft < 0 ? Optional.empty() : found;
   }
 
   private RangeResult read(RangeQuery query) {
     long most = hasReads ? Limits.LARGEST_RESPONSE / 2 : Limits.LARGEST_RESPONSE;
-    RangeCollector collector = RangeCollector.thatCutsOff(query, most - queried);
+    RangeCollector collector = RangeCollector.thatCutsOff(query, most - queried, memoryLeft);
     store.visit(query.keys(), collector.needsValue(), collector);
     queried += collector.bytes();
+    memoryLeft = collector.isCutByMemory() ? -1 : memoryLeft - collector.memory();
+    work.add(collector.memory());
     return collector.result(revision);
   }
 

@@ -223,7 +223,7 @@ final class ModelStore {
         end(id);
         yield List.of();
       }
-      case LeaseRequest.Inspect(long id) ->
+      case LeaseRequest.Inspect(long id, _) ->
           isLive(id, time) ? List.of(status(id, time)) : List.of();
       case LeaseRequest.ListAll _ -> throw new IllegalStateException();
     };

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 final class RangeCollectorTest {
 
   private static final RangeQuery ALL = RangeQuery.of(KeyRange.all());
+  private static final long ANY = Long.MAX_VALUE;
 
   /// Keys `100` to `999`; the later ones were written first.
   private static RangeResult collect(RangeCollector collector) {
@@ -38,8 +39,9 @@ final class RangeCollectorTest {
   /// As for the latest of very many keys: the others are not kept meanwhile.
   @Test
   void theFirstInAnyOrderAreFoundInLittleMemory() {
-    RangeResult last = collect(new RangeCollector(ALL.reversed().limit(2), 300));
-    RangeResult oldest = collect(new RangeCollector(ALL.orderBy(Order.MOD_REVISION).limit(3), 300));
+    RangeResult last = collect(new RangeCollector(ALL.reversed().limit(2), 300, ANY));
+    RangeResult oldest =
+        collect(new RangeCollector(ALL.orderBy(Order.MOD_REVISION).limit(3), 300, ANY));
 
     assertThat(keys(last)).containsExactly("999", "998");
     assertThat(keys(oldest)).containsExactly("999", "998", "997");
@@ -49,19 +51,19 @@ final class RangeCollectorTest {
 
   @Test
   void whatTakesTooMuchIsRefusedHoweverSmallItsEntriesAre() {
-    assertThat(keys(collect(new RangeCollector(ALL.keysOnly(), 900 * 70)))).hasSize(900);
-    assertThatThrownBy(() -> collect(new RangeCollector(ALL.keysOnly(), 900 * 60)))
+    assertThat(keys(collect(new RangeCollector(ALL.keysOnly(), 900 * 70, ANY)))).hasSize(900);
+    assertThatThrownBy(() -> collect(new RangeCollector(ALL.keysOnly(), 900 * 60, ANY)))
         .isInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("ask for fewer entries");
   }
 
   @Test
   void whatIsCutOffIsTheEndAndNothingInBetween() {
-    assertThat(keys(collect(RangeCollector.thatCutsOff(ALL, 300))))
+    assertThat(keys(collect(RangeCollector.thatCutsOff(ALL, 300, ANY))))
         .containsExactly("100", "101", "102", "103");
-    assertThat(keys(collect(RangeCollector.thatCutsOff(ALL.reversed(), 300))))
+    assertThat(keys(collect(RangeCollector.thatCutsOff(ALL.reversed(), 300, ANY))))
         .containsExactly("999", "998", "997", "996");
-    assertThat(keys(collect(RangeCollector.thatCutsOff(ALL, 0)))).isEmpty();
+    assertThat(keys(collect(RangeCollector.thatCutsOff(ALL, 0, ANY)))).isEmpty();
   }
 
   @Test
@@ -76,7 +78,7 @@ final class RangeCollectorTest {
               .map(record -> new Entry(record, 0))
               .toList();
       RangeQuery query = random.nextBoolean() ? ALL : ALL.reversed();
-      RangeCollector collector = RangeCollector.thatCutsOff(query, random.nextInt(9000));
+      RangeCollector collector = RangeCollector.thatCutsOff(query, random.nextInt(9000), ANY);
 
       all.forEach(entry -> collector.visit(1, 2, () -> entry));
 
@@ -88,14 +90,14 @@ final class RangeCollectorTest {
 
   @Test
   void noEntriesAreNoReasonForMore() {
-    RangeResult result = new RangeCollector(ALL, 0).result(5);
+    RangeResult result = new RangeCollector(ALL, 0, ANY).result(5);
 
     assertThat(result).isEqualTo(new RangeResult(5, Collections.emptyList(), 0, false));
   }
 
   @Test
   void largeEntriesThatAreNotInTheAnswerDoNotRefuseIt() {
-    RangeCollector last = new RangeCollector(ALL.reversed().limit(2), 300);
+    RangeCollector last = new RangeCollector(ALL.reversed().limit(2), 300, ANY);
     for (String key : List.of("0", "00", "000")) {
       Entry large = new Entry(new KeyValue(Bytes.of(key), Bytes.of(new byte[200]), 1, 1, 1), 0);
       assertThat(last.visit(1, 1, () -> large)).isTrue();
@@ -103,5 +105,21 @@ final class RangeCollectorTest {
     assertThatThrownBy(() -> last.result(1)).isInstanceOf(InvalidRequestException.class);
 
     assertThat(keys(collect(last))).containsExactly("999", "998");
+  }
+
+  @Test
+  void smallEntriesAreRefusedByTheMemoryOfTheirObjects() {
+    assertThatThrownBy(() -> collect(new RangeCollector(ALL, ANY, 900 * 300)))
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("heap");
+  }
+
+  @Test
+  void aQueryWithALimitEndsWhereItsRoomDoes() {
+    RangeResult first = collect(new RangeCollector(ALL.limit(500), ANY, 1000));
+
+    assertThat(keys(first)).containsExactly("100", "101", "102");
+    assertThat(first.more()).isTrue();
+    assertThat(first.count()).isEqualTo(900);
   }
 }

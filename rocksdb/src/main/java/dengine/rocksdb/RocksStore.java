@@ -348,7 +348,8 @@ public final class RocksStore implements KeyValueStore {
   }
 
   @Override
-  public RangeResult query(RangeQuery query) {
+  public RangeResult collect(RangeCollector collector) {
+    RangeQuery query = collector.query();
     return reading(
         snapshot -> {
           long now = snapshot.applied.revision();
@@ -356,7 +357,6 @@ public final class RocksStore implements KeyValueStore {
           if (at > now) {
             throw new InvalidRequestException("revision", at, "0 to " + now);
           }
-          RangeCollector collector = new RangeCollector(query, Limits.LARGEST_RESPONSE);
           if (at == 0 || at == now) {
             long time = snapshot.applied.time();
             snapshot.visit(query.keys(), time, collector.needsValue(), collector);
@@ -379,6 +379,11 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public int leaseCount() {
     return leases.size();
+  }
+
+  @Override
+  public int keysOfLease(long id) {
+    return leases.keysOf(id);
   }
 
   @Override

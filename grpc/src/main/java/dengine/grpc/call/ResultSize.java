@@ -2,6 +2,7 @@ package dengine.grpc.call;
 
 import com.google.protobuf.MessageLite;
 import dengine.api.Bytes;
+import dengine.api.Entry;
 import dengine.api.KeyValue;
 import dengine.api.LeaseStatus;
 import dengine.api.Page;
@@ -15,22 +16,32 @@ import org.jspecify.annotations.Nullable;
 /// What the result of a call counts for while it waits to be read.
 public final class ResultSize {
 
+  /// What the objects around a key and its value take while they wait.
+  private static final int ENTRY_BYTES = 160;
+
   private ResultSize() {}
 
-  /// The bytes of the keys and values in a result.
+  /// A result that knows what it counts for.
+  public interface Known {
+    /// Bytes of memory.
+    long bytes();
+  }
+
+  /// The bytes of memory that a result takes.
   public static long of(@Nullable Object result) {
     return switch (result) {
       case Optional<?> value when value.isPresent() -> of(value.get());
-      case KeyValue record -> record.key().length() + record.value().length();
+      case KeyValue record -> ENTRY_BYTES + record.key().length() + record.value().length();
+      case Entry entry -> of(entry.keyValue());
       case Values values -> sum(values.values());
       case TransactionResult read -> sum(read.found()) + sum(read.ranges()) + sum(read.nested());
-      case RangeResult range ->
-          range.entries().stream().mapToLong(entry -> of(entry.keyValue())).sum();
+      case RangeResult range -> sum(range.entries());
       case Page page -> sum(page.entries());
       case List<?> all -> sum(all);
-      case LeaseStatus lease -> 3 * Long.BYTES + sum(lease.keys());
+      case LeaseStatus lease -> ENTRY_BYTES + sum(lease.keys());
       case Bytes key -> key.length();
       case MessageLite message -> message.getSerializedSize();
+      case Known known -> known.bytes();
       case null, default -> 0;
     };
   }

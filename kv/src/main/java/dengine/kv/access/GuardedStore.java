@@ -19,6 +19,7 @@ import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
 import dengine.kv.Limits;
 import dengine.kv.MalformedCommandException;
+import dengine.kv.RangeCollector;
 import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.EncodedCommand;
@@ -460,6 +461,11 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
+  public RangeResult collect(RangeCollector collector) {
+    return inner.collect(collector);
+  }
+
+  @Override
   public List<LeaseStatus> leases() {
     return inner.leases();
   }
@@ -467,6 +473,11 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public int leaseCount() {
     return inner.leaseCount();
+  }
+
+  @Override
+  public int keysOfLease(long id) {
+    return inner.keysOfLease(id);
   }
 
   @Override

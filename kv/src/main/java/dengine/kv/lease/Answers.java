@@ -121,6 +121,10 @@ final class Answers {
               result.revision() << KIND_BITS
                   | (result.succeeded() ? COMMITTED : ALTERNATIVE)
                       + (hasRead(result) ? WITH_READS : 0);
+          // The same as on a node that had the memory for the result.
+          case ForgottenReads lost ->
+              lost.revision() << KIND_BITS
+                  | (lost.succeeded() ? COMMITTED : ALTERNATIVE) + WITH_READS;
           default -> 0;
         };
     if (packed != 0) {

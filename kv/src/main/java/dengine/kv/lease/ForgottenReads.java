@@ -1,7 +1,7 @@
 package dengine.kv.lease;
 
-/// The answer to a transaction that is sent again, and has taken place already: what it has read
-/// then is not known any more.
+/// The answer to a transaction that has taken place, without what it has read: it was sent again
+/// too late, or this node has no memory for that much.
 ///
 /// @param succeeded whether its conditions were true
 /// @param revision at which it took place

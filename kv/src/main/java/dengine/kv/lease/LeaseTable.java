@@ -37,6 +37,10 @@ public final class LeaseTable {
   /// And for each of its keys, besides the key.
   private static final int KEY_BYTES = 96;
 
+  /// A look at a lease with more keys is answered without them: every node would sort them while
+  /// writes wait. [#status] has them.
+  private static final int FEW_KEYS = 256;
+
   /// What a store does for its leases, at the revision of the entry that is being applied.
   public interface Keys {
 
@@ -141,6 +145,10 @@ public final class LeaseTable {
     boolean isOpenTo(long owner) {
       Answers known = answers;
       return known == null || known.owner == owner;
+    }
+
+    synchronized int keyCount() {
+      return keys.size();
     }
 
     synchronized boolean isOnlyASession() {
@@ -276,9 +284,9 @@ public final class LeaseTable {
         int _ = end(lease, false, store);
         yield List.of();
       }
-      case LeaseRequest.Inspect(long id) -> {
+      case LeaseRequest.Inspect(long id, _) -> {
         Lease lease = live(id, time, store);
-        yield lease == null ? List.of() : List.of(lease.status(time, true));
+        yield lease == null ? List.of() : List.of(lease.status(time, lease.keyCount() <= FEW_KEYS));
       }
       case LeaseRequest.ListAll _ -> list(time);
     };
@@ -480,6 +488,12 @@ public final class LeaseTable {
   public long timeLeft(long id, long time) {
     Lease lease = leases.get(id);
     return lease == null ? 0 : Math.max(1, lease.deadline - time);
+  }
+
+  /// Number of the keys of a lease; 0 if there is none. Any thread.
+  public int keysOf(long id) {
+    Lease lease = leases.get(id);
+    return lease == null ? 0 : lease.keyCount();
   }
 
   /// A lease with its keys. Any thread.

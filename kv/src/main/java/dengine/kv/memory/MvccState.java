@@ -176,14 +176,14 @@ public final class MvccState {
   }
 
   /// Reads a range of keys at the present revision or at a past one.
-  public RangeResult query(RangeQuery query) {
+  public RangeResult collect(RangeCollector collector) {
+    RangeQuery query = collector.query();
     if (query.revision() == 0 && query.keys().isOneKey() && query.keys().from().length() > 0) {
-      return queryOne(query);
+      return collectOne(collector);
     }
     int pin = pins.pin(published.revision());
     try {
       PublishedRevision now = published;
-      RangeCollector collector = new RangeCollector(query, Limits.LARGEST_RESPONSE);
       long at = query.revision();
       if (at > now.revision()) {
         throw new InvalidRequestException("revision", at, "0 to " + now.revision());
@@ -203,11 +203,11 @@ public final class MvccState {
   }
 
   /// A single key is found without a walk through the ordered index.
-  private RangeResult queryOne(RangeQuery query) {
+  private RangeResult collectOne(RangeCollector collector) {
+    RangeQuery query = collector.query();
     int pin = pins.pin(published.revision());
     try {
       PublishedRevision now = published;
-      RangeCollector collector = new RangeCollector(query, Limits.LARGEST_RESPONSE);
       boolean values = collector.needsValue();
       Entry found =
           read(query.keys().from(), now, (_, slab, at) -> RecordLayout.entry(slab, at, values));

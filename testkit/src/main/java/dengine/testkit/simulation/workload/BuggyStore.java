@@ -6,7 +6,6 @@ import dengine.api.KeyValue;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.Page;
-import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Transaction;
@@ -18,6 +17,7 @@ import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.Limits;
+import dengine.kv.RangeCollector;
 import dengine.kv.StateInput;
 import dengine.kv.StateOutput;
 import dengine.kv.TransactionCommand;
@@ -217,8 +217,8 @@ final class BuggyStore implements KeyValueStore {
   }
 
   @Override
-  public RangeResult query(RangeQuery query) {
-    return honest.query(query);
+  public RangeResult collect(RangeCollector collector) {
+    return honest.collect(collector);
   }
 
   @Override

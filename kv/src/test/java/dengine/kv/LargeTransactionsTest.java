@@ -1,0 +1,83 @@
+package dengine.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Bytes;
+import dengine.api.InvalidRequestException;
+import dengine.api.KeyRange;
+import dengine.api.LeaseRequest;
+import dengine.api.Operation;
+import dengine.api.RangeQuery;
+import dengine.api.Transaction;
+import dengine.api.TransactionResult;
+import dengine.kv.lease.ForgottenReads;
+import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.NumberedCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// A few bytes of a transaction must not cost every node its heap, its time or its quota.
+final class LargeTransactionsTest {
+
+  private static final RangeQuery ALL = RangeQuery.of(KeyRange.prefix("k"));
+  private static final Bytes MARK = Bytes.of("written");
+
+  private final KvStore store = new KvStore();
+
+  private void fill(long keys, int valueBytes) {
+    TestBatch batch = new TestBatch(store.revision() + 1);
+    for (int i = 0; i < keys; i++) {
+      batch.add(new Command.Put(Bytes.of("k" + i), Bytes.of(new byte[valueBytes])).encode());
+    }
+    store.apply(batch);
+  }
+
+  private @Nullable Object apply(byte[] command) {
+    TestBatch batch = new TestBatch(store.revision() + 1);
+    batch.add(command);
+    store.apply(batch);
+    return batch.result(0);
+  }
+
+  private static byte[] writeAndRead(int times, RangeQuery query) {
+    List<Operation> all = new ArrayList<>(Collections.nCopies(times, Operation.query(query)));
+    all.add(Operation.put(MARK, MARK));
+    return new TransactionCommand(new Transaction(List.of(), all, List.of())).encode();
+  }
+
+  @Test
+  void oneThatGoesThroughTooManyKeysIsRefusedAndWritesNothing() {
+    fill(Limits.MOST_VISITED / 100, 0);
+
+    assertThat(apply(writeAndRead(101, ALL.limit(1)))).isInstanceOf(InvalidRequestException.class);
+    assertThat(store.get(MARK)).isEmpty();
+    assertThat(apply(writeAndRead(100, ALL.limit(1)))).isInstanceOf(TransactionResult.class);
+  }
+
+  /// Heaps differ, so what it does and that it is done once must not depend on them.
+  @Test
+  void oneWhoseAnswerHasNoMemoryTakesPlaceOnceAndSaysSo() {
+    fill(AnswerMemory.MOST / AnswerMemory.ENTRY_BYTES / 100, 0);
+    apply(new LeaseCommand(new LeaseRequest.Grant(7, Duration.ofDays(1))).encode());
+    byte[] numbered = new NumberedCommand(7, 1, 0, writeAndRead(101, ALL)).encode();
+
+    Object first = apply(numbered);
+
+    assertThat(first).isEqualTo(new ForgottenReads(true, store.revision()));
+    assertThat(apply(numbered)).isEqualTo(first);
+    assertThat(store.get(MARK).orElseThrow().version()).isEqualTo(1);
+  }
+
+  @Test
+  void whatOneKeyFreesIsNoCreditForAnother() {
+    fill(1, 10_000);
+    Transaction move =
+        Transaction.of(Operation.put("k0", ""), Operation.put(MARK, Bytes.of(new byte[9_000])));
+
+    assertThat(store.growth(new TransactionCommand(move).encode())).isGreaterThan(9_000);
+  }
+}
