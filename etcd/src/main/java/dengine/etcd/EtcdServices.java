@@ -64,6 +64,9 @@ public final class EtcdServices implements AutoCloseable {
     if (name.equals("Authenticate") || name.equals("AuthStatus")) {
       return Level.ANYBODY;
     }
+    if (name.equals("Watch")) {
+      return Level.ANYBODY; // the service refuses each watch of a stranger, as etcd does
+    }
     if (name.equals("UserGet") || name.equals("RoleGet")) {
       return Level.USER; // their own, which the service checks
     }
@@ -92,9 +95,11 @@ public final class EtcdServices implements AutoCloseable {
             transport.requestMemory(),
             new HistoryStart(engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
-    WatchService watches = new WatchService(context, client);
+    WatchService watches = new WatchService(context, client, transport.maxCallsPerConnection());
     List<BindableService> guarded =
-        Stream.concat(Stream.of(watches), services(context, client, calls, transport, onePort))
+        Stream.concat(
+                Stream.of(watches.withRefusals()),
+                services(context, client, calls, transport, onePort))
             .map(RemoteAddressInterceptor::around)
             .map(service -> ClientServices.guard(service, client, transport))
             .map(EtcdStatusInterceptor::around)

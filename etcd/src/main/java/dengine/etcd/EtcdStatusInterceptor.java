@@ -24,27 +24,24 @@ final class EtcdStatusInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    boolean hasToken = headers.containsKey(SlidingTokens.TOKEN);
+    SignInRefusal refusal = SignInRefusal.of(headers);
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
           public void close(Status status, Metadata trailers) {
-            super.close(etcds(status, hasToken), trailers);
+            super.close(etcds(status, refusal), trailers);
           }
         },
         headers);
   }
 
-  private static Status etcds(Status status, boolean hasToken) {
+  private static Status etcds(Status status, SignInRefusal refusal) {
     String text = status.getDescription();
     if (status.isOk() || text == null || text.startsWith(PREFIX)) {
       return status;
     }
     return switch (status.getCode()) {
-      case UNAUTHENTICATED ->
-          hasToken
-              ? Status.UNAUTHENTICATED.withDescription(PREFIX + "invalid auth token")
-              : Status.INVALID_ARGUMENT.withDescription(PREFIX + "user name is empty");
+      case UNAUTHENTICATED -> refusal.status();
       case PERMISSION_DENIED ->
           Status.PERMISSION_DENIED.withDescription(EtcdErrors.PERMISSION_DENIED);
       case UNKNOWN -> status; // of locks and elections

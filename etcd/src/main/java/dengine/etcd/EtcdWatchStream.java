@@ -18,7 +18,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The watches of one client's stream. Requests arrive on the threads of the network and are
@@ -32,13 +33,14 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
   private static final int FRAGMENT_BYTES = 1 << 20;
 
   /// In responses that are not about a certain watch.
-  private static final long NO_WATCH = -1;
+  static final long NO_WATCH = -1;
 
   private final EtcdContext context;
   private final WatchHub hub;
   private final ServerCallStreamObserver<WatchResponse> caller;
-  private final Predicate<KeyRange> mayRead;
-  private final Runnable whenClosed;
+  private final Function<KeyRange, String> denial;
+  private final WatchStreamLimit.Place place;
+  private final Consumer<EtcdWatchStream> whenClosed;
 
   private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
 
@@ -49,30 +51,33 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
   private final Map<Long, EtcdWatch> watches = new HashMap<>();
   private long nextId;
   private boolean progressWanted;
+  private boolean halfClosed;
   private boolean over;
 
   /// Bytes of the last response, if there was no room for it.
   private long postponed;
 
-  /// @param mayRead whether the client may read all keys of a range, as of now
+  /// @param denial why the client may not read all keys of a range, as of now; empty if it may
   EtcdWatchStream(
       EtcdContext context,
       WatchHub hub,
       ServerCallStreamObserver<WatchResponse> caller,
-      Predicate<KeyRange> mayRead,
-      Runnable whenClosed) {
+      Function<KeyRange, String> denial,
+      WatchStreamLimit.Place place,
+      Consumer<EtcdWatchStream> whenClosed) {
     this.context = context;
     this.hub = hub;
     this.caller = caller;
-    this.mayRead = mayRead;
+    this.denial = denial;
+    this.place = place;
     this.whenClosed = whenClosed;
     caller.setOnReadyHandler(
         () -> {
           forgetUnread();
           hub.wake();
         });
-    caller.setOnCancelHandler(() -> hub.run(this::close));
-    caller.setOnCloseHandler(() -> hub.run(this::close));
+    caller.setOnCancelHandler(this::ended);
+    caller.setOnCloseHandler(this::ended);
     caller.disableAutoRequest();
     caller.request(MOST_WAITING);
   }
@@ -141,8 +146,9 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
 
   /// Why a watch cannot be; empty if it can.
   private String refusal(long id, KeyRange keys) {
-    if (!mayRead.test(keys)) {
-      return "rpc error: code = PermissionDenied desc = " + EtcdErrors.PERMISSION_DENIED;
+    String denied = denial.apply(keys);
+    if (!denied.isEmpty()) {
+      return denied;
     }
     if (!keys.isBeforeEnd(keys.from())) {
       return "mvcc: watcher range is empty";
@@ -232,6 +238,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
             .setCanceled(true)
             .setCompactRevision(Math.max(1, oldest))
             .build());
+    noteIfSpent();
   }
 
   /// Answers a request for progress once all watches of the stream have all changes.
@@ -254,7 +261,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
   /// Ends the watches that the client may no longer have.
   void checkRights() {
     for (EtcdWatch watch : List.copyOf(watches.values())) {
-      if (!mayRead.test(watch.keys)) {
+      if (!denial.apply(watch.keys).isEmpty()) {
         watches.remove(watch.id);
         hub.remove(watch);
         caller.onNext(
@@ -262,8 +269,28 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
                 .setCanceled(true)
                 .setCancelReason(EtcdErrors.PERMISSION_DENIED)
                 .build());
+        noteIfSpent();
       }
     }
+  }
+
+  private void noteIfSpent() {
+    if (halfClosed && watches.isEmpty()) {
+      place.spend(() -> hub.run(this::complete));
+    }
+  }
+
+  private void complete() {
+    if (!over) {
+      close();
+      caller.onCompleted();
+    }
+  }
+
+  /// The call is over. Any thread; the client may open the next stream before the hub's task runs.
+  private void ended() {
+    place.release();
+    hub.run(this::close);
   }
 
   private void close() {
@@ -272,16 +299,22 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
       watches.values().forEach(hub::remove);
       watches.clear();
       forgetUnread();
-      whenClosed.run();
+      whenClosed.accept(this);
     }
   }
 
   @Override
   public void onError(Throwable gone) {
-    hub.run(this::close);
+    ended();
   }
 
   /// As in etcd, watches go on until the call is cancelled.
   @Override
-  public void onCompleted() {}
+  public void onCompleted() {
+    hub.run(
+        () -> {
+          halfClosed = true;
+          noteIfSpent();
+        });
+  }
 }
