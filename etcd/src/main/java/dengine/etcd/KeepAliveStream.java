@@ -13,10 +13,14 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /// Most renewals of one stream that are under way; further ones are not read.
   private static final int MOST_WAITING = 1024;
 
+  /// After so many answers it asks for as many requests: asking is a task for the network's thread.
+  private static final int READ_TOGETHER = 64;
+
   private final EtcdContext context;
   private final LongFunction<CompletableFuture<Long>> renewals;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> caller;
   private int waiting;
+  private int answered;
   private boolean ended;
   private boolean over;
 
@@ -45,7 +49,6 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
                 (seconds, failure) -> {
                   if (failure == null) {
                     send(id, seconds);
-                    caller.request(1);
                   } else {
                     fail(failure);
                   }
@@ -61,6 +64,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
               .setTTL(seconds)
               .build());
       waiting--;
+      answered++;
+      if (answered == READ_TOGETHER) {
+        answered = 0;
+        caller.request(READ_TOGETHER);
+      }
       endIfDone();
     }
   }
