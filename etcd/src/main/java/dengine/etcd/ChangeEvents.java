@@ -63,14 +63,13 @@ final class ChangeEvents {
   private List<Event> withPrevious() {
     if (withPrevious.isEmpty()) {
       List<Event> events = new ArrayList<>(plain());
+      // A large deletion may push its own first versions out of the history. As in etcd, an event
+      // whose previous value is gone comes without one.
       Optional<Entry> before = store.history().before(change);
-      if (before == null) {
-        throw new CompactedException(change.revision(), store.history().oldestChanges());
+      if (before != null && before.isPresent()) {
+        events.set(
+            0, events.getFirst().toBuilder().setPrevKv(KvMessages.record(before.get())).build());
       }
-      before.ifPresent(
-          old ->
-              events.set(
-                  0, events.getFirst().toBuilder().setPrevKv(KvMessages.record(old)).build()));
       withPrevious = events;
     }
     return withPrevious;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The watches of one client's stream. Requests arrive on the threads of the network and are
 /// handled by the hub's task, as everything else here.
-final class EtcdWatchStream implements StreamObserver<WatchRequest> {
+final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Receiver {
 
   /// Most requests of one stream that wait for the hub; further ones are not read.
   private static final int MOST_WAITING = 32;
@@ -173,15 +173,13 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     return end.length() == 1 && end.at(0) == 0 ? KeyRange.all() : KeyRange.of(Bytes.EMPTY, end);
   }
 
-  /// Whether the client has read what was sent, and there is memory for what comes next.
-  boolean isReady() {
+  @Override
+  public boolean isReady() {
     return caller.isReady() && context.memory().hasRoomBeside(0, postponed);
   }
 
-  /// Sends the events of whole revisions, up to this one.
-  ///
-  /// @return false if that has to wait until it [#isReady]
-  boolean send(EtcdWatch watch, long revision, List<Event> events) {
+  @Override
+  public boolean send(EtcdWatch watch, long revision, List<Event> events) {
     long bytes = 0;
     for (Event event : events) {
       bytes += event.getSerializedSize();
@@ -228,10 +226,8 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     caller.onNext(response(watch.id, revision).addAllEvents(part).build());
   }
 
-  /// Ends a watch whose next changes are forgotten.
-  ///
-  /// @param oldest the least revision that can be read
-  void compacted(EtcdWatch watch, long oldest) {
+  @Override
+  public void compacted(EtcdWatch watch, long oldest) {
     watches.remove(watch.id);
     caller.onNext(
         response(watch.id, hub.revision())
@@ -241,8 +237,8 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest> {
     noteIfSpent();
   }
 
-  /// Answers a request for progress once all watches of the stream have all changes.
-  void reportProgress() {
+  @Override
+  public void reportProgress() {
     if (progressWanted && !over && watches.values().stream().allMatch(hub::isSynced)) {
       progressWanted = false;
       caller.onNext(response(NO_WATCH, hub.revision()).build());

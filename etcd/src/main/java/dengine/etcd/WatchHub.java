@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -214,7 +213,8 @@ final class WatchHub {
         break;
       }
       if (collected > MOST_COLLECTED) { // one large revision: they fetch it one after the other
-        events.keySet().forEach(watch -> fallBehind(watch, start));
+        long large = next.revision();
+        events.forEach((watch, all) -> fallBehind(watch, start, firstRevision(all, large)));
         events.clear();
         collected = 0;
       }
@@ -228,7 +228,7 @@ final class WatchHub {
     events.forEach(
         (watch, all) -> {
           if (!all.isEmpty() && !watch.stream.send(watch, reached, all)) {
-            fallBehind(watch, start);
+            fallBehind(watch, start, firstRevision(all, reached));
           }
         });
   }
@@ -250,10 +250,16 @@ final class WatchHub {
     return concerned.size();
   }
 
+  private static long firstRevision(List<Event> events, long otherwise) {
+    return events.isEmpty() ? otherwise : events.getFirst().getKv().getModRevision();
+  }
+
   /// The watch has all changes up to this one, and follows the history by itself from there.
-  private void fallBehind(EtcdWatch watch, Change last) {
+  ///
+  /// @param needed revision of its next event: it does not matter if earlier ones are forgotten
+  private void fallBehind(EtcdWatch watch, Change last, long needed) {
     unsync(watch);
-    watch.from = Math.max(watch.from, Objects.requireNonNull(last.next()).revision());
+    watch.from = Math.max(watch.from, needed);
     watch.cursor = last;
     behind.add(watch);
   }
@@ -321,9 +327,29 @@ final class WatchHub {
     return more;
   }
 
+  /// Where the events of watches go. Called by the task.
+  interface Receiver {
+
+    /// Whether the client has read what was sent, and there is memory for what comes next.
+    boolean isReady();
+
+    /// Sends the events of whole revisions, up to this one.
+    ///
+    /// @return false if that has to wait until it [#isReady]
+    boolean send(EtcdWatch watch, long revision, List<Event> events);
+
+    /// Ends a watch whose next changes are forgotten.
+    ///
+    /// @param oldest the least revision that can be read
+    void compacted(EtcdWatch watch, long oldest);
+
+    /// Answers a request for progress once all watches of the stream have all changes.
+    void reportProgress();
+  }
+
   /// One watch of a client. All but its constants belongs to the hub's task.
   static final class EtcdWatch {
-    final EtcdWatchStream stream;
+    final Receiver stream;
     final long id;
     final KeyRange keys;
     final boolean withPrevious;
@@ -338,11 +364,7 @@ final class WatchHub {
     /// The last change that it has looked at while it is behind; null while it is synced.
     private @Nullable Change cursor;
 
-    EtcdWatch(
-        EtcdWatchStream stream,
-        long id,
-        KeyRange keys,
-        dengine.proto.etcd.WatchCreateRequest wish) {
+    EtcdWatch(Receiver stream, long id, KeyRange keys, dengine.proto.etcd.WatchCreateRequest wish) {
       this.stream = stream;
       this.id = id;
       this.keys = keys;

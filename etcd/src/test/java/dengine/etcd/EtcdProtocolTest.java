@@ -628,20 +628,19 @@ final class EtcdProtocolTest {
   }
 
   @Test
-  void aWatchThatIsOvertakenEndsAlone() throws Exception {
+  void aDeletionLargerThanTheHistoryHasThePreviousValuesThatAreLeft() throws Exception {
     stop();
     start(EngineConfig.of(directory).withHistory(new VersionHistory.Bounds(2, 1 << 20, 60_000)));
     List.of("a/1", "a/2", "a/3", "a/4").forEach(key -> put(key, ""));
-    Watches overtaken = new Watches();
-    Watches other = new Watches();
-    overtaken.create(watchPrefix("a/").setPrevKv(true));
-    other.create(watchPrefix("b/"));
+    Watches watches = new Watches();
+    watches.create(watchPrefix("a/").setPrevKv(true));
 
     engine.client().deleteRange(KeyRange.prefix("a/"));
-    assertThat(overtaken.next().getCompactRevision()).isPositive();
-    put("b/1", "");
 
-    assertThat(other.next().getEventsCount()).isEqualTo(1);
+    assertThat(watches.next().getEventsList())
+        .allMatch(event -> event.getType() == Event.EventType.DELETE)
+        .map(Event::hasPrevKv)
+        .containsExactly(false, false, true, true);
   }
 
   @Test
