@@ -2,6 +2,7 @@ package dengine.etcd;
 
 import dengine.api.Bytes;
 import dengine.api.CompactedException;
+import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.grpc.service.CoalescingTask;
 import dengine.kv.KeyValueStore;
@@ -111,6 +112,9 @@ final class WatchHub {
   /// @throws CompactedException if the history does not reach back so far
   void add(EtcdWatch watch, long from) {
     watch.from = from == 0 ? revision + 1 : from;
+    if (watch.from <= revision && isUnchangedBeyondTheHistory(watch)) {
+      watch.from = revision + 1;
+    }
     if (watch.from <= revision) {
       watch.cursor = history.changeBefore(watch.from - 1);
       behind.add(watch);
@@ -119,6 +123,20 @@ final class WatchHub {
     }
     bytes += bytesOf(watch.keys);
     count();
+  }
+
+  /// Whether the record of a single key proves that a watch from before the history has missed
+  /// nothing, as when it resumes after a restart. A range or a missing key proves nothing: deleted
+  /// keys leave no trace. After a compaction that a client asked for, the watch fails as in etcd.
+  private boolean isUnchangedBeyondTheHistory(EtcdWatch watch) {
+    if (!watch.keys.isOneKey()
+        || watch.from >= history.oldestChanges()
+        || watch.from < history.compacted()
+        || store.revision() < revision) { // a snapshot is about to replace the store
+      return false;
+    }
+    Entry present = store.entry(watch.keys.from());
+    return present != null && present.keyValue().modRevision() < watch.from;
   }
 
   private void sync(EtcdWatch watch) {

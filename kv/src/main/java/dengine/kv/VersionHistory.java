@@ -135,6 +135,9 @@ public final class VersionHistory {
   /// Least revision from which on all changes are kept: the floor or the next one.
   private volatile long oldestChanges = OFF;
 
+  /// Greatest revision of a compaction that this history has seen.
+  private volatile long compacted;
+
   /// A place in front of the oldest change that is kept, and the newest change.
   private volatile Change first = new Change(Bytes.EMPTY, 0, false);
 
@@ -335,6 +338,9 @@ public final class VersionHistory {
     if (revision == 0) {
       switchOn();
     }
+    if (revision > compacted) {
+      compacted = revision;
+    }
     lastForgotten = Math.max(lastForgotten, revision - 1);
     for (Change oldest = first.next;
         oldest != null && oldest.revision < revision;
@@ -345,6 +351,11 @@ public final class VersionHistory {
       oldestChanges = Math.max(oldestChanges, revision);
       floor = Math.max(floor, revision);
     }
+  }
+
+  /// The revision before which a client has asked to forget the past; 0 if none is known.
+  public long compacted() {
+    return compacted;
   }
 
   /// A snapshot has replaced the store. Those who follow the changes find out by [#generation].
