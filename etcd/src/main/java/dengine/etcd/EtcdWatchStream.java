@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.KeyRange;
 import dengine.etcd.WatchHub.EtcdWatch;
+import dengine.etcd.WatchHub.WatchKey;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.proto.etcd.Event;
@@ -35,6 +36,9 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
   /// In responses that are not about a certain watch.
   static final long NO_WATCH = -1;
 
+  private static final AtomicLong STREAMS = new AtomicLong();
+
+  private final long number = STREAMS.incrementAndGet();
   private final EtcdContext context;
   private final WatchHub hub;
   private final ServerCallStreamObserver<WatchResponse> caller;
@@ -94,19 +98,24 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
     caller.request(1);
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
-      case CANCEL_REQUEST -> {
-        EtcdWatch watch = watches.remove(request.getCancelRequest().getWatchId());
-        if (watch != null) {
-          hub.remove(watch);
-          caller.onNext(response(watch.id, hub.revision()).setCanceled(true).build());
-          reportProgress();
-        }
-      }
+      case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> {
         progressWanted = true;
         reportProgress();
       }
       case REQUESTUNION_NOT_SET -> {}
+    }
+  }
+
+  /// As in etcd, a compacted watch gets an answer too, and an unknown one gets none.
+  private void cancel(long id) {
+    EtcdWatch watch = watches.remove(id);
+    if (watch != null) {
+      hub.remove(watch);
+    }
+    if (hub.forgetCompacted(new WatchKey(number, id)) || watch != null) {
+      caller.onNext(response(id, hub.revision()).setCanceled(true).build());
+      reportProgress();
     }
   }
 
@@ -229,6 +238,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
   @Override
   public void compacted(EtcdWatch watch, long oldest) {
     watches.remove(watch.id);
+    hub.rememberCompacted(new WatchKey(number, watch.id));
     caller.onNext(
         response(watch.id, hub.revision())
             .setCanceled(true)

@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -45,6 +46,9 @@ final class WatchHub {
   /// What a watch takes beside its keys.
   private static final int WATCH_BYTES = 500;
 
+  /// Most compacted watches that are remembered; some clients never cancel them.
+  private static final int MOST_COMPACTED = 10_000;
+
   private static final System.Logger LOGGER = System.getLogger(WatchHub.class.getName());
 
   private final KeyValueStore store;
@@ -55,6 +59,7 @@ final class WatchHub {
   // These belong to the task.
   private final SyncedWatches synced = new SyncedWatches();
   private final Set<EtcdWatch> behind = new LinkedHashSet<>();
+  private final SequencedSet<WatchKey> compacted = new LinkedHashSet<>();
   private long bytes;
 
   /// The last change that all synced watches have; null while there are none.
@@ -155,6 +160,19 @@ final class WatchHub {
     }
     watch.cursor = null;
     count();
+  }
+
+  /// Notes a watch that has ended as compacted. For the task.
+  void rememberCompacted(WatchKey watch) {
+    compacted.add(watch);
+    if (compacted.size() > MOST_COMPACTED) {
+      compacted.removeFirst();
+    }
+  }
+
+  /// Forgets a watch that has ended as compacted, and returns whether it was one. For the task.
+  boolean forgetCompacted(WatchKey watch) {
+    return compacted.remove(watch);
   }
 
   private void unsync(EtcdWatch watch) {
@@ -344,6 +362,9 @@ final class WatchHub {
     watch.from = Math.max(watch.from, reached + 1);
     return more;
   }
+
+  /// Names a watch without keeping its stream in memory.
+  record WatchKey(long stream, long id) {}
 
   /// Where the events of watches go. Called by the task.
   interface Receiver {
