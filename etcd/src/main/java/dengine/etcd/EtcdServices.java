@@ -2,6 +2,7 @@ package dengine.etcd;
 
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
 import dengine.grpc.admin.AdminCalls;
 import dengine.grpc.auth.MethodRight;
 import dengine.grpc.auth.MethodRight.Level;
@@ -19,6 +20,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
@@ -31,8 +33,8 @@ import java.util.stream.Stream;
 /// serves them: what the leader has to decide, it passes on.
 public final class EtcdServices implements AutoCloseable {
 
-  /// As in etcd.
-  private static final Duration PROGRESS = Duration.ofMinutes(10);
+  /// Least time between notifications of progress, as in etcd.
+  private static final Duration LEAST_PROGRESS = Duration.ofMillis(100);
 
   /// How soon a node that has restarted is prepared for the watches of the others.
   private static final Duration SPREAD = Duration.ofSeconds(20);
@@ -112,12 +114,25 @@ public final class EtcdServices implements AutoCloseable {
     client.whenRulesChange(watches::checkRights);
     this.timers =
         transport.executor() instanceof ScheduledExecutorService timer
-            ? List.of(
-                every(engine.config().raft().electionTimeout(), lasting::checkLeader, timer),
-                every(Duration.ofSeconds(1), watches::tryAgain, timer),
-                every(PROGRESS, watches::notifyProgress, timer),
-                every(SPREAD, watches::spreadHistory, timer))
+            ? timers(engine.config(), lasting, watches, timer)
             : List.of();
+  }
+
+  private static List<ScheduledFuture<?>> timers(
+      EngineConfig config,
+      LastingCalls lasting,
+      WatchService watches,
+      ScheduledExecutorService timer) {
+    List<ScheduledFuture<?>> all = new ArrayList<>();
+    all.add(every(config.raft().electionTimeout(), lasting::checkLeader, timer));
+    all.add(every(Duration.ofSeconds(1), watches::tryAgain, timer));
+    all.add(every(SPREAD, watches::spreadHistory, timer));
+    Duration progress = config.watch().progressInterval();
+    if (progress.isPositive()) {
+      Duration interval = progress.compareTo(LEAST_PROGRESS) < 0 ? LEAST_PROGRESS : progress;
+      all.add(every(interval, watches::notifyProgress, timer));
+    }
+    return all;
   }
 
   private static Stream<BindableService> services(

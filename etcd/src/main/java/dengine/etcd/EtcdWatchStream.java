@@ -198,6 +198,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
       return false;
     }
     postponed = 0;
+    watch.hadEvents = true;
     write(watch, revision, events);
     if (!caller.isReady()) {
       context.memory().countUnread(origin, bytes);
@@ -255,12 +256,13 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
     }
   }
 
-  /// Tells the watches that want it how far they are.
+  /// Tells the watches that want it how far they are, unless events have done so since last time.
   void notifyProgress() {
     for (EtcdWatch watch : watches.values()) {
-      if (watch.withProgress && hub.isSynced(watch) && caller.isReady()) {
+      if (watch.withProgress && !watch.hadEvents && hub.isSynced(watch) && caller.isReady()) {
         caller.onNext(response(watch.id, hub.revision()).build());
       }
+      watch.hadEvents = false;
     }
   }
 

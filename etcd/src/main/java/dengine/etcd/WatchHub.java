@@ -397,6 +397,9 @@ final class WatchHub {
     final boolean inFragments;
     final boolean withProgress;
 
+    /// Whether it got events since progress was last due.
+    boolean hadEvents;
+
     /// First revision whose changes it still has to get.
     private long from;
 

@@ -129,7 +129,9 @@ final class WatchService extends WatchGrpc.WatchImplBase {
 
   /// Tells clients that ask for it that their watches are alive.
   void notifyProgress() {
-    hub.run(() -> streams.forEach(EtcdWatchStream::notifyProgress));
+    if (!streams.isEmpty()) {
+      hub.run(() -> streams.forEach(EtcdWatchStream::notifyProgress));
+    }
   }
 
   /// For watches that wait for memory which other calls have held.
