@@ -4,6 +4,7 @@ import dengine.api.Admin;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterMember;
+import dengine.api.ClusterMembership;
 import dengine.api.MembershipChangeRefusedException;
 import dengine.api.NewMember;
 import dengine.grpc.admin.AdminCalls;
@@ -19,6 +20,7 @@ import dengine.proto.etcd.MemberRemoveRequest;
 import dengine.proto.etcd.MemberRemoveResponse;
 import dengine.proto.etcd.MemberUpdateRequest;
 import dengine.proto.etcd.MemberUpdateResponse;
+import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -29,13 +31,53 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.stub.StreamObserver;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// The members of the cluster, as etcd's clients see them.
 final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
-  private static final Context.Key<String> SCHEME = Context.keyWithDefault("scheme", "http://");
+  /// How the caller has reached this node.
+  ///
+  /// @param scheme of URLs: clients go on with these
+  /// @param host the address of this machine to which it has connected
+  private record Route(String scheme, String host) {
+
+    static Route of(Attributes connection) {
+      return new Route(
+          connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null ? "http://" : "https://",
+          connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress local
+              ? literal(local.getAddress())
+              : "localhost");
+    }
+
+    private static String literal(InetAddress address) {
+      String text = address.getHostAddress();
+      return address instanceof Inet6Address ? "[" + text.replaceFirst("%.*", "") + "]" : text;
+    }
+
+    /// The URL of an address of this node, which may stand for every interface.
+    String ownUrl(String address) {
+      Matcher every = EVERY_INTERFACE.matcher(address);
+      return scheme + (every.matches() ? host + every.group(1) : address);
+    }
+  }
+
+  private static final Pattern EVERY_INTERFACE =
+      Pattern.compile("(?:0\\.0\\.0\\.0|\\[[0:]+])?(:\\d+)");
+
+  private static final Context.Key<Route> ROUTE =
+      Context.keyWithDefault("route", Route.of(Attributes.EMPTY));
+
+  /// Ids that are made of an index begin here, above those that operators choose.
+  private static final int FIRST_DERIVED_ID = 1000;
+
+  private static final int DERIVED_IDS = 2_000_000_000;
 
   private final EtcdContext context;
   private final OperatorCalls calls;
@@ -55,53 +97,65 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     this.onePort = onePort;
   }
 
-  /// The service, which gives `https` URLs to those who ask by TLS: clients go on with these.
-  BindableService withSchemes() {
-    ServerInterceptor schemes =
+  /// The service, which gives each caller URLs that it can use.
+  BindableService withRoutes() {
+    ServerInterceptor routes =
         new ServerInterceptor() {
           @Override
           public <Q, R> ServerCall.Listener<Q> interceptCall(
               ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-            return call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
-                ? next.startCall(call, headers)
-                : Contexts.interceptCall(
-                    Context.current().withValue(SCHEME, "https://"), call, headers, next);
+            Context known = Context.current().withValue(ROUTE, Route.of(call.getAttributes()));
+            return Contexts.interceptCall(known, call, headers, next);
           }
         };
-    return () -> ServerInterceptors.intercept(this, schemes);
+    return () -> ServerInterceptors.intercept(this, routes);
   }
 
-  private List<Member> members(Admin admin, String scheme) {
-    return admin.members().stream().map(member -> member(member, scheme)).toList();
+  private List<Member> members(Admin admin, Route route) {
+    return admin.members().stream().map(member -> member(member, route)).toList();
   }
 
-  private Member member(ClusterMember member, String scheme) {
-    Member.Builder message =
-        Member.newBuilder()
-            .setID(member.id())
-            .setName("node-" + member.id())
-            .setIsLearner(member.standing() == ClusterMember.Standing.LEARNER);
-    if (!member.address().isEmpty()) {
-      message.addPeerURLs(scheme + member.address());
+  private Member member(ClusterMember member, Route route) {
+    boolean learns = member.standing() == ClusterMember.Standing.LEARNER;
+    boolean hasAddress = !member.address().isEmpty();
+    Member.Builder message = Member.newBuilder().setID(member.id()).setIsLearner(learns);
+    if (hasAddress) {
+      message.addPeerURLs(route.scheme + member.address());
     }
-    if (onePort && !member.address().isEmpty()) {
-      message.addClientURLs(scheme + member.address());
-    } else if (member.id() == context.node().id()) {
-      message.addClientURLs(scheme + address);
+    if (member.id() == context.node().id()) {
+      message.addClientURLs(route.ownUrl(onePort && hasAddress ? member.address() : address));
+    } else if (learns && member.incarnation() == 0) {
+      // It has never connected. By the empty name operators see that, and clients do not go there.
+      return message.build();
+    } else if (onePort && hasAddress) {
+      message.addClientURLs(route.scheme + member.address());
     }
-    return message.build();
+    return message.setName("node-" + member.id()).build();
+  }
+
+  /// An id that no member has, and none has had that was added here. Removed ids are not stored,
+  /// but the index of the configuration grows with each change; at 0 nothing was removed yet.
+  private static int newId(ClusterMembership now) {
+    int id =
+        now.index() == 0
+            ? 1 + now.members().stream().mapToInt(ClusterMember::id).max().orElse(0)
+            : FIRST_DERIVED_ID + (int) (now.index() % DERIVED_IDS);
+    while (now.member(id).isPresent()) {
+      id++;
+    }
+    return id;
   }
 
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> caller) {
-    String scheme = SCHEME.get();
+    Route route = ROUTE.get();
     calls.read(
         caller,
         admin -> {
           if (request.getLinearizable()) {
             var _ = engine.get(Bytes.of((byte) 0)); // waits for all that is committed
           }
-          return members(admin, scheme);
+          return members(admin, route);
         },
         members ->
             MemberListResponse.newBuilder()
@@ -112,18 +166,18 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> caller) {
-    String scheme = SCHEME.get();
+    Route route = ROUTE.get();
     calls.change(
         caller,
         admin -> {
           String address = unused(admin, 0, address(request.getPeerURLsList()));
-          int id = 1 + admin.members().stream().mapToInt(ClusterMember::id).max().orElse(0);
+          int id = newId(admin.listMembers());
           var _ =
               admin.add(
                   request.getIsLearner()
                       ? NewMember.readOnly(id, address)
                       : NewMember.voter(id, address));
-          List<Member> members = members(admin, scheme);
+          List<Member> members = members(admin, route);
           Member added =
               members.stream().filter(member -> member.getID() == id).findFirst().orElseThrow();
           return MemberAddResponse.newBuilder()
@@ -182,12 +236,12 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberRemove(
       MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> caller) {
-    String scheme = SCHEME.get();
+    Route route = ROUTE.get();
     calls.change(
         caller,
         admin -> {
           var _ = admin.remove(List.of(existing(admin, request.getID())));
-          return members(admin, scheme);
+          return members(admin, route);
         },
         members ->
             MemberRemoveResponse.newBuilder()
@@ -199,13 +253,13 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberUpdate(
       MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> caller) {
-    String scheme = SCHEME.get();
+    Route route = ROUTE.get();
     calls.change(
         caller,
         admin -> {
           int id = existing(admin, request.getID());
           var _ = admin.readdress(id, unused(admin, id, address(request.getPeerURLsList())));
-          return members(admin, scheme);
+          return members(admin, route);
         },
         members ->
             MemberUpdateResponse.newBuilder()
@@ -217,12 +271,12 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> caller) {
-    String scheme = SCHEME.get();
+    Route route = ROUTE.get();
     calls.change(
         caller,
         admin -> {
           promote(admin, existing(admin, request.getID()));
-          return members(admin, scheme);
+          return members(admin, route);
         },
         members ->
             MemberPromoteResponse.newBuilder()

@@ -7,6 +7,7 @@ import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Optional;
 import java.util.function.Function;
 
 /// A port at which an embedded engine is an etcd:
@@ -52,7 +53,9 @@ public final class EtcdServer implements AutoCloseable {
           GrpcTransport.listen(options, PeerSecurity.of(engine.config().tls()));
       // Clients reconnect at once when a node returns, and "not implemented" ends their watches.
       transport.expectServices(true);
-      EtcdServices services = new EtcdServices(transport, engine, ServiceOptions.DEFAULT, false);
+      EtcdServices services =
+          new EtcdServices(
+              transport, engine, ServiceOptions.DEFAULT, Optional.of(transport.address()));
       transport.expectServices(false);
       return new EtcdServer(transport, services);
     } catch (IOException e) {

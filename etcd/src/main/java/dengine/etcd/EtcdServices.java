@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -81,9 +82,13 @@ public final class EtcdServices implements AutoCloseable {
   private final LastingCalls lasting;
   private final List<ScheduledFuture<?>> timers;
 
-  /// @param onePort whether all members serve clients at the address at which they serve each other
+  /// @param ownPort `host:port` of a port for etcd's clients alone; empty if all members serve
+  ///     clients at the address at which they serve each other
   EtcdServices(
-      GrpcTransport transport, EmbeddedEngine engine, ServiceOptions options, boolean onePort) {
+      GrpcTransport transport,
+      EmbeddedEngine engine,
+      ServiceOptions options,
+      Optional<String> ownPort) {
     BooleanSupplier hasLeader = () -> engine.node().role().leader() != 0;
     this.lasting = new LastingCalls(hasLeader);
     EmbeddedClient client = engine.client().viaLeader();
@@ -101,7 +106,7 @@ public final class EtcdServices implements AutoCloseable {
     List<BindableService> guarded =
         Stream.concat(
                 Stream.of(watches.withRefusals()),
-                services(context, client, calls, transport, onePort))
+                services(context, client, calls, transport, ownPort))
             .map(RemoteAddressInterceptor::around)
             .map(service -> ClientServices.guard(service, client, transport))
             .map(EtcdStatusInterceptor::around)
@@ -140,11 +145,13 @@ public final class EtcdServices implements AutoCloseable {
       EmbeddedClient client,
       AdminCalls calls,
       GrpcTransport transport,
-      boolean onePort) {
+      Optional<String> ownPort) {
+    boolean onePort = ownPort.isEmpty();
     LeaseRights leases = new LeaseRights(context.store(), client::rules);
     BlockingCalls blocking = new BlockingCalls(client::as);
     BindableService members =
-        new ClusterService(context, calls, client, transport.address(), onePort).withSchemes();
+        new ClusterService(context, calls, client, ownPort.orElse(transport.address()), onePort)
+            .withRoutes();
     return Stream.of(
         new KvService(context, leases),
         new LeaseService(context, leases, client.async()),
@@ -165,7 +172,7 @@ public final class EtcdServices implements AutoCloseable {
   /// Adds the services to the port that the node has as a member.
   public static EtcdServices on(
       GrpcTransport transport, EmbeddedEngine engine, ServiceOptions options) {
-    return new EtcdServices(transport, engine, options, true);
+    return new EtcdServices(transport, engine, options, Optional.empty());
   }
 
   @Override

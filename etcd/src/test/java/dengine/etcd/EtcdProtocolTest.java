@@ -65,6 +65,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -608,6 +609,23 @@ final class EtcdProtocolTest {
       EtcdServices.on(port, engine, ServiceOptions.DEFAULT).close();
 
       assertThat(new Watches().ended.get(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
+    }
+  }
+
+  @Test
+  void aPortOnEveryInterfaceIsNamedAsTheClientHasReachedIt() throws Exception {
+    for (String every : List.of("0.0.0.0:2379", "[::]:2379", ":2379")) {
+      try (GrpcTransport port = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 1, 1));
+          var _ = new EtcdServices(port, engine, ServiceOptions.DEFAULT, Optional.of(every))) {
+        channel.shutdownNow();
+        channel = NettyChannelBuilder.forTarget(port.address()).usePlaintext().build();
+
+        var members =
+            ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance());
+
+        assertThat(members.getMembers(0).getClientURLsList())
+            .containsExactly("http://127.0.0.1:2379");
+      }
     }
   }
 
