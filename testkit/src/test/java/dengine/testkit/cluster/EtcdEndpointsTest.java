@@ -15,6 +15,8 @@ import dengine.proto.etcd.ClusterGrpc;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrpc;
+import dengine.proto.etcd.LeaseKeepAliveRequest;
+import dengine.proto.etcd.Member;
 import dengine.proto.etcd.MemberAddRequest;
 import dengine.proto.etcd.MemberListRequest;
 import dengine.proto.etcd.MemberRemoveRequest;
@@ -31,7 +33,9 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,6 +52,7 @@ final class EtcdEndpointsTest {
   @TempDir Path directory;
   private Cluster cluster;
   private final List<ManagedChannel> channels = new ArrayList<>();
+  private final Set<Long> givenIds = new HashSet<>();
 
   @BeforeEach
   void start() {
@@ -142,23 +147,43 @@ final class EtcdEndpointsTest {
     }
   }
 
-  private static void addAndRemoveAMember(ClusterGrpc.ClusterBlockingStub members) {
-    long added =
+  private void addAndRemoveAMember(ClusterGrpc.ClusterBlockingStub members) {
+    Member member =
         members
             .memberAdd(
                 MemberAddRequest.newBuilder()
                     .setIsLearner(true)
-                    .addPeerURLs("http://127.0.0.1:9")
+                    .addPeerURLs("http://127.0.0.1:9") // never dialled: the network is in memory
                     .build())
-            .getMember()
-            .getID();
+            .getMember();
+    long added = member.getID();
+    assertThat(givenIds.add(added)).as("id %s is new", added).isTrue();
+    assertThat(member.getName()).as("of a member that has not started").isEmpty();
+    assertThat(member.getClientURLsList()).isEmpty();
     assertThat(members.memberList(MemberListRequest.getDefaultInstance()).getMembersList())
-        .hasSize(4);
+        .map(Member::getName)
+        .containsExactly("node-1", "node-2", "node-3", "");
     assertThat(
             members
                 .memberRemove(MemberRemoveRequest.newBuilder().setID(added).build())
                 .getMembersList())
         .hasSize(3);
+  }
+
+  @Test
+  void aRenewalThatIsLostWithTheLeaderIsSentToTheNextOne() throws Exception {
+    int leader = cluster.awaitLeader();
+    ManagedChannel follower = channels.get(leader % 3);
+    long lease =
+        LeaseGrpc.newBlockingStub(follower)
+            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
+            .getID();
+    var renewals = LeaseGrpc.newBlockingV2Stub(follower).leaseKeepAlive();
+
+    cluster.isolate(leader);
+    var _ = renewals.write(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+
+    assertThat(renewals.read(20, TimeUnit.SECONDS).getTTL()).isEqualTo(600);
   }
 
   @Test
