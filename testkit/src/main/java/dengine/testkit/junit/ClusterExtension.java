@@ -54,7 +54,7 @@ final class ClusterExtension
                             .withRaft(config.raft().withTiming(ELECTION, HEARTBEAT)))
                 .withPorts()
                 .start(directory);
-        cluster.awaitLeader();
+        awaitAll(cluster);
 
         // Tests run in cold JVMs on busy machines, where the first call may take many seconds.
         GrpcClient client =
@@ -67,6 +67,14 @@ final class ClusterExtension
         }
         delete(directory);
         throw failure;
+      }
+    }
+
+    /// Clients of etcd ask any node, and some of them do not try again.
+    private static void awaitAll(Cluster cluster) {
+      cluster.awaitLeader();
+      for (int id : cluster.nodes()) {
+        Cluster.await("answer of node " + id, cluster.engine(id).node()::hasCaughtUp);
       }
     }
 

@@ -8,7 +8,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// Gives tests a cluster in this JVM, which is there in less than a second:
+/// Gives tests a cluster in this JVM. It is there in less than a second, but for the first one,
+/// which waits for classes to be loaded:
 ///
 /// ```java
 /// @DengineCluster

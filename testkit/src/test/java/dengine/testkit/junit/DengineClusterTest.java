@@ -2,11 +2,16 @@ package dengine.testkit.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dengine.api.Client;
-import dengine.api.KeyRange;
-import dengine.api.RangeQuery;
 import dengine.client.GrpcClient;
+import dengine.proto.etcd.KVGrpc;
+import dengine.proto.etcd.LeaseGrantRequest;
+import dengine.proto.etcd.LeaseGrpc;
+import dengine.proto.etcd.RangeRequest;
 import dengine.testkit.cluster.Cluster;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import java.net.URI;
 import java.time.Duration;
 import org.junit.jupiter.api.Nested;
@@ -78,12 +83,25 @@ class DengineClusterTest {
   }
 
   @Test
-  @DengineCluster(nodes = 1, etcd = true)
-  void standsInForAnEtcd(URI[] endpoints, URI one, Cluster cluster, Client client) {
+  @DengineCluster(etcd = true)
+  void everyNodeStandsInForAnEtcdFromTheFirstCall(URI[] endpoints, URI one, Client client) {
     long first = client.put("k", "first");
     client.put("k", "second");
+    RangeRequest past =
+        RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setRevision(first).build();
 
-    assertThat(endpoints).containsExactlyElementsOf(cluster.etcdEndpoints()).contains(one);
-    assertThat(client.query(RangeQuery.of(KeyRange.all()).at(first)).entries()).hasSize(1);
+    assertThat(endpoints).hasSize(3).contains(one);
+    for (URI endpoint : endpoints) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forTarget(endpoint.getAuthority()).usePlaintext().build();
+      try {
+        assertThat(KVGrpc.newBlockingStub(channel).range(past).getKvs(0).getValue().toStringUtf8())
+            .isEqualTo("first");
+        LeaseGrantRequest lease = LeaseGrantRequest.newBuilder().setTTL(60).build();
+        assertThat(LeaseGrpc.newBlockingStub(channel).leaseGrant(lease).getTTL()).isEqualTo(60);
+      } finally {
+        channel.shutdownNow();
+      }
+    }
   }
 }
