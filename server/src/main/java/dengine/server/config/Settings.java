@@ -302,7 +302,7 @@ final class Settings {
           "raft.watch.heartbeat_interval_ms",
           new UnitValues.TimeSpan(Duration.ZERO, Duration.ofDays(1)),
           WATCH.progressInterval(),
-          "about how often a watch gets a progress event; 0 for never");
+          "about how often a watch gets a progress event, also of etcd's clients; 0 for never");
 
   static final Setting<Boolean> HISTORY =
       Setting.of(
