@@ -483,6 +483,9 @@ final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     change(
         caller,
         auth -> {
+          if (request.getRole().equals(ROOT)) {
+            return; // keeps them all
+          }
           Role role = role(auth, request.getRole());
           List<Permission> left =
               keys(request.getKey(), request.getRangeEnd())

@@ -63,6 +63,7 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
     this.answers = answers;
     Attributes.Builder known =
         Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress());
+    known.set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.localAddress());
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     if (tls != null) {
       known.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession());

@@ -19,6 +19,7 @@ class RangePermissionsTest {
 
   private static final Caller ADA = new Caller("ada", 1);
   private static final int LETTERS = 8;
+  private static final List<Access> KINDS = List.of(Access.values());
 
   private static AccessRules rules(List<Permission> permissions) {
     return AccessRules.NONE
@@ -45,7 +46,7 @@ class RangePermissionsTest {
       Random random = new Random(seed);
       List<Permission> permissions = new ArrayList<>();
       for (int left = random.nextInt(6); left > 0; left--) {
-        permissions.add(new Permission(Access.values()[random.nextInt(3)], anyRange(random)));
+        permissions.add(new Permission(KINDS.get(random.nextInt(KINDS.size())), anyRange(random)));
       }
       AccessRules rules = RulesCodec.decode(RulesCodec.encode(rules(permissions)));
       KeyRange asked = anyRange(random);
