@@ -57,6 +57,10 @@ public final class CallDispatcher implements Endpoint.Owner {
   /// Calls that no server can take at present, or that wait for a retry.
   private final Deque<PendingCall<?>> waiting = new ArrayDeque<>();
 
+  /// Writes that wait for a number, oldest first. Apart from the others, because each answer lets
+  /// only a few of them go on.
+  private final Deque<PendingCall<?>> unnumbered = new ArrayDeque<>();
+
   /// Why the session has not begun yet, for the writes that wait for it.
   private @Nullable RejectedException sessionRefusal;
 
@@ -186,8 +190,10 @@ public final class CallDispatcher implements Endpoint.Owner {
     } else if (options.numbered() && !options.unary() && numbers.holdsBack(call)) {
       call.heldBack = true;
       waiting.add(call);
-    } else {
+    } else if (numbers.number(call)) {
       endpoint.send(call);
+    } else {
+      unnumbered.add(call);
     }
   }
 
@@ -203,15 +209,16 @@ public final class CallDispatcher implements Endpoint.Owner {
   }
 
   private void flushAll() {
+    while (!unnumbered.isEmpty() && numbers.hasRoom()) {
+      PendingCall<?> call = unnumbered.remove();
+      if (call.result.isDone()) {
+        release(call);
+      } else {
+        route(call);
+      }
+    }
     for (Endpoint endpoint : routing.all()) {
       endpoint.flush();
-    }
-  }
-
-  @Override
-  public void sending(PendingCall<?> call) {
-    if (options.numbered() && !options.unary()) {
-      numbers.number(call);
     }
   }
 
@@ -235,6 +242,9 @@ public final class CallDispatcher implements Endpoint.Owner {
   @Override
   public void abandoned(PendingCall<?> call) {
     release(call);
+    if (!unnumbered.isEmpty()) {
+      retryBy(loop.nanoTime()); // it may have made room, and no answer may follow
+    }
   }
 
   @Override
@@ -444,7 +454,7 @@ public final class CallDispatcher implements Endpoint.Owner {
   private void sweep() {
     sweep = null;
     long now = loop.nanoTime();
-    long next = Long.MAX_VALUE;
+    long next = sweepUnnumbered(now);
     for (Endpoint endpoint : routing.all()) {
       next =
           Math.min(
@@ -467,6 +477,21 @@ public final class CallDispatcher implements Endpoint.Owner {
       sweepBy(now + next);
     }
     flushAll();
+  }
+
+  /// @return nanoseconds until the next deadline, [Long#MAX_VALUE] if nothing waits
+  private long sweepUnnumbered(long now) {
+    long next = Long.MAX_VALUE;
+    for (int number = unnumbered.size(); number > 0; number--) {
+      PendingCall<?> call = unnumbered.remove();
+      if (call.deadline - now <= 0) {
+        fail(call, call.expiredWithoutNumber());
+      } else {
+        unnumbered.add(call);
+        next = Math.min(next, call.deadline - now);
+      }
+    }
+    return next;
   }
 
   private void fail(PendingCall<?> call, DEngineException failure) {
@@ -524,6 +549,8 @@ public final class CallDispatcher implements Endpoint.Owner {
     for (Endpoint endpoint : all) {
       endpoint.close().forEach(call -> fail(call, PendingCall.closed()));
     }
+    waiting.addAll(unnumbered);
+    unnumbered.clear();
     waiting.forEach(call -> fail(call, PendingCall.closed()));
     waiting.clear();
     failSubmitted();

@@ -28,9 +28,6 @@ final class Endpoint implements SessionStream.Owner {
   /// Receives what happens on a server.
   interface Owner {
 
-    /// The call is about to be sent.
-    void sending(PendingCall<?> call);
-
     /// The number up to which the client has the answers of all writes of this one's session.
     long answered(PendingCall<?> write);
 
@@ -224,7 +221,6 @@ final class Endpoint implements SessionStream.Owner {
   }
 
   private PendingCall<?> number(PendingCall<?> call) {
-    owner.sending(call);
     call.id = ++nextId;
     call.sent = true;
     inFlight.put(call.id, call);

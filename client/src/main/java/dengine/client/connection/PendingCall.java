@@ -129,6 +129,16 @@ final class PendingCall<T> {
             "no node took the call" + within + "; the last said: " + refusal.getMessage(), refusal);
   }
 
+  /// The error for a write whose deadline passes while it waits for a number.
+  DEngineException expiredWithoutNumber() {
+    return new ClusterUnavailableException(
+        "the write was not sent within "
+            + timeout.toMillis()
+            + " ms: at most "
+            + WriteNumbers.MOST
+            + " may follow this client's oldest write without an answer");
+  }
+
   /// The error for a write that was sent before the connection broke.
   static DEngineException broken(String why) {
     return new OutcomeUnknownException("the connection broke after the write was sent: " + why);

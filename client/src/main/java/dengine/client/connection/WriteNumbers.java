@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// Numbers this client's writes, so that one whose answer was lost can be sent again and takes
 /// effect once. The cluster remembers the answers by a lease, the session, which each write renews.
 ///
-/// Writes wait for the session. They go without numbers for a while if the cluster refuses one.
-/// Owned by the client's event loop.
+/// Writes wait for the session, and for a number. They go without numbers for a while if the
+/// cluster refuses a session. Owned by the client's event loop.
 final class WriteNumbers {
 
   /// Longer than any client waits for an answer.
@@ -29,7 +29,7 @@ final class WriteNumbers {
 
   /// Most numbers from the oldest write without an answer to the newest: fewer than the cluster
   /// remembers.
-  private static final int MOST = 4000;
+  static final int MOST = 4000;
 
   /// After a cluster has refused a session, such as one with members of an earlier release.
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -89,6 +89,11 @@ final class WriteNumbers {
 
   /// Whether a call has to wait for a session, which is begun then.
   boolean holdsBack(PendingCall<?> call) {
+    if (call.session != session && !call.sentBefore) {
+      // Its session has ended before any attempt could take effect.
+      call.session = 0;
+      call.number = 0;
+    }
     if (session != 0 || !needsNumber(call) || loop.nanoTime() - notBefore < 0) {
       return false;
     }
@@ -98,17 +103,26 @@ final class WriteNumbers {
     return true;
   }
 
-  /// Gives a write its number before it is sent for the first time, if it can have one.
-  void number(PendingCall<?> call) {
+  /// Gives a write its number before it is sent for the first time, if there is a session.
+  ///
+  /// @return false if it has to wait until there is room
+  boolean number(PendingCall<?> call) {
     if (session == 0 || !needsNumber(call)) {
-      return;
+      return true;
     }
+    if (!hasRoom()) {
+      return false;
+    }
+    call.session = session;
+    call.number = ++last;
+    open.add(call);
+    return true;
+  }
+
+  /// Whether the next write need not wait for the answer to the oldest one.
+  boolean hasRoom() {
     forgetAnswered();
-    if (last - answered < MOST) {
-      call.session = session;
-      call.number = ++last;
-      open.add(call);
-    }
+    return last - answered < MOST;
   }
 
   private static boolean needsNumber(PendingCall<?> call) {

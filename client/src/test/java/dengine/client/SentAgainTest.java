@@ -1,0 +1,132 @@
+package dengine.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dengine.api.ClosedException;
+import dengine.api.ClusterUnavailableException;
+import dengine.proto.error.ErrorCode;
+import dengine.proto.v1.Command;
+import dengine.proto.v1.Failure;
+import dengine.proto.v1.LeaseRequest;
+import dengine.proto.v1.LeaseResult;
+import dengine.proto.v1.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// A client of servers that know leases: its session, and what it sends again.
+@Timeout(60)
+final class SentAgainTest {
+
+  private static final int WINDOW = 4000;
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  private final Set<Long> leases = ConcurrentHashMap.newKeySet();
+
+  /// So many of the next requests about leases take effect, and are answered as unknown.
+  private final AtomicInteger unknown = new AtomicInteger();
+
+  /// What the first node never answers.
+  private volatile Predicate<Command> ignored = command -> false;
+
+  private FakeCluster cluster;
+  private GrpcClient client;
+
+  @BeforeEach
+  void connect() throws Exception {
+    cluster = new FakeCluster(2);
+    cluster.nodes.values().forEach(node -> node.behaviour = command -> answer(node, command));
+    client = GrpcClient.builder(cluster.endpoints()).deadline(MINUTE).connect();
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  private Reply.Builder answer(FakeNode node, Command command) {
+    if (node.id == 1 && ignored.test(command)) {
+      return Reply.newBuilder();
+    }
+    if (!command.hasLease() || cluster.leader != node.id) {
+      return node.serve(command);
+    }
+    Reply.Builder reply = apply(command.getLease());
+    return unknown.getAndUpdate(left -> Math.max(0, left - 1)) > 0
+        ? Reply.newBuilder().setFailure(Failure.newBuilder().setMessage("leadership lost"))
+        : reply;
+  }
+
+  private Reply.Builder apply(LeaseRequest request) {
+    if (request.hasRevoke()) {
+      return leases.remove(request.getRevoke())
+          ? Reply.newBuilder().setLease(LeaseResult.getDefaultInstance())
+          : refusal(Failure.newBuilder().setCode(ErrorCode.KEY_NOT_EXIST).setLeaseMissing(true));
+    }
+    long id = request.getGrant().getId();
+    Failure.Builder invalid = Failure.newBuilder().setCode(ErrorCode.INVALID_REQUEST);
+    if (request.getGrant().getTtlMs() > Duration.ofDays(1).toMillis()) {
+      return refusal(invalid.setMessage("too long"));
+    }
+    return leases.add(id)
+        ? Reply.newBuilder()
+            .setLease(LeaseResult.newBuilder().addLeases(LeaseResult.Lease.newBuilder().setId(id)))
+        : refusal(invalid.setMessage("there is a lease " + Long.toHexString(id) + " already"));
+  }
+
+  private static Reply.Builder refusal(Failure.Builder why) {
+    return Reply.newBuilder().setFailure(why.setOutcome(Failure.Outcome.OUTCOME_REJECTED));
+  }
+
+  /// Starts a write that is not answered, and so many after it.
+  private List<CompletableFuture<Long>> writeBehindASlowOne(int number) {
+    ignored = command -> command.getNumber() == 1;
+    List<CompletableFuture<Long>> writes = new ArrayList<>();
+    for (int i = 0; i <= number; i++) {
+      writes.add(client.async().put("k", "v"));
+    }
+    await().until(() -> writes.stream().filter(CompletableFuture::isDone).count() >= WINDOW - 1);
+    return writes;
+  }
+
+  @Test
+  void writesFarAheadOfTheOldestOneWaitForTheirNumbers() throws Exception {
+    List<CompletableFuture<Long>> writes = writeBehindASlowOne(WINDOW + 500);
+
+    cluster.leader = 2;
+    cluster.node(1).kill();
+
+    writes.forEach(CompletableFuture::join);
+    for (FakeNode node : cluster.nodes.values()) {
+      assertThat(node.received.stream().map(put -> put.getNumber() - put.getAnswered()).distinct())
+          .allMatch(ahead -> ahead >= 1 && ahead <= WINDOW);
+    }
+  }
+
+  @Test
+  void aWriteThatWaitsForItsNumberInVainIsCertainlyRejected() {
+    writeBehindASlowOne(WINDOW - 1);
+
+    assertThatThrownBy(() -> client.withDeadline(Duration.ofMillis(50)).delete("k"))
+        .isInstanceOf(ClusterUnavailableException.class)
+        .hasMessageContaining("not sent");
+    CompletableFuture<Long> waiting = client.async().delete("k");
+    assertThat(client.get("k")).as("reads do not wait").isPresent();
+    client.close();
+
+    assertThatThrownBy(waiting::join).hasCauseInstanceOf(ClosedException.class);
+    assertThat(cluster.node(1).received).noneMatch(Command::hasDelete);
+  }
+}
