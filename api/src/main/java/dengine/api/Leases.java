@@ -33,7 +33,8 @@ public final class Leases {
     return grant(0, timeToLive);
   }
 
-  /// Begins a lease with a number that the caller chooses.
+  /// Begins a lease with a number that the caller chooses. Unlike [#grant(Duration)], it is not
+  /// sent again if its answer is lost.
   ///
   /// @param id above 0
   /// @throws InvalidRequestException if there is such a lease already

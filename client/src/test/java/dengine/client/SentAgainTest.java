@@ -6,6 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.InvalidRequestException;
+import dengine.api.LeaseStatus;
+import dengine.api.NotFoundException;
+import dengine.api.OutcomeUnknownException;
 import dengine.proto.error.ErrorCode;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Failure;
@@ -128,5 +132,56 @@ final class SentAgainTest {
 
     assertThatThrownBy(waiting::join).hasCauseInstanceOf(ClosedException.class);
     assertThat(cluster.node(1).received).noneMatch(Command::hasDelete);
+  }
+
+  @Test
+  void aGrantWhoseAnswerWasLostBeginsOneLease() {
+    unknown.set(1);
+
+    LeaseStatus lease = client.leases().grant(MINUTE);
+
+    assertThat(leases).containsExactly(lease.id());
+    assertThat(lease.timeToLive()).isEqualTo(MINUTE);
+  }
+
+  @Test
+  void anotherRefusalOfARepeatedGrantIsNoSuccess() {
+    unknown.set(1);
+
+    assertThatThrownBy(() -> client.leases().grant(Duration.ofDays(2)))
+        .isInstanceOf(OutcomeUnknownException.class);
+  }
+
+  @Test
+  void aLeaseWithTheCallersNumberMayBeThatOfAnother() {
+    leases.add(7L);
+    assertThatThrownBy(() -> client.leases().grant(7, MINUTE))
+        .isInstanceOf(InvalidRequestException.class);
+
+    unknown.set(1);
+
+    assertThatThrownBy(() -> client.leases().grant(7, MINUTE))
+        .isInstanceOf(OutcomeUnknownException.class);
+  }
+
+  @Test
+  void aRevocationWhoseAnswerWasLostSucceeds() {
+    leases.add(7L);
+    unknown.set(1);
+
+    client.leases().revoke(7);
+
+    assertThat(leases).isEmpty();
+    assertThatThrownBy(() -> client.leases().revoke(7)).isInstanceOf(NotFoundException.class);
+  }
+
+  @Test
+  void aClientWithoutNumbersSendsAGrantOnce() {
+    unknown.set(1);
+
+    try (GrpcClient once = GrpcClient.builder(cluster.endpoints()).withoutNumbers().connect()) {
+      assertThatThrownBy(() -> once.leases().grant(MINUTE))
+          .isInstanceOf(OutcomeUnknownException.class);
+    }
   }
 }

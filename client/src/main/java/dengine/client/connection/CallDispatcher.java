@@ -88,7 +88,8 @@ public final class CallDispatcher implements Endpoint.Owner {
 
   /// Starts a call; any thread.
   public <T> CompletableFuture<T> submit(ClientCommand<T> command, Duration timeout) {
-    PendingCall<T> call = new PendingCall<>(command, timeout, loop.nanoTime());
+    ClientCommand<T> permitted = options.numbered() ? command : command.doneBefore(null);
+    PendingCall<T> call = new PendingCall<>(permitted, timeout, loop.nanoTime());
     call.counted = true;
     int calls = pending.incrementAndGet();
     long bytes = pendingBytes.addAndGet(call.size);
@@ -324,9 +325,21 @@ public final class CallDispatcher implements Endpoint.Owner {
       tryLater(call, Duration.ZERO);
     } else if (failure instanceof NotFoundException missing && missing.isSession()) {
       sessionEnded(endpoint, call);
-    } else {
+    } else if (!succeededBefore(call, failure)) {
       refused(endpoint, call, failure);
     }
+  }
+
+  /// Ends a call with success if this refusal shows that an earlier attempt took effect.
+  private <T> boolean succeededBefore(PendingCall<T> call, DEngineException refusal) {
+    var doneBefore = call.command.doneBefore();
+    Optional<T> result =
+        call.sentBefore && doneBefore != null ? doneBefore.apply(refusal) : Optional.empty();
+    if (result.isPresent()) {
+      release(call);
+      call.result.complete(result.get());
+    }
+    return result.isPresent();
   }
 
   private void sessionEnded(Endpoint endpoint, PendingCall<?> call) {

@@ -3,6 +3,7 @@ package dengine.client.connection;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dengine.api.Bytes;
+import dengine.api.DEngineException;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.Member;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// A command of the session protocol, and how to read its reply. Apart from when and where it is
 /// sent: see [PendingCall].
@@ -39,11 +41,21 @@ import java.util.function.Function;
 /// @param message the command on the wire, without its id and timeout
 /// @param reader makes the result from the server's reply; throws [IllegalArgumentException] if the
 ///     reply does not belong to this command
-public record ClientCommand<T>(Kind kind, Command message, Function<Reply, T> reader) {
+/// @param doneBefore of a write without a number that may be sent again: its result, if the refusal
+///     of a later attempt shows that an earlier one took effect; null for all other commands
+public record ClientCommand<T>(
+    Kind kind,
+    Command message,
+    Function<Reply, T> reader,
+    @Nullable Function<DEngineException, Optional<T>> doneBefore) {
+
+  ClientCommand(Kind kind, Command message, Function<Reply, T> reader) {
+    this(kind, message, reader, null);
+  }
 
   /// Which nodes may answer a command, and whether it may be sent again.
   enum Kind {
-    /// A write. Only the leader takes it, and it is sent at most once (rule A1).
+    /// A write. Only the leader takes it, and it must not take effect twice (rule A1).
     WRITE,
     /// A read that only the leader answers; may be sent again.
     LEADER_READ,
@@ -65,7 +77,12 @@ public record ClientCommand<T>(Kind kind, Command message, Function<Reply, T> re
   /// @param traceParent the span of the call, as W3C Trace Context writes it
   public ClientCommand<T> tracedBy(String traceParent) {
     return new ClientCommand<>(
-        kind, message.toBuilder().setTraceParent(traceParent).build(), reader);
+        kind, message.toBuilder().setTraceParent(traceParent).build(), reader, doneBefore);
+  }
+
+  /// This command with another [#doneBefore].
+  ClientCommand<T> doneBefore(@Nullable Function<DEngineException, Optional<T>> result) {
+    return new ClientCommand<>(kind, message, reader, result);
   }
 
   /// Bytes that this command counts for while it is in progress.
@@ -105,7 +122,10 @@ public record ClientCommand<T>(Kind kind, Command message, Function<Reply, T> re
 
   /// Whether it goes through the log, but does no harm there twice.
   boolean isIdempotent() {
-    return message.getLease().hasRenew() || message.getLease().hasInspect() || message.hasCompact();
+    return doneBefore != null
+        || message.getLease().hasRenew()
+        || message.getLease().hasInspect()
+        || message.hasCompact();
   }
 
   /// Whether a follower can answer it after asking the leader.

@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
+import dengine.api.NotFoundException;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.ReadPolicy;
@@ -15,6 +16,7 @@ import dengine.proto.v1.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
 /// Reads of ranges, and requests about leases, on the wire.
@@ -93,7 +95,36 @@ public final class QueryCommand {
   }
 
   /// The command for a request about leases.
+  ///
+  /// A grant of the caller's own number is sent once: others may know that number, and have begun
+  /// or ended such a lease between two attempts.
   public static ClientCommand<List<LeaseStatus>> of(LeaseRequest request) {
+    if (request instanceof LeaseRequest.Grant grant && grant.id() == 0) {
+      return grant(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), grant.timeToLive());
+    }
+    if (request instanceof LeaseRequest.Revoke) {
+      return plain(request)
+          .doneBefore(
+              refusal ->
+                  refusal instanceof NotFoundException ? Optional.of(List.of()) : Optional.empty());
+    }
+    return plain(request);
+  }
+
+  /// Only this call knows the number, so a lease that has it is that of an earlier attempt.
+  private static ClientCommand<List<LeaseStatus>> grant(long id, Duration timeToLive) {
+    // This refusal has no code of its own.
+    String exists = "there is a lease " + Long.toHexString(id) + " already";
+    Duration granted = Duration.ofMillis(Math.max(1, timeToLive.toMillis()));
+    return plain(new LeaseRequest.Grant(id, timeToLive))
+        .doneBefore(
+            refusal ->
+                String.valueOf(refusal.getMessage()).contains(exists)
+                    ? Optional.of(List.of(new LeaseStatus(id, granted, granted, List.of())))
+                    : Optional.empty());
+  }
+
+  private static ClientCommand<List<LeaseStatus>> plain(LeaseRequest request) {
     return new ClientCommand<>(
         request instanceof LeaseRequest.ListAll
             ? ClientCommand.kind(ReadPolicy.LINEARIZABLE)

@@ -42,6 +42,10 @@ final class WritesSentAgainTest {
         String key = "k" + i;
         writers.add(threads.submit(() -> write(client, key, over)));
       }
+      List<Future<?>> tenants = new ArrayList<>();
+      for (int i = 0; i < WRITERS; i++) {
+        tenants.add(threads.submit(() -> grantAndRevoke(client, over)));
+      }
       for (int round = 0; round < 4; round++) {
         awaitWrites();
         int leader = cluster.awaitLeader();
@@ -57,6 +61,10 @@ final class WritesSentAgainTest {
         assertThat(written).isPositive();
         assertThat(client.get("k" + i).map(KeyValue::version)).contains((long) written);
       }
+      for (Future<?> tenant : tenants) {
+        tenant.get();
+      }
+      assertThat(client.leases().list()).isEmpty();
     }
   }
 
@@ -78,6 +86,12 @@ final class WritesSentAgainTest {
   private void awaitWrites() {
     int before = writes.get();
     await().atMost(Duration.ofMinutes(1)).until(() -> writes.get() > before + 100);
+  }
+
+  private static void grantAndRevoke(Client client, AtomicBoolean over) {
+    while (!over.get()) {
+      client.leases().revoke(client.leases().grant(Duration.ofHours(1)).id());
+    }
   }
 
   /// @return how often the key was written
