@@ -244,8 +244,9 @@ public final class GrpcClient implements Client {
   }
 
   /// Closes all connections. Calls in flight fail with [dengine.api.ClosedException], and watches
-  /// end; the outcome of writes in flight is unknown. Waits at most about a second for each
-  /// server's connection. Throws no exception.
+  /// end; the outcome of writes in flight is unknown. If there are none, it ends its session in the
+  /// cluster. Waits at most 250 ms for that, and about a second for each server's connection.
+  /// Throws no exception.
   @Override
   public void close() {
     servers.close();

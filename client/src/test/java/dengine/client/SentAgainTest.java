@@ -184,4 +184,38 @@ final class SentAgainTest {
           .isInstanceOf(OutcomeUnknownException.class);
     }
   }
+
+  @Test
+  void closingEndsTheSession() {
+    client.put("k", "v");
+    assertThat(leases).hasSize(1);
+
+    client.close();
+
+    await().until(leases::isEmpty);
+  }
+
+  @Test
+  void closingDoesNotDependOnAnAnswer() {
+    client.put("k", "v");
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    ignored = command -> command.getLease().hasRevoke() && asked.complete(null);
+
+    client.close();
+
+    await().until(asked::isDone);
+    assertThat(leases).hasSize(1);
+  }
+
+  @Test
+  void closingLeavesTheSessionToAWriteUnderWay() {
+    ignored = Command::hasPut;
+    CompletableFuture<Long> write = client.async().put("k", "v");
+    await().until(() -> !cluster.node(1).received.isEmpty());
+
+    client.close();
+
+    assertThat(write).isCompletedExceptionally();
+    assertThat(leases).hasSize(1);
+  }
 }

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -40,6 +41,10 @@ import org.jspecify.annotations.Nullable;
 public final class CallDispatcher implements Endpoint.Owner {
 
   private static final long CLOSE_MILLIS = 1000;
+
+  /// Longest wait for the end of the session. It ends by itself, so it is not worth more.
+  private static final Duration FAREWELL = Duration.ofMillis(250);
+
   private static final long MIN_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int MAX_RETRY_DOUBLINGS = 3;
 
@@ -532,6 +537,9 @@ public final class CallDispatcher implements Endpoint.Owner {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
+    if (!loop.runsHere()) {
+      awaitEndOfSession();
+    }
     FutureTask<List<Endpoint>> done = new FutureTask<>(this::closeAll);
     loop.execute(done);
     if (loop.runsHere()) {
@@ -553,6 +561,30 @@ public final class CallDispatcher implements Endpoint.Owner {
           .log(System.Logger.Level.DEBUG, "closing the client took longer than it should", e);
     }
     loop.close();
+  }
+
+  private void awaitEndOfSession() {
+    CountDownLatch over = new CountDownLatch(1);
+    loop.execute(() -> endSession(over::countDown));
+    try {
+      boolean unused = over.await(FAREWELL.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Spares the cluster a lease that would stay for minutes, if a server can be asked at once.
+  private void endSession(Runnable whenOver) {
+    closed = true;
+    ClientCommand<?> ending = numbers.ending().orElse(null);
+    if (ending == null || routing.pick(ending.kind()).filter(Endpoint::isHealthy).isEmpty()) {
+      whenOver.run();
+      return;
+    }
+    PendingCall<?> call = new PendingCall<>(ending, FAREWELL, loop.nanoTime());
+    var unused = call.result.whenComplete((result, failure) -> whenOver.run());
+    route(call);
+    flushAll();
   }
 
   /// @return the servers whose connections are closing, for another thread to wait for

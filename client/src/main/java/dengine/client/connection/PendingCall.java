@@ -40,7 +40,7 @@ final class PendingCall<T> {
   /// Whether it has had to wait for a session.
   boolean heldBack;
 
-  /// Whether it counts for the limits of the client: all do but the beginning of a session.
+  /// Whether it counts for the limits of the client: all do but those about its session.
   boolean counted;
 
   /// When it may be sent again, by [dengine.client.ClientLoop#nanoTime].

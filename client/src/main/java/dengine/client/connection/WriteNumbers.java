@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -186,6 +187,14 @@ final class WriteNumbers {
     }
     forgetAnswered();
     return Math.min(answered, call.number - 1);
+  }
+
+  /// The command that ends the session; empty if there is none, or a write still has a number.
+  Optional<ClientCommand<List<LeaseStatus>>> ending() {
+    forgetAnswered();
+    return session == 0 || !open.isEmpty()
+        ? Optional.empty()
+        : Optional.of(QueryCommand.of(new LeaseRequest.Revoke(session)));
   }
 
   /// The cluster has forgotten the session of a write, and did not apply the write.
