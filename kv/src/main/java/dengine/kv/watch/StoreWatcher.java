@@ -46,12 +46,28 @@ final class StoreWatcher implements BufferedWatch.Source {
   /// Revision up to which all events were delivered, as long as the watch is unsynced.
   long deliveredUpTo;
 
+  /// Whether it is unsynced because a revision did not fit into its buffer.
+  boolean fellBehind;
+
+  /// When such a watch was last seen to be read, by the clock, and the bytes that waited then.
+  long readAt;
+
+  long unreadBytes;
+
   /// Whether [UnreadEvents] knows of it.
   boolean mayHoldEvents;
 
   /// Whether the watch waits for room in its buffer. Set before an event is offered and reset when
   /// it was taken, so that room which appears in between is not overlooked.
   volatile boolean blocked;
+
+  private final int bufferSize;
+
+  /// Of the last event that it got.
+  private long lastRevision;
+
+  /// For so many more events the buffer may hold one that shares its revision with another.
+  private int afterShared;
 
   private final AtomicBoolean over = new AtomicBoolean();
   private final Owner owner;
@@ -75,7 +91,20 @@ final class StoreWatcher implements BufferedWatch.Source {
     this.deliveredUpTo = from - 1;
     this.permitted = permitted;
     this.owner = owner;
+    this.bufferSize = bufferSize;
     this.watch = new BufferedWatch(from - 1, bufferSize, bufferBytes, carrier, this);
+  }
+
+  /// The buffer has taken an event of this revision.
+  void got(long revision) {
+    afterShared = revision == lastRevision ? bufferSize : Math.max(0, afterShared - 1);
+    lastRevision = revision;
+  }
+
+  /// Whether the buffer may have no room for an event of this revision because several keys changed
+  /// at once. That says nothing about how fast the watch is read.
+  boolean mayBeFullOfOneRevision(long revision) {
+    return revision == lastRevision || afterShared > 0;
   }
 
   /// Ends the watch from the store's side. Any thread.

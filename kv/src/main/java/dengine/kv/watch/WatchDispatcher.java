@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /// Reads the change history and delivers events to the watches.
@@ -19,6 +20,10 @@ import java.util.random.RandomGenerator;
 /// the past, or a moment ago. It reads the history on its own, as fast as its buffer is emptied,
 /// until it has caught up.
 ///
+/// A synced watch whose buffer is full ends. But one revision may change more keys than any buffer
+/// holds, faster than any reader takes them. Then the watch becomes unsynced again, and ends only
+/// if it is not read.
+///
 /// Belongs to the worker that runs it; any thread may read the counters.
 final class WatchDispatcher {
 
@@ -27,6 +32,12 @@ final class WatchDispatcher {
 
   /// For the unread events of all watches.
   private static final int PART_OF_HEAP = 16;
+
+  /// How long a watch that a large revision has left behind may go without being read.
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final String FULL =
+      "its buffer was full (raft.watch.watcher_buffer_size, EngineConfig.withWatch)";
 
   private final ChangeHistory history;
   private final WatchLimits limits;
@@ -184,15 +195,23 @@ final class WatchDispatcher {
         event = plain;
       }
       if (watcher.watch.offer(event)) {
-        countDelivered(watcher);
+        countDelivered(watcher, change);
+      } else if (watcher.mayBeFullOfOneRevision(change.revision())) {
+        unsync(watcher, change);
       } else {
-        endOverflown(
-            watcher,
-            change.revision() - 1,
-            "its buffer was full (raft.watch.watcher_buffer_size, EngineConfig.withWatch)");
+        endOverflown(watcher, change.revision() - 1, FULL);
       }
     }
     found.clear();
+  }
+
+  /// Lets a watch read the history on its own, from this change on.
+  private void unsync(StoreWatcher watcher, RecordedChange next) {
+    remove(watcher);
+    watcher.position = next.sequence();
+    watcher.deliveredUpTo = next.completes();
+    watcher.fellBehind = true;
+    unsynced.add(watcher);
   }
 
   private void findWatchers(RecordedChange change, Bytes key) {
@@ -213,7 +232,8 @@ final class WatchDispatcher {
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
-  private void countDelivered(StoreWatcher to) {
+  private void countDelivered(StoreWatcher to, RecordedChange change) {
+    to.got(change.revision());
     unread.heldBy(to);
     delivered++;
   }
@@ -272,14 +292,44 @@ final class WatchDispatcher {
     boolean taken = watcher.watch.offer(unread.ofThePast(change, watcher.withPrevious));
     if (taken) {
       watcher.blocked = false;
-      countDelivered(watcher);
+      countDelivered(watcher, change);
+    } else if (watcher.fellBehind) {
+      watcher.readAt = clock.nanoTime();
+      watcher.unreadBytes = watcher.watch.waitingBytes();
     }
     return taken;
+  }
+
+  /// Ends the watches that a large revision has left behind, and that are not read.
+  ///
+  /// @return when to look again
+  long endUnread() {
+    long due = Long.MAX_VALUE;
+    for (StoreWatcher watcher : List.copyOf(unsynced)) {
+      if (!watcher.fellBehind || !watcher.blocked) {
+        continue;
+      }
+      long now = clock.nanoTime();
+      if (now - watcher.readAt >= PATIENCE_NANOS) {
+        // The buffer reports room only when half of it is empty, which a slow reader takes longer
+        // for.
+        long waiting = watcher.watch.waitingBytes();
+        if (waiting >= watcher.unreadBytes) {
+          endOverflown(watcher, watcher.deliveredUpTo, FULL);
+          continue;
+        }
+        watcher.readAt = now;
+        watcher.unreadBytes = waiting;
+      }
+      due = Math.min(due, watcher.readAt + PATIENCE_NANOS);
+    }
+    return due;
   }
 
   /// Counts a watch that has caught up as synced.
   private void sync(StoreWatcher watcher) {
     unsynced.remove(watcher);
+    watcher.fellBehind = false;
     if (synced.isEmpty()) {
       nextProgress = progressAfter(clock.nanoTime());
     }

@@ -204,7 +204,7 @@ public final class Watches implements AutoCloseable {
         dispatcher.checkRights();
       }
       more = dispatcher.work();
-      due = dispatcher.deliverProgress();
+      due = Math.min(dispatcher.deliverProgress(), dispatcher.endUnread());
     } while (more || !registrations.isEmpty());
     if (dispatcher.isIdle()) {
       history.whenPublished(null);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;
+import dengine.api.Operation;
+import dengine.api.Transaction;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
@@ -12,6 +14,7 @@ import dengine.kv.Command;
 import dengine.kv.KvStore;
 import dengine.kv.SteppedExecution;
 import dengine.kv.TestBatch;
+import dengine.kv.TransactionCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +22,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class WatchesTest {
 
@@ -97,6 +103,80 @@ final class WatchesTest {
       execution.settle();
     }
     assertThat(watch.poll(Duration.ZERO)).isEmpty();
+  }
+
+  /// Writes so many keys at one revision.
+  private void putTogether(int keys) {
+    List<Operation> puts =
+        IntStream.range(0, keys).mapToObj(i -> Operation.put("/k" + i, "v")).toList();
+    TestBatch batch = new TestBatch(store.revision() + 1);
+    batch.add(new TransactionCommand(Transaction.of(puts)).encode());
+    store.apply(batch);
+  }
+
+  private Watch watchAll(int bufferSize) {
+    WatchOptions options = WatchOptions.DEFAULT.bufferSize(bufferSize);
+    Watch watch = watches.watch(Watched.prefix(SLASH), options).join();
+    execution.settle();
+    return watch;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {9, 10, 11, 100})
+  void aWatchThatIsReadGetsALargeRevisionAndWhatFollows(int keys) {
+    open(WatchLimits.DEFAULT.withProgressInterval(Duration.ZERO));
+    Watch watch = watchAll(10);
+
+    putTogether(keys);
+    put("x");
+    put("y");
+
+    List<String> seen = new ArrayList<>();
+    for (int i = 0; i < keys + 2; i++) {
+      execution.pass(Duration.ofSeconds(4));
+      seen.add(watch.next() instanceof WatchEvent.Put put ? put.key().text() : "the end");
+    }
+    assertThat(seen.subList(0, keys))
+        .isEqualTo(IntStream.range(0, keys).mapToObj(i -> "/k" + i).toList());
+    assertThat(seen.subList(keys, keys + 2)).containsExactly("/k", "/k");
+    execution.pass(Duration.ofMinutes(1));
+    assertThat(watch.poll(Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void aWatchThatIsNotReadEndsInALargeRevision() {
+    open(WatchLimits.DEFAULT);
+    Watch watch = watchAll(10);
+    put("x");
+
+    putTogether(100);
+    execution.pass(Duration.ofSeconds(6));
+
+    assertThat(watches.activity().overflows()).isEqualTo(1);
+    List<WatchEvent> events = new ArrayList<>();
+    watch.iterator().forEachRemaining(events::add);
+    assertThat(events).hasSize(11);
+    WatchEvent.Canceled last = (WatchEvent.Canceled) events.getLast();
+    assertThat(last.reason()).isEqualTo(Reason.BUFFER_OVERFLOW);
+    assertThat(last.revision()).isEqualTo(1);
+  }
+
+  @Test
+  void aLargeRevisionExcusesNoLaterSlowness() {
+    open(WatchLimits.DEFAULT);
+    Watch watch = watchAll(10);
+    putTogether(20);
+    for (int i = 0; i < 20; i++) {
+      execution.settle();
+      assertThat(watch.next()).isInstanceOf(WatchEvent.Put.class);
+    }
+
+    for (int i = 0; i < 11; i++) {
+      put("x");
+    }
+    execution.settle();
+
+    assertThat(watches.activity().overflows()).isEqualTo(1);
   }
 
   @Test
