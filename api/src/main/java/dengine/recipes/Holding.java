@@ -2,6 +2,7 @@ package dengine.recipes;
 
 import dengine.api.Condition;
 import dengine.api.Condition.Comparison;
+import java.util.Optional;
 
 /// What a program holds until it closes it, or loses it: a [DistributedLock], a permit of a
 /// [DistributedSemaphore], or the [Leadership] of a group. Any thread may use and close it.
@@ -29,6 +30,11 @@ public sealed class Holding implements AutoCloseable permits Leadership {
   /// deleted the key. The task gets a thread of its own. It does not run after [#close].
   public void onLost(Runnable task) {
     place.whenLost(task);
+  }
+
+  /// Why this was lost, in words for a person; empty unless [#onLost] is due.
+  public Optional<String> whyLost() {
+    return place.whyLost();
   }
 
   /// True of a transaction as long as this is held. What a program writes to d-engine with this

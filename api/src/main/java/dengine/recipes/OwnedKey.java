@@ -50,6 +50,7 @@ final class OwnedKey {
   // Guarded by `this`.
   private Bytes value;
   private State state = State.OWNED;
+  private @Nullable String whyLost;
   private long validUntil;
   private long renewAt;
   private boolean writing;
@@ -139,6 +140,11 @@ final class OwnedKey {
   /// Whether the key certainly exists, as far as this machine's clock can tell.
   synchronized boolean isOwned() {
     return state == State.OWNED && System.nanoTime() < validUntil;
+  }
+
+  /// Empty unless the key was lost.
+  synchronized Optional<String> whyLost() {
+    return Optional.ofNullable(whyLost);
   }
 
   /// Runs a task on a thread of its own when the key is lost; at once if it is.
@@ -305,6 +311,7 @@ final class OwnedKey {
         return;
       }
       state = State.LOST;
+      whyLost = why;
       tasks = List.copyOf(listeners);
       notifyAll();
     }

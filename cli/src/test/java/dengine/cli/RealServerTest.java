@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
+import dengine.api.KeyRange;
 import dengine.api.Scan;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
@@ -122,6 +123,26 @@ final class RealServerTest {
     assertThat(participants()).isZero();
   }
 
+  /// Otherwise it would run on beside the next holder.
+  @Test
+  void aProgramThatIgnoresTheLossOfItsLockIsKilled() throws Exception {
+    Path begun = folder.resolve("begun");
+    Path finished = folder.resolve("finished");
+    String script = "trap '' TERM; (touch \"$0\"; sleep 20; touch \"$1\"); :";
+    String[] command = {
+      "lock", "--ttl", "2s", "a job", "sh", "-c", script, begun.toString(), finished.toString()
+    };
+    CompletableFuture<Integer> code = CompletableFuture.supplyAsync(() -> shell.run(command));
+    await().until(() -> Files.exists(begun));
+
+    server.engine().client().deleteRange(KeyRange.prefix("/locks/"));
+
+    assertThat(code.get()).isEqualTo(1);
+    assertThat(finished).doesNotExist();
+    assertThat(shell.err)
+        .isEqualTo("dengine: lost the lock \"a job\": somebody removed it, or it has expired\n");
+  }
+
   private int participants() {
     return server.engine().client().scan(Scan.prefix("/locks/")).entries().size();
   }
@@ -177,8 +198,8 @@ final class RealServerTest {
 
   @Test
   void aWatchOfThePastWithPreviousValuesIsRefusedForTheValuesAndNotForTheHistory() {
-    assertThat(shell.run("put", "k", "v", "-o", "value")).isZero();
-    String revision = shell.out.strip();
+    // Not by the command, which ends its session at a revision of its own.
+    String revision = String.valueOf(server.engine().client().put("k", "v"));
 
     assertThat(shell.run("watch", "k", "--from", revision, "--prev")).isEqualTo(3);
 

@@ -71,7 +71,8 @@ public final class ElectCommand implements Callable<Integer> {
     if (said == null) {
       throw new CommandException(ExitCode.USAGE, "VALUE is missing; --observe only looks");
     }
-    HeldProgram held = new HeldProgram(context, "the leadership of \"" + name + '"', program);
+    HeldProgram held =
+        new HeldProgram(context, "the leadership of \"" + name + '"', program, hold.grace());
     return held.run(
         cluster,
         client -> {

@@ -8,6 +8,7 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
 import dengine.recipes.Holding;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -18,7 +19,8 @@ import java.util.function.Function;
 ///
 /// @param what for messages: what is held
 /// @param program with its arguments; empty for none
-record HeldProgram(CommandContext context, String what, List<String> program) {
+/// @param grace from SIGTERM to SIGKILL, if what was held is lost
+record HeldProgram(CommandContext context, String what, List<String> program, Duration grace) {
 
   /// Tells the program its fencing token.
   private static final String TOKEN_VARIABLE = "DENGINE_FENCING_TOKEN";
@@ -58,7 +60,7 @@ record HeldProgram(CommandContext context, String what, List<String> program) {
     held.onLost(lost::countDown);
     try {
       lost.await();
-      return lost();
+      return lost(held);
     } catch (InterruptedException signal) {
       return ExitCode.OK;
     }
@@ -78,14 +80,14 @@ record HeldProgram(CommandContext context, String what, List<String> program) {
     held.onLost(
         () -> {
           lost.set(true);
-          running.terminate();
+          running.endWithin(grace);
         });
     int code = running.awaitEnd();
-    return lost.get() ? lost() : code;
+    return lost.get() ? lost(held) : code;
   }
 
-  private int lost() {
-    context.err().println("dengine: lost " + what + ": the cluster could not be reached in time");
+  private int lost(Holding held) {
+    context.err().println("dengine: lost " + what + ": " + held.whyLost().orElseThrow());
     return ExitCode.NEGATIVE;
   }
 }

@@ -22,6 +22,21 @@ final class HoldOptions {
       description = "How long others wait if this process dies. Default: ${DEFAULT-VALUE}.")
   String ttl = "10s";
 
+  @Option(
+      names = "--kill-after",
+      paramLabel = "TIME",
+      description =
+          "If what it holds is lost, the program gets SIGTERM, and SIGKILL this much later."
+              + " Default: a tenth of --ttl.")
+  @Nullable String killAfter;
+
+  /// By default what remains of the time to live when a holder that is cut off gives up.
+  Duration grace() {
+    return killAfter == null
+        ? timeToLive().dividedBy(10)
+        : TimeWithUnit.parse("--kill-after", killAfter);
+  }
+
   Optional<Duration> longestWait() {
     return Optional.ofNullable(wait)
         .map(time -> time.matches("0+[a-z]*") ? Duration.ZERO : TimeWithUnit.parse("--wait", time));

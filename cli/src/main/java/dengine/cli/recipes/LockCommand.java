@@ -42,7 +42,7 @@ public final class LockCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    HeldProgram held = new HeldProgram(context, "the lock \"" + name + '"', program);
+    HeldProgram held = new HeldProgram(context, "the lock \"" + name + '"', program, hold.grace());
     return held.run(
         cluster,
         client -> {

@@ -1,5 +1,6 @@
 package dengine.cli.recipes;
 
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -22,8 +23,24 @@ final class ProcessTree {
     this.process = process;
   }
 
+  /// Sends SIGTERM to all of them, and SIGKILL to those that are left after a while. Any thread
+  /// that can wait for as long.
+  void endWithin(Duration grace) {
+    terminate();
+    try {
+      Thread.sleep(grace);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    lookForDescendants();
+    // Also what those have started whose parent has ended meanwhile.
+    descendants.addAll(descendants.stream().flatMap(ProcessHandle::descendants).toList());
+    process.destroyForcibly();
+    descendants.forEach(ProcessHandle::destroyForcibly);
+  }
+
   /// Sends SIGTERM to all of them. Any thread.
-  void terminate() {
+  private void terminate() {
     terminated = true;
     lookForDescendants();
     process.destroy();
