@@ -8,6 +8,7 @@ import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.NotLeaderException;
+import dengine.api.PermissionDeniedException;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import java.time.Duration;
@@ -33,9 +34,10 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// It is usually some milliseconds behind, and while the cluster cannot be reached it keeps what it
-/// has. Several keys that a transaction changes do not change at the same instant here. One thread
-/// follows the changes; any thread may read.
+/// It is usually some milliseconds behind, and while the cluster cannot be reached, or its user may
+/// no longer read the keys, it keeps what it has and tries again. Several keys that a transaction
+/// changes do not change at the same instant here. One thread follows the changes; any thread may
+/// read.
 public final class PrefixCache implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(PrefixCache.class.getName());
@@ -143,6 +145,7 @@ public final class PrefixCache implements AutoCloseable {
 
   private void follow() {
     long pause = SHORTEST_PAUSE;
+    boolean warned = false;
     while (!closed) {
       try (Watch current = client.watchPrefix(prefix)) {
         watch = current;
@@ -150,6 +153,7 @@ public final class PrefixCache implements AutoCloseable {
         tell();
         loaded.complete(null);
         pause = SHORTEST_PAUSE;
+        warned = false;
         for (WatchEvent event : current) {
           if (event instanceof WatchEvent.Change change && isNew(change, readAt)) {
             take(change);
@@ -160,8 +164,11 @@ public final class PrefixCache implements AutoCloseable {
         if (closed || isFinal(failure)) {
           return;
         }
+        // A right comes back only if an administrator acts.
+        boolean warns = failure instanceof PermissionDeniedException && !warned;
+        warned |= warns;
         LOG.log(
-            System.Logger.Level.DEBUG,
+            warns ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
             "event=cache-interrupted prefix={0} cause={1}",
             prefix,
             failure);
@@ -181,10 +188,13 @@ public final class PrefixCache implements AutoCloseable {
 
   /// Whether trying again is pointless. Whoever waits for the first read learns why.
   private boolean isFinal(DEngineException failure) {
+    // An embedded engine's own client reads where its node leads; that may come back, as a right
+    // may.
+    boolean forNow =
+        failure instanceof NotLeaderException || failure instanceof PermissionDeniedException;
     boolean never =
         failure instanceof ClosedException || failure instanceof InvalidRequestException;
-    // An embedded engine's own client reads where its node leads; that may come back.
-    if (never || (failure instanceof NotLeaderException && !loaded.isDone())) {
+    if (forNow ? !loaded.isDone() : never) {
       if (!loaded.completeExceptionally(failure)) {
         LOG.log(
             System.Logger.Level.WARNING, "event=cache-ended prefix={0} cause={1}", prefix, failure);

@@ -7,6 +7,8 @@ import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.KeyRange;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.PermissionDeniedException;
+import dengine.api.Watch;
 import dengine.kv.watch.WatchLimits;
 import dengine.recipes.DistributedBarrier;
 import dengine.recipes.DistributedLock;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,6 +110,52 @@ final class RecipeFaultsTest {
         Cluster.await("the second key", () -> cache.get("/s/b").isPresent());
       }
     }
+  }
+
+  @Test
+  void aCacheGoesOnWhenTheRightToReadIsBack() {
+    try (Cluster cluster = Cluster.of(1).start(directory)) {
+      Client real = cluster.engine(cluster.awaitLeader()).client();
+      AtomicInteger begun = new AtomicInteger();
+      Client denied =
+          before(
+              real,
+              "watchPrefix",
+              () -> {
+                if (begun.incrementAndGet() != 2 && begun.get() < 4) {
+                  throw new PermissionDeniedException("may not read /s/");
+                }
+              });
+      assertThatThrownBy(() -> PrefixCache.follow(denied, "/s/"))
+          .isInstanceOf(PermissionDeniedException.class);
+      AtomicReference<Watch> first = new AtomicReference<>();
+
+      try (PrefixCache cache = PrefixCache.follow(noting(denied, first), "/s/")) {
+        first.get().close();
+        real.put("/s/a", "1");
+
+        Cluster.await("the key", () -> cache.get("/s/a").isPresent());
+      }
+    }
+  }
+
+  /// Passes calls on, and notes the first watch.
+  private static Client noting(Client real, AtomicReference<Watch> first) {
+    return (Client)
+        Proxy.newProxyInstance(
+            Client.class.getClassLoader(),
+            new Class<?>[] {Client.class},
+            (_, called, arguments) -> {
+              try {
+                Object answer = called.invoke(real, arguments);
+                if (answer instanceof Watch watch) {
+                  first.compareAndSet(null, watch);
+                }
+                return answer;
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
   }
 
   /// As GrpcClient does: the write is on its way when the interrupted thread gives up waiting.
