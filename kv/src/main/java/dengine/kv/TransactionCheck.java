@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 
 /// Checks a transaction before it is proposed: its sizes, and that it does not contradict itself by
-/// writing a key twice.
+/// writing a key twice. Deletes may overlap each other, as in etcd.
 final class TransactionCheck {
 
   static final String TWICE = " twice, permitted: once";
@@ -119,9 +119,10 @@ final class TransactionCheck {
         }
         case Operation.Delete(Bytes key) -> {
           key(key);
-          if (written.keys.contains(key) || !written.deleted.add(key)) {
+          if (written.keys.contains(key)) {
             throw twice(field, key);
           }
+          written.deleted.add(key);
         }
         case Operation.DeleteRange(KeyRange keys) -> {
           range(keys);

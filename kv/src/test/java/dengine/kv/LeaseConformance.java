@@ -219,6 +219,27 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
 
   /// Every node builds the answer in memory.
   @Test
+  void aKeyThatATransactionDeletesSeveralTimesGoesOnce() {
+    remember(store);
+    grant(store, 7, 1000);
+    apply(leased(A, 7));
+    apply(new Command.Put(B, ONE));
+    RangeQuery past = ALL.at(store.revision());
+    var before = store.query(ALL).entries();
+    Operation delete = Operation.delete(A);
+    Transaction all = Transaction.of(delete, delete, Operation.delete(KeyRange.all()), delete);
+
+    Object result = applyTo(store, new TransactionCommand(all).encode());
+
+    assertThat(result)
+        .isInstanceOfSatisfying(
+            TransactionResult.class, done -> assertThat(done.removed()).containsExactly(1L));
+    assertThat(store.query(ALL).count()).isZero();
+    assertThat(store.query(past).entries()).isEqualTo(before);
+    assertThat(store.lease(7).orElseThrow().keys()).isEmpty();
+  }
+
+  @Test
   void theQueriesOfATransactionShareOneBound() {
     Bytes large = Bytes.wrap(new byte[1 << 20]);
     for (int i = 0; i < 20; i++) {

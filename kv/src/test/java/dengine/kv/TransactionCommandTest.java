@@ -172,6 +172,22 @@ final class TransactionCommandTest {
     }
   }
 
+  @Test
+  void deletesMayOverlap() {
+    Operation delete = Operation.delete("a");
+    List<Operation> deletes =
+        List.of(
+            delete, Operation.delete(KeyRange.all()), new Operation.Nested(Transaction.of(delete)));
+
+    for (Operation first : deletes) {
+      for (Operation second : deletes) {
+        Limits.DEFAULT.check(Transaction.of(first, second));
+        assertInvalid(
+            Limits.DEFAULT, Transaction.of(first, second, Operation.put("a", "1")), "a twice");
+      }
+    }
+  }
+
   private static Transaction twice(int number, Operation operation) {
     Operation each =
         new Operation.Nested(
