@@ -20,7 +20,7 @@ import org.awaitility.core.ConditionFactory;
 public final class CoordinationWorkload implements AutoCloseable {
 
   /// The keys that all nodes must agree on in the end.
-  public static final String PREFIX = TransactionWorkload.ITEMS;
+  public static final String PREFIX = RandomTransactions.ITEMS;
 
   /// Servers that were killed last have yet to start, on a machine that may be busy.
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -51,6 +51,7 @@ public final class CoordinationWorkload implements AutoCloseable {
   public void start() {
     patiently("the first transaction")
         .until(() -> cluster.ask(client -> client.commit(Transaction.of())).succeeded());
+    patiently("a lease").untilAsserted(transactions::begin);
     repeat(Subject.WATCHES, _ -> transactions.watch(() -> running));
     for (int i = 0; i < CLIENTS_OF_EACH; i++) {
       repeat(Subject.TRANSACTIONS, transactions::step);

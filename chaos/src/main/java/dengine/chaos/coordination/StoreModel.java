@@ -8,77 +8,143 @@ import dengine.api.KeyValue;
 import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
+import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.api.WatchEvent;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// What transactions and queries mean, in the simplest way and without the store's code. It knows
-/// what [TransactionWorkload] asks, and no more. For one thread.
+/// what [RandomTransactions] asks, and no more: nothing expires. For one thread.
 final class StoreModel {
 
   /// The keys after each revision.
-  private final NavigableMap<Long, NavigableMap<Bytes, KeyValue>> states =
+  private final NavigableMap<Long, NavigableMap<Bytes, Entry>> states =
       new TreeMap<>(Map.of(0L, new TreeMap<>()));
 
   private final NavigableMap<Long, List<WatchEvent.Change>> changes = new TreeMap<>();
+  private final long lease;
+
+  /// @param lease the only one that keys have
+  StoreModel(long lease) {
+    this.lease = lease;
+  }
 
   /// Applies the transaction that follows all earlier ones.
   TransactionResult apply(Transaction transaction, long revision) {
-    boolean succeeded = transaction.conditions().stream().allMatch(one -> holds(one, revision));
-    NavigableMap<Bytes, KeyValue> state = new TreeMap<>(states.lastEntry().getValue());
-    List<WatchEvent.Change> events = new ArrayList<>();
-    states.put(revision, state);
-    changes.put(revision, events);
-    List<RangeResult> ranges = new ArrayList<>();
-    List<Long> removed = new ArrayList<>();
-    for (Operation operation : succeeded ? transaction.operations() : transaction.alternatives()) {
-      if (operation instanceof Operation.Put(Bytes key, Bytes value, _)) {
-        KeyValue old = state.getOrDefault(key, new KeyValue(key, value, revision, 0, 0));
-        state.put(key, new KeyValue(key, value, old.createRevision(), revision, old.version() + 1));
-        events.add(new WatchEvent.Put(revision, key, value, Optional.empty()));
-      } else if (operation instanceof Operation.DeleteRange(KeyRange keys)) {
-        List<KeyValue> gone = find(keys, revision);
-        for (KeyValue each : gone) {
-          state.remove(each.key());
-          events.add(new WatchEvent.Delete(revision, each.key(), Optional.empty(), false));
-        }
-        removed.add((long) gone.size());
-      } else {
-        ranges.add(query(((Operation.Query) operation).query(), revision));
-      }
-    }
-    return new TransactionResult(succeeded, revision, List.of(), ranges, removed, List.of());
+    states.put(revision, new TreeMap<>(states.lastEntry().getValue()));
+    changes.put(revision, new ArrayList<>());
+    return run(transaction, revision);
   }
 
-  /// Each condition is that no key of a range was written since some revision.
+  private TransactionResult run(Transaction transaction, long revision) {
+    // Those of a nested transaction too are about the state before the outermost one.
+    boolean succeeded = transaction.conditions().stream().allMatch(one -> holds(one, revision - 1));
+    List<Optional<KeyValue>> found = new ArrayList<>();
+    List<RangeResult> ranges = new ArrayList<>();
+    List<Long> removed = new ArrayList<>();
+    List<TransactionResult> nested = new ArrayList<>();
+    for (Operation operation : succeeded ? transaction.operations() : transaction.alternatives()) {
+      Optional<Entry> now = Optional.ofNullable(at(revision).get(operation.key()));
+      switch (operation) {
+        case Operation.Put put -> put(put.key(), put.value(), put.ttl(), revision);
+        case Operation.Touch touch ->
+            now.ifPresent(old -> put(old.key(), old.value(), touch.ttl(), revision));
+        case Operation.Delete _ -> now.ifPresent(old -> delete(old.key(), revision));
+        case Operation.DeleteRange(KeyRange keys) -> {
+          List<Entry> gone = find(keys, revision);
+          gone.forEach(each -> delete(each.key(), revision));
+          removed.add((long) gone.size());
+        }
+        case Operation.Get _ -> found.add(now.map(Entry::keyValue));
+        case Operation.Query(RangeQuery query) -> ranges.add(query(query, revision));
+        case Operation.Nested(Transaction inner) -> nested.add(run(inner, revision));
+      }
+    }
+    return new TransactionResult(succeeded, revision, found, ranges, removed, nested);
+  }
+
+  private void put(Bytes key, Bytes value, Optional<Duration> ttl, long revision) {
+    Entry old = at(revision).get(key);
+    long created = old == null ? revision : old.keyValue().createRevision();
+    long version = old == null ? 1 : old.keyValue().version() + 1;
+    KeyValue record = new KeyValue(key, value, created, revision, version);
+    boolean leased = ttl.equals(Optional.of(TimeToLive.of(lease)));
+    at(revision).put(key, new Entry(record, leased ? lease : 0));
+    changes.lastEntry().getValue().add(new WatchEvent.Put(revision, key, value, Optional.empty()));
+  }
+
+  private void delete(Bytes key, long revision) {
+    at(revision).remove(key);
+    changes
+        .lastEntry()
+        .getValue()
+        .add(new WatchEvent.Delete(revision, key, Optional.empty(), false));
+  }
+
   private boolean holds(Condition condition, long revision) {
-    Condition.OfRange range = (Condition.OfRange) condition;
-    long since = ((Condition.OfCounter) range.each()).number();
-    return find(range.keys(), revision).stream().allMatch(one -> one.modRevision() < since);
+    if (!(condition instanceof Condition.OfRange(KeyRange keys, Condition each))) {
+      return holdsOf(at(revision).get(condition.key()), condition);
+    }
+    List<Entry> all = find(keys, revision);
+    return all.isEmpty() ? holdsOf(null, each) : all.stream().allMatch(one -> holdsOf(one, each));
+  }
+
+  private static boolean holdsOf(@Nullable Entry entry, Condition condition) {
+    if (condition instanceof Condition.OfValue(_, Condition.Comparison comparison, Bytes value)) {
+      return entry != null
+          && is(
+              comparison, Arrays.compareUnsigned(entry.value().unsafeArray(), value.unsafeArray()));
+    }
+    Condition.OfCounter of = (Condition.OfCounter) condition;
+    long number = entry == null ? 0 : counter(entry, of.counter());
+    return is(of.comparison(), Long.compare(number, of.number()));
+  }
+
+  /// A number that the store keeps of a key.
+  static long counter(Entry entry, Condition.Counter counter) {
+    return switch (counter) {
+      case VERSION -> entry.keyValue().version();
+      case CREATE_REVISION -> entry.keyValue().createRevision();
+      case MOD_REVISION -> entry.keyValue().modRevision();
+      case LEASE -> entry.lease();
+    };
+  }
+
+  /// Not by [Condition.Comparison#accepts], which the store uses.
+  private static boolean is(Condition.Comparison comparison, int order) {
+    return switch (comparison) {
+      case EQUAL -> order == 0;
+      case NOT_EQUAL -> order != 0;
+      case GREATER -> order > 0;
+      case LESS -> order < 0;
+    };
   }
 
   /// The answer to a query in the order of keys, with a limit.
+  ///
+  /// @param revision the present one
   RangeResult query(RangeQuery query, long revision) {
-    List<KeyValue> all = find(query.keys(), revision);
-    List<KeyValue> ordered = query.descending() ? all.reversed() : all;
-    List<Entry> entries =
-        ordered.stream().limit(query.limit()).map(one -> new Entry(one, 0)).toList();
+    List<Entry> all = find(query.keys(), query.revision() == 0 ? revision : query.revision());
+    List<Entry> ordered = query.descending() ? all.reversed() : all;
+    List<Entry> entries = ordered.stream().limit(query.limit()).toList();
     return new RangeResult(revision, entries, all.size(), entries.size() < all.size());
   }
 
-  private List<KeyValue> find(KeyRange keys, long revision) {
-    return List.copyOf(
-        states
-            .floorEntry(revision)
-            .getValue()
-            .subMap(keys.from(), keys.to().orElseThrow())
-            .values());
+  private List<Entry> find(KeyRange keys, long revision) {
+    return List.copyOf(at(revision).subMap(keys.from(), keys.to().orElseThrow()).values());
+  }
+
+  private NavigableMap<Bytes, Entry> at(long revision) {
+    return states.floorEntry(revision).getValue();
   }
 
   /// What a watch of these keys delivers after one revision, and up to another.

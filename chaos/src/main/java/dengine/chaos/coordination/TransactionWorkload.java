@@ -1,9 +1,14 @@
 package dengine.chaos.coordination;
 
+import static dengine.chaos.coordination.RandomTransactions.ITEMS;
+import static dengine.chaos.coordination.RandomTransactions.KEYS;
+import static dengine.chaos.coordination.RandomTransactions.key;
+
 import dengine.api.Bytes;
-import dengine.api.Condition;
+import dengine.api.CompactedException;
 import dengine.api.DEngineException;
 import dengine.api.Entry;
+import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Operation;
@@ -31,18 +36,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// Random transactions, queries and watches of ranges over a few keys, judged by a [StoreModel].
+/// [RandomTransactions], queries of the present and the past, and a watch of a range, judged by a
+/// [StoreModel].
 ///
 /// Each transaction also writes a receipt, a key of its own. So in the end the store says which
 /// took place, when and how often, those without an answer too, and no order has to be searched.
 /// For any number of threads.
 final class TransactionWorkload {
 
-  static final String ITEMS = "/items/";
-
   private static final String RECEIPTS = "/receipts/";
-  private static final int KEYS = 8;
   private static final KeyRange WATCHED = KeyRange.of(key(1), key(KEYS - 1));
+
+  /// Longer than any run.
+  private static final Duration LEASE_TIME = Duration.ofDays(365);
 
   /// All are kept in memory, and their receipts are read in one answer.
   private static final int MOST_TRANSACTIONS = 100_000;
@@ -51,7 +57,11 @@ final class TransactionWorkload {
   /// @param outcome its result, or its exception
   private record Attempt(Transaction transaction, long floor, Object outcome) {}
 
-  private record Read(RangeQuery query, RangeResult result) {}
+  private record Read(RangeQuery query, RangeResult result) {
+    Subject subject() {
+      return query.revision() == 0 ? Subject.QUERIES : Subject.PAST;
+    }
+  }
 
   /// What a watch delivered after one revision, and up to another.
   private record Stretch(long after, long upTo, List<WatchEvent.Change> changes) {}
@@ -64,6 +74,7 @@ final class TransactionWorkload {
   private final Map<Bytes, Attempt> attempts = new ConcurrentHashMap<>();
   private final Queue<Read> reads = new ConcurrentLinkedQueue<>();
   private final Queue<Stretch> stretches = new ConcurrentLinkedQueue<>();
+  private volatile long lease;
 
   TransactionWorkload(TestClient.Delegating cluster, Findings findings, Anomaly anomaly) {
     this.cluster = cluster;
@@ -71,55 +82,39 @@ final class TransactionWorkload {
     this.anomaly = anomaly;
   }
 
-  private static String key(int number) {
-    return ITEMS + number;
+  /// Begins the lease that some keys get. Before any step.
+  void begin() {
+    lease = cluster.ask(client -> client.leases().grant(LEASE_TIME)).id();
   }
 
-  private static RangeQuery anyQuery(SplittableRandom random) {
-    int from = random.nextInt(KEYS);
-    KeyRange keys = KeyRange.of(key(from), key(random.nextInt(from, KEYS) + 1));
-    RangeQuery query = RangeQuery.of(keys).limit(1 + random.nextInt(KEYS));
-    return random.nextBoolean() ? query : query.reversed();
-  }
-
-  private static List<Operation> anyOperations(SplittableRandom random, String value) {
-    int first = random.nextInt(KEYS - 2);
-    Operation put = Operation.put(key(first), value);
-    return switch (random.nextInt(8)) {
-      case 0 -> List.of(put, Operation.delete(KeyRange.of(key(first + 1), key(first + 3))));
-      case 1 -> List.of(put, Operation.query(anyQuery(random)));
-      default -> List.of(put, Operation.put(key(first + 2), value));
-    };
-  }
-
-  /// Reads a range, and writes something that depends on whether it has changed since.
+  /// Reads a range, writes something that depends on what it has read, and reads the past.
   void step(SplittableRandom random) {
     if (numbers.get() >= MOST_TRANSACTIONS) {
       return;
     }
-    RangeQuery query = anyQuery(random);
-    // Now and then too early, so that conditions fail also where nobody is quicker.
-    long since = Math.max(1, read(query) + 1 - random.nextInt(2) * random.nextLong(1000));
-    Condition unchanged =
-        Condition.modRevision(query.keys().from(), Condition.Comparison.LESS, since);
+    List<Entry> seen = read(RandomTransactions.query(random)).entries();
     int number = numbers.incrementAndGet();
     commit(
         Bytes.of(RECEIPTS + number),
-        new Transaction(
-            List.of(Condition.all(query.keys(), unchanged)),
-            anyOperations(random, "then " + number),
-            anyOperations(random, "else " + number)));
+        new RandomTransactions(random, seen, lease).transaction(String.valueOf(number)));
+    long past = newest.get() - 1 - random.nextLong(1L << random.nextInt(12));
+    try {
+      read(RandomTransactions.query(random).at(Math.max(1, past)));
+    } catch (CompactedException forgotten) {
+      // The node keeps no history, or has been restarted since.
+    }
   }
 
-  private long read(RangeQuery query) {
+  private RangeResult read(RangeQuery query) {
     long floor = newest.get();
     RangeResult result = cluster.ask(client -> client.query(query));
+    Read read = new Read(query, result);
     findings.require(
-        Subject.QUERIES, result.revision() >= floor, () -> result + " after revision " + floor);
+        read.subject(), result.revision() >= floor, () -> result + " after revision " + floor);
     newest.accumulateAndGet(result.revision(), Math::max);
-    reads.add(new Read(query, result));
-    findings.count(Subject.QUERIES);
-    return result.revision();
+    reads.add(read);
+    findings.count(read.subject());
+    return result;
   }
 
   private void commit(Bytes receipt, Transaction transaction) {
@@ -155,7 +150,7 @@ final class TransactionWorkload {
 
   /// Follows a range until the watch ends, or the run.
   void watch(BooleanSupplier running) {
-    long after = read(RangeQuery.of(WATCHED).limit(KEYS));
+    long after = read(RangeQuery.of(WATCHED).limit(KEYS)).revision();
     WatchOptions options = WatchOptions.DEFAULT.from(after + 1);
     List<WatchEvent.Change> open = new ArrayList<>();
     try (Watch watch = cluster.ask(client -> client.watchRange(WATCHED, options))) {
@@ -191,15 +186,19 @@ final class TransactionWorkload {
 
   /// Judges all answers, when no step is under way any more.
   void judge(List<KeyValue> receipts) {
-    StoreModel model = new StoreModel();
+    StoreModel model = new StoreModel(lease);
     receipts.forEach(receipt -> replay(receipt, model));
     for (Attempt left : attempts.values()) {
       findings.require(
           Subject.TRANSACTIONS, left.outcome instanceof DEngineException, () -> "lost: " + left);
+      findings.require(
+          Subject.TRANSACTIONS,
+          !(left.outcome instanceof InvalidRequestException),
+          () -> "refused although it is valid: " + left);
     }
     for (Read read : reads) {
       RangeResult due = model.query(read.query, read.result.revision());
-      findings.require(Subject.QUERIES, due.equals(read.result), () -> read + " instead of " + due);
+      findings.require(read.subject(), due.equals(read.result), () -> read + " instead of " + due);
     }
     for (Stretch seen : stretches) {
       List<WatchEvent.Change> due = model.changes(WATCHED, seen.after, seen.upTo);

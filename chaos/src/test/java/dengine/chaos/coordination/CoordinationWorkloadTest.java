@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.chaos.cluster.MemoryCluster;
 import dengine.chaos.workload.Anomaly;
+import dengine.kv.VersionHistory;
 import dengine.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,6 +26,7 @@ class CoordinationWorkloadTest {
   @CsvSource({
     "DOUBLE_TRANSACTION, TRANSACTIONS",
     "TORN_TRANSACTION, QUERIES",
+    "TORN_TRANSACTION, PAST",
     "TORN_EVENTS, WATCHES",
     "EARLY_LEASE_END, LEASES",
     "DOUBLE_LOCK, LOCKS"
@@ -45,7 +47,10 @@ class CoordinationWorkloadTest {
   }
 
   private List<String> run(Anomaly anomaly, int seed) throws InterruptedException {
-    Cluster engine = Cluster.of(1).start(directory.resolve("seed-" + seed));
+    Cluster engine =
+        Cluster.of(1)
+            .config(config -> config.withHistory(VersionHistory.Bounds.DEFAULT))
+            .start(directory.resolve("seed-" + seed));
     try (MemoryCluster cluster = new MemoryCluster(engine, Cluster.PATIENCE);
         var workload = new CoordinationWorkload(cluster.connectForCoordination(), anomaly, seed)) {
       workload.start();
