@@ -1,0 +1,111 @@
+package dengine.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dengine.api.Bytes;
+import dengine.engine.spi.Capacity;
+import dengine.engine.spi.StorageException;
+import dengine.kv.Command;
+import dengine.kv.TestBatch;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A store whose disk is full, and the quota that keeps it from getting there.
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class FullDiskTest {
+
+  /// Linux answers each write to this device with ENOSPC. Unlike a mount, it takes no privileges.
+  private static final Path NO_ROOM = Path.of("/dev/full");
+
+  private static final Bytes LARGE = Bytes.of(new byte[1 << 20]);
+  private static final Bytes FILLS_A_BUFFER = Bytes.of(new byte[(int) RocksOptions.LEAST_BUFFER]);
+
+  @TempDir Path directory;
+
+  @Test
+  void aWriteThatWaitsForAFileLearnsThatTheDiskIsFullAndWithRoomTheStoreOpensAgain()
+      throws IOException {
+    assumeTrue(Files.isWritable(NO_ROOM), "needs Linux");
+    try (RocksStore store = open()) {
+      TestBatch.apply(store, new Command.Put(Bytes.of("earlier"), Bytes.of("kept")));
+    }
+    RocksStore store = open();
+    List<Path> links = leaveNoRoomForTables();
+    // Compressing this takes so long that all buffers are full before its file fails.
+    store.apply(TestBatch.after(store, puts(48, LARGE)));
+
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 100; i++) {
+                store.apply(TestBatch.after(store, puts(2, FILLS_A_BUFFER)));
+              }
+            })
+        .isInstanceOf(StorageException.DiskFull.class)
+        .hasMessageContaining(directory.toString());
+
+    store.close();
+    for (Path link : links) {
+      Files.deleteIfExists(link);
+    }
+    try (RocksStore again = open()) {
+      assertThat(again.revision()).as("the log has the rest").isEqualTo(1);
+      again.apply(TestBatch.after(again, puts(2, FILLS_A_BUFFER)));
+      assertThat(again.revision()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void byDefaultAStoreMayGrowUntilATenthOfItsDiskIsLeft() throws IOException {
+    FileStore disk = Files.getFileStore(directory);
+    long stored = 2 * disk.getTotalSpace(); // compressed
+
+    Capacity capacity = new DiskQuota(directory, 0).capacity(() -> stored);
+
+    assertThat(capacity.usedBytes()).isEqualTo(stored);
+    assertThat(capacity.limitBytes() - stored)
+        .as("other programs write to this disk too")
+        .isCloseTo(
+            disk.getUsableSpace() - disk.getTotalSpace() / 10, within(disk.getTotalSpace() / 25));
+  }
+
+  @Test
+  void aStoreWithoutAConfiguredLimitHasThatOfItsDisk() throws IOException {
+    try (RocksStore store = open()) {
+      assertThat(store.capacity().limitBytes())
+          .isLessThan(Files.getFileStore(directory).getTotalSpace());
+    }
+  }
+
+  private RocksStore open() {
+    return RocksStore.open(RecoveryTest.options(directory));
+  }
+
+  /// RocksDB numbers its files, and follows a link that has the name of a new one.
+  private List<Path> leaveNoRoomForTables() throws IOException {
+    List<Path> links = new ArrayList<>();
+    for (int number = 1; number < 100; number++) {
+      Path table = directory.resolve("state-1").resolve("%06d.sst".formatted(number));
+      if (Files.notExists(table)) {
+        links.add(Files.createSymbolicLink(table, NO_ROOM));
+      }
+    }
+    return links;
+  }
+
+  private static Command[] puts(int count, Bytes value) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> new Command.Put(Bytes.of("key" + i), value))
+        .toArray(Command[]::new);
+  }
+}
