@@ -2,6 +2,7 @@ package dengine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterMember;
@@ -17,6 +18,8 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -24,6 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class StandaloneEngineTest {
 
@@ -62,9 +67,12 @@ final class StandaloneEngineTest {
     }
   }
 
-  @Test
-  void nodesJoinAServerThroughAnyMemberAndGetVotes() throws Exception {
-    try (StandaloneEngine first = StandaloneEngine.start(config("127.0.0.1:0"))) {
+  @ParameterizedTest
+  @ValueSource(strings = {"127.0.0.1", "[::1]"})
+  void nodesJoinAServerThroughAnyMemberAndGetVotes(String host) throws Exception {
+    assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName(host)) != null, host);
+    String listen = host + ":0";
+    try (StandaloneEngine first = StandaloneEngine.start(config(listen))) {
       first.engine().waitReady(LONG);
       first.engine().client().put("greeting", "hello");
       CompletableFuture<ClusterMembership> three = new CompletableFuture<>();
@@ -79,8 +87,8 @@ final class StandaloneEngineTest {
                     }
                   });
 
-      try (StandaloneEngine second = StandaloneEngine.start(joining(2, first.address()));
-          StandaloneEngine third = StandaloneEngine.start(joining(3, second.address()))) {
+      try (StandaloneEngine second = StandaloneEngine.start(joining(2, listen, first.address()));
+          StandaloneEngine third = StandaloneEngine.start(joining(3, listen, second.address()))) {
         ClusterMembership members = three.get(LONG.toSeconds(), TimeUnit.SECONDS);
         third.engine().waitReady(LONG);
 
@@ -99,10 +107,10 @@ final class StandaloneEngineTest {
     return member.standing() == ClusterMember.Standing.VOTER;
   }
 
-  private ServerConfig joining(int id, String seed) {
+  private ServerConfig joining(int id, String listen, String seed) {
     return ServerConfig.builder()
         .set("cluster.node_id", Integer.toString(id))
-        .set("cluster.listen_address", "127.0.0.1:0")
+        .set("cluster.listen_address", listen)
         .set("cluster.join", seed)
         .set("cluster.db_root_dir", folder.resolve("node-" + id).toString())
         .build();
