@@ -1,6 +1,7 @@
 package dengine.grpc.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dengine.grpc.call.ServiceOptions;
@@ -18,6 +19,8 @@ import dengine.proto.common.NodeStatus;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
+import io.grpc.CallOptions;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -27,6 +30,8 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +40,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class OperatorServicesTest {
@@ -133,26 +140,33 @@ final class OperatorServicesTest {
     assertThat(health.check(about(operators)).getStatus()).isEqualTo(ServingStatus.NOT_SERVING);
   }
 
-  @Test
-  void reflectionNamesTheServices() throws Exception {
+  /// Tools ask in either version. The messages of both are the same on the wire.
+  @ParameterizedTest
+  @ValueSource(strings = {"v1", "v1alpha"})
+  void reflectionNamesTheServices(String version) throws Exception {
+    var method =
+        ServerReflectionGrpc.getServerReflectionInfoMethod().toBuilder()
+            .setFullMethodName(
+                "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo")
+            .build();
     CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
     StreamObserver<ServerReflectionRequest> ask =
-        ServerReflectionGrpc.newStub(node.channel)
-            .serverReflectionInfo(
-                new StreamObserver<>() {
-                  @Override
-                  public void onNext(ServerReflectionResponse response) {
-                    answer.complete(response);
-                  }
+        ClientCalls.asyncBidiStreamingCall(
+            node.channel.newCall(method, CallOptions.DEFAULT),
+            new StreamObserver<>() {
+              @Override
+              public void onNext(ServerReflectionResponse response) {
+                answer.complete(response);
+              }
 
-                  @Override
-                  public void onError(Throwable failure) {
-                    answer.completeExceptionally(failure);
-                  }
+              @Override
+              public void onError(Throwable failure) {
+                answer.completeExceptionally(failure);
+              }
 
-                  @Override
-                  public void onCompleted() {}
-                });
+              @Override
+              public void onCompleted() {}
+            });
     ask.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
 
     assertThat(answer.get(10, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
@@ -164,6 +178,22 @@ final class OperatorServicesTest {
             "dengine.v1.Admin",
             "grpc.health.v1.Health");
     ask.onCompleted();
+  }
+
+  @Test
+  void largeMetadataAreTakenAndTooLargeOnesAreRefusedWithTheLimit() {
+    MetadataRequest request = MetadataRequest.getDefaultInstance();
+
+    assertThat(withMetadata(20_000).getClusterMetadata(request).getNodesCount()).isEqualTo(3);
+    assertThatThrownBy(() -> withMetadata(100_000).getClusterMetadata(request))
+        .hasMessageMatching(
+            "RESOURCE_EXHAUSTED: request metadata bytes = 100\\d{3}, permitted: 0 to 32768");
+  }
+
+  private ClusterManagementServiceBlockingStub withMetadata(int bytes) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("baggage", Metadata.ASCII_STRING_MARSHALLER), "b".repeat(bytes));
+    return cluster.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   private static Status.Code code(ThrowingCallable call) {
