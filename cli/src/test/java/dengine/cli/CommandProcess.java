@@ -45,6 +45,12 @@ public final class CommandProcess implements AutoCloseable {
   ///
   /// @param scratch the folder for temporary files and the user's state
   public static CommandProcess start(Path scratch, String... arguments) throws IOException {
+    return start(scratch, List.of(), arguments);
+  }
+
+  /// Starts a command with further options for its virtual machine.
+  static CommandProcess start(Path scratch, List<String> options, String... arguments)
+      throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -56,8 +62,9 @@ public final class CommandProcess implements AutoCloseable {
                 "-Xmx256m",
                 "-Djava.io.tmpdir=" + scratch,
                 "-cp",
-                System.getProperty("java.class.path"),
-                "dengine.cli.Main"));
+                System.getProperty("java.class.path")));
+    command.addAll(options);
+    command.add("dengine.cli.Main");
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("XDG_STATE_HOME", scratch.toString());
