@@ -3,13 +3,18 @@ package dengine.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.KeyRange;
+import dengine.api.KeyValue;
+import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.api.Watch;
+import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.cli.context.GrpcConnector;
+import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
@@ -29,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The commands against a server over the network.
 final class RealServerTest {
@@ -70,6 +77,48 @@ final class RealServerTest {
     assertThat(shell.run("get", "user/1", "-p", "eventual")).isEqualTo(1);
     assertThat(shell.run("scan", "user/", "-o", "value", "--keys")).isZero();
     assertThat(shell.out).isEqualTo("user/2\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void readsOfAtLeastARevisionWaitUntilTheServerHasIt(boolean unary) {
+    GrpcClient.Builder builder = GrpcClient.builder(server.address()).deadline(LONG);
+    try (GrpcClient client = (unary ? builder.unary() : builder).connect()) {
+      Bytes key = Bytes.of("stock");
+      long next = client.put(key, Bytes.of("old")) + 1;
+      AsyncClient later = client.atLeast(next).async();
+      var one = later.get(key, ReadPolicy.EVENTUAL);
+      var many = later.getMany(List.of(key), ReadPolicy.EVENTUAL);
+      var page = later.scan(Scan.prefix(key).policy(ReadPolicy.EVENTUAL));
+      assertThat(client.get(key, ReadPolicy.EVENTUAL)).as("others do not wait").isPresent();
+
+      client.put(key, Bytes.of("new"));
+
+      assertThat(one.join().map(KeyValue::text)).contains("new");
+      assertThat(many.join().revision()).isGreaterThanOrEqualTo(next);
+      assertThat(page.join().entries()).extracting(KeyValue::text).containsExactly("new");
+    }
+  }
+
+  @Test
+  void aWatchThatARemoteApplicationLostEndsOnTheServerUnlessItHasAListener() {
+    try (GrpcClient client = GrpcClient.builder(server.address()).deadline(LONG).connect()) {
+      CompletableFuture<WatchEvent> heard = new CompletableFuture<>();
+      client.watch("heard").listen(heard::complete);
+      client.watch("lost").revision();
+
+      await()
+          .atMost(LONG)
+          .pollInterval(Duration.ofMillis(300))
+          .until(
+              () -> {
+                System.gc();
+                return server.engine().watchActivity().watchers() == 1;
+              });
+
+      client.put("heard", "still");
+      assertThat(heard).succeedsWithin(LONG).isInstanceOf(WatchEvent.Change.class);
+    }
   }
 
   @Test

@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;
@@ -15,6 +16,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
+import dengine.api.spi.WatchHandles;
 import dengine.kv.watch.WatchLimits;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -292,7 +295,7 @@ final class WatchTest {
   void noMoreWatchesThanConfiguredAndAClosedOneMakesRoom() {
     try (EmbeddedEngine engine = start(WatchLimits.DEFAULT.withMaxWatchers(2))) {
       Watch first = engine.client().watch(A);
-      var _ = engine.client().watchPrefix("/b/");
+      Watch second = engine.client().watchPrefix("/b/");
       assertThatThrownBy(() -> engine.client().watch(B))
           .isInstanceOf(RateLimitedException.class)
           .hasMessageContaining("max_watcher_count = 2");
@@ -302,6 +305,35 @@ final class WatchTest {
       assertThat(engine.client().watch(B)).isNotNull();
       assertThatThrownBy(first::next).isInstanceOf(ClosedException.class);
       assertThat(engine.watchActivity().watchers()).isEqualTo(2);
+      second.close();
+    }
+  }
+
+  @Test
+  void aWatchThatTheApplicationLostMakesRoomAndIsLoggedUnlessItHasAListener() throws Exception {
+    Logger log = Logger.getLogger(WatchHandles.class.getName());
+    BlockingQueue<String> lines = new LinkedBlockingQueue<>();
+    BlockingQueue<WatchEvent> heard = new LinkedBlockingQueue<>();
+    log.setFilter(line -> !lines.add(line.getLevel() + " " + line.getMessage()));
+    try (EmbeddedEngine engine = start(WatchLimits.DEFAULT.withMaxWatchers(2))) {
+      engine.client().watch(A).listen(heard::add);
+      engine.client().watch(B).revision();
+
+      await()
+          .atMost(SOON)
+          .ignoreException(RateLimitedException.class)
+          .untilAsserted(
+              () -> {
+                System.gc();
+                engine.client().watch(B).close();
+              });
+
+      assertThat(lines).anyMatch(line -> line.startsWith("WARNING event=not-closed"));
+      engine.client().put(A, ONE);
+      assertThat(heard.poll(SOON.toSeconds(), TimeUnit.SECONDS))
+          .isInstanceOf(WatchEvent.Change.class);
+    } finally {
+      log.setFilter(null);
     }
   }
 
