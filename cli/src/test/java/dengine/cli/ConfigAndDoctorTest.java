@@ -3,6 +3,7 @@ package dengine.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.cli.context.NodeReport;
+import dengine.client.connection.ServerAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -12,6 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConfigAndDoctorTest {
 
@@ -36,6 +39,29 @@ final class ConfigAndDoctorTest {
         .containsPattern("raft.election.election_timeout_min +\"400ms\" +default\n");
     shell.run("config", "-o", "json");
     assertThat(shell.out).contains("{\"key\":\"cluster.node_id\",\"value\":\"3\",\"from\":\"");
+  }
+
+  @Test
+  void aSettingMayBeTypedAsInAFile() {
+    assertThat(shell.run("config", "--set", "cluster.join_timeout = 2m15s")).as(shell.err).isZero();
+
+    assertThat(shell.out).containsPattern("cluster.join_timeout +\"135s\" +--set\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {", ", ";", " ; ", " ", "\n"})
+  void addressesMayBeSeparatedInAnyUsualWay(String between) {
+    String seeds = "a.test:1" + between + "b.test:2";
+    String members = "1=a.test:1" + between + "2=b.test:2";
+
+    assertThat(shell.run("config", "--set", "cluster.join=" + seeds)).as(shell.err).isZero();
+    assertThat(shell.out).contains("[\"a.test:1\", \"b.test:2\"]");
+    assertThat(shell.run("config", "--initial-cluster", members)).as(shell.err).isZero();
+    assertThat(shell.out)
+        .contains("id = 1, address = \"a.test:1\"", "id = 2, address = \"b.test:2\"");
+    assertThat(shell.run("put", "k", "v", "--endpoints", seeds)).as(shell.err).isZero();
+    assertThat(shell.endpoints).containsExactly("a.test:1", "b.test:2");
+    assertThat(ServerAddress.split(seeds)).as("for GrpcClient").isEqualTo(shell.endpoints);
   }
 
   @Test

@@ -8,6 +8,8 @@ import dengine.cli.Shell;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class KeyValueCommandsTest {
 
@@ -35,6 +37,14 @@ final class KeyValueCommandsTest {
     assertThat(shell.err).isEqualTo("dengine: --ttl 10: the unit is missing: write 10s or 10ms\n");
     assertThat(shell.run("put", "greeting", "hello", "--ttl", "soon")).isEqualTo(2);
     assertThat(shell.err).contains("--ttl soon");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1m30s, PT90S", "1d, P1D", "2d12h, PT60H", "1h 5m, PT65M", "1.5h, PT90M"})
+  void aTimeMayHaveDaysAndSeveralUnits(String typed, Duration meant) {
+    assertThat(shell.run("put", "k", "v", "--ttl", typed)).as(shell.err).isZero();
+
+    assertThat(shell.store.ttls).containsEntry(Bytes.of("k"), meant);
   }
 
   @Test
