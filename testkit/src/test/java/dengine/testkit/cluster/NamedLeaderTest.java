@@ -1,0 +1,43 @@
+package dengine.testkit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.embedded.EmbeddedEngine;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Clients of the original ask any node who leads when they `refresh`, and do not repeat a call
+/// that this leader refuses.
+@Timeout(120)
+final class NamedLeaderTest {
+
+  private static final Duration ONE_WAY = Duration.ofMillis(60);
+
+  @TempDir Path directory;
+
+  @Test
+  void aFollowerNamesANewLeaderOnlyWhenThatHasCommittedInItsTerm() {
+    try (Cluster cluster = Cluster.of(3).start(directory)) {
+      long written = cluster.call(client -> client.put("k", "v"));
+      cluster.awaitConvergence();
+      int old = cluster.awaitLeader();
+      int next = old % 3 + 1;
+      EmbeddedEngine follower = cluster.engine(next % 3 + 1);
+      Set<Integer> all = Set.copyOf(cluster.nodes());
+      // The follower hears of the new leader this long before its answer lets that commit.
+      cluster.network().between(all, all, new MemoryNetwork.Condition(false, 0, ONE_WAY, ONE_WAY));
+
+      CompletableFuture<Void> transfer =
+          CompletableFuture.runAsync(() -> cluster.engine(old).admin().transferLeadership(next));
+      Cluster.await("the new leader", () -> follower.admin().listMembers().leader() == next);
+
+      assertThat(cluster.engine(next).node().status().commitIndex()).isGreaterThan(written);
+      transfer.join();
+    }
+  }
+}
