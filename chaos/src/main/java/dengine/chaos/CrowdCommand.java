@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /// A polite client beside a [CrowdMain] that wants more memory than the nodes have: no node may
-/// end, and no call of the polite client may fail.
+/// end, no call of the polite client may fail, and its p99 and the number of elections are bounded.
 ///
 /// The crowd has a low priority: on machines of its own it would not take the nodes' processors.
 @Command(
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
       "One client fills the data quota, and frees it again.",
       "Then hundreds of clients write the largest values, scan them, and do not read thousands of"
           + " watches.",
-      "No node may end, and no call of a polite client may fail."
+      "No node may end, and no call of a polite client may fail or take much longer."
     })
 final class CrowdCommand implements Callable<Integer> {
 
@@ -51,6 +51,18 @@ final class CrowdCommand implements Callable<Integer> {
 
   @Option(names = "--heap", paramLabel = "MIB", description = "Heap of each node.")
   int heap = 256;
+
+  @Option(
+      names = "--max-slowdown",
+      paramLabel = "FACTOR",
+      description = "How many times its p99 without the crowd a polite client's p99 may be.")
+  int maxSlowdown = 200;
+
+  @Option(
+      names = "--max-elections",
+      paramLabel = "N",
+      description = "More terms that begin beside the crowd are a failure.")
+  int maxElections = 6;
 
   @Option(
       names = "--lie",
@@ -93,8 +105,29 @@ final class CrowdCommand implements Callable<Integer> {
       }
       failures.addAll(cluster.deaths());
       failures.addAll(withoutMemory(setup));
-      return report(alone, beside, stored, term(polite) - term, failures);
+      long elections = term(polite) - term;
+      failures.addAll(0, excesses(slowdown(alone, beside), elections));
+      return report(alone, beside, stored, elections, failures);
     }
+  }
+
+  /// A ratio within one run, so that it means the same on a slow machine.
+  private static double slowdown(Histogram alone, Histogram beside) {
+    return millis(beside, 99) / millis(alone, 99);
+  }
+
+  /// The bounds that the crowd has broken.
+  List<String> excesses(double slowdown, long elections) {
+    List<String> excesses = new ArrayList<>();
+    if (slowdown > maxSlowdown) {
+      excesses.add(
+          "the polite client's p99 is %.0f times that without the crowd, permitted: %d"
+              .formatted(slowdown, maxSlowdown));
+    }
+    if (elections > maxElections) {
+      excesses.add("%d elections, permitted: %d".formatted(elections, maxElections));
+    }
+    return excesses;
   }
 
   /// Writes until the quota refuses, and deletes all but the keys of the crowd again.
@@ -198,7 +231,7 @@ final class CrowdCommand implements Callable<Integer> {
     boolean passed = failures.isEmpty() && stored > 0;
     System.out.printf(
         "RESULT crowd passed=%s stored=%d elections=%d calls=%d failures=%d p50_alone_ms=%.1f"
-            + " p99_alone_ms=%.1f p50_ms=%.1f p99_ms=%.1f max_ms=%.1f%n",
+            + " p99_alone_ms=%.1f p50_ms=%.1f p99_ms=%.1f max_ms=%.1f slowdown=%.1f%n",
         passed ? "yes" : "no",
         stored,
         elections,
@@ -208,7 +241,8 @@ final class CrowdCommand implements Callable<Integer> {
         millis(alone, 99),
         millis(beside, 50),
         millis(beside, 99),
-        millis(beside, 100));
+        millis(beside, 100),
+        slowdown(alone, beside));
     return passed ? 0 : 1;
   }
 
