@@ -45,7 +45,6 @@ final class DiskFaultsCommand implements Callable<Integer> {
   private static final int LARGE_VALUE_BYTES = 16 << 10;
 
   private static final long TMPFS_BYTES = 512L << 20;
-  private static final long ALMOST_FULL = 64 << 10;
   private static final int MAX_CALL = 200;
   private static final String SYNCS = "fdatasync,fsync";
   private static final int SLOW_SECONDS = 5;
@@ -84,6 +83,13 @@ final class DiskFaultsCommand implements Callable<Integer> {
       description = "Decides which system call fails. Default: a new one, which is printed.")
   long seed = System.nanoTime();
 
+  @Option(
+      names = "--lie",
+      description =
+          "Plant a fault: while a disk is full, some writes are acknowledged and lost."
+              + " The run must fail.")
+  boolean lie;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties();
@@ -108,7 +114,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static void fillDisks(ProcessCluster.Setup setup, Random random)
+  private void fillDisks(ProcessCluster.Setup setup, Random random)
       throws IOException, InterruptedException {
     List<Mount> disks = new ArrayList<>();
     try {
@@ -116,8 +122,8 @@ final class DiskFaultsCommand implements Callable<Integer> {
         disks.add(Mount.tmpfs(setup.directory().resolve("node-" + node), TMPFS_BYTES));
       }
       try (Run run = new Run(ProcessCluster.start(setup), random)) {
-        run.fillDisk(true, disks);
-        run.fillDisk(false, disks);
+        run.fillDisk(true, disks, lie);
+        run.fillDisk(false, disks, lie);
       }
     } finally {
       disks.forEach(Mount::close);
@@ -155,12 +161,15 @@ final class DiskFaultsCommand implements Callable<Integer> {
     }
 
     /// Leaves no room on a node's disk until the node has ended.
-    void fillDisk(boolean ofLeader, List<Mount> disks) throws IOException, InterruptedException {
+    void fillDisk(boolean ofLeader, List<Mount> disks, boolean lie)
+        throws IOException, InterruptedException {
       int node = chooseNode(ofLeader);
       Mount disk = disks.get(node - 1);
-      disk.resize(disk.used() + ALMOST_FULL);
+      disk.leaveNoRoom();
       writes.padValuesTo(LARGE_VALUE_BYTES);
+      writes.loseWrites(lie);
       int code = cluster.awaitEnd(node, PATIENCE);
+      writes.loseWrites(false);
       writes.padValuesTo(0);
       requireServing();
       disk.resize(TMPFS_BYTES);

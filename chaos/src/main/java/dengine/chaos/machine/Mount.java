@@ -18,6 +18,8 @@ public final class Mount implements AutoCloseable {
   /// A file system stays busy for a moment after the process that used it was killed.
   private static final long PATIENCE_NANOS = Duration.ofSeconds(20).toNanos();
 
+  private static final long ALMOST_FULL = 64 << 10;
+
   private final Path at;
   private final Thread cleanup = new Thread(this::release, "unmount");
   private boolean mounted = true;
@@ -65,8 +67,24 @@ public final class Mount implements AutoCloseable {
     SystemCommand.run("mount", "-o", "remount,size=" + bytes, at.toString());
   }
 
+  /// Shrinks a file system in memory to little more than what it holds.
+  public void leaveNoRoom() throws IOException {
+    while (true) {
+      long size = used() + ALMOST_FULL;
+      try {
+        resize(size);
+        return;
+      } catch (IllegalStateException refused) {
+        // The kernel refuses less than what is in use, which may have grown meanwhile.
+        if (used() <= size) {
+          throw refused;
+        }
+      }
+    }
+  }
+
   /// How many bytes are in use.
-  public long used() throws IOException {
+  private long used() throws IOException {
     FileStore store = Files.getFileStore(at);
     return store.getTotalSpace() - store.getUnallocatedSpace();
   }

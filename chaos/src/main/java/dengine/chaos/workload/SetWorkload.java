@@ -24,11 +24,13 @@ import java.util.concurrent.locks.LockSupport;
 public final class SetWorkload {
 
   private static final String PREFIX = "write-";
+  private static final int LOST_EVERY = 50;
 
   private final BitSet acknowledged = new BitSet();
   private final BitSet refused = new BitSet();
   private final AcknowledgementGaps gaps = new AcknowledgementGaps();
   private volatile int valueLength;
+  private volatile boolean losing;
   private volatile String lastFailure = "none";
   private int attempted;
 
@@ -62,7 +64,9 @@ public final class SetWorkload {
   public boolean write(TestClient client) {
     int number = next();
     try {
-      client.put(key(number), Bytes.of(value(number, valueLength)));
+      if (!losing || number % LOST_EVERY != 0) {
+        client.put(key(number), Bytes.of(value(number, valueLength)));
+      }
     } catch (RejectedException notWritten) {
       add(refused, number);
       lastFailure = notWritten.toString();
@@ -88,6 +92,11 @@ public final class SetWorkload {
   /// Pads the values of later writes to this many bytes, so that the log grows faster.
   public void padValuesTo(int bytes) {
     valueLength = bytes;
+  }
+
+  /// Plants a fault, or ends it: some writes count as acknowledged and are not carried out.
+  public void loseWrites(boolean planted) {
+    losing = planted;
   }
 
   // Synchronized: clients add to the sets while a comparison copies them.
