@@ -1,13 +1,20 @@
 package dengine.chaos;
 
 import dengine.chaos.cluster.ProcessCluster;
+import dengine.chaos.machine.Mount;
+import dengine.chaos.nemesis.FullDisk;
 import dengine.chaos.watch.WatcherFleet;
+import dengine.chaos.workload.Anomaly;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// Three server processes, clients, and faults of every kind at the same time; then the checkers.
@@ -29,6 +36,14 @@ final class ChaosCommand implements Callable<Integer> {
       """
           .formatted(WatcherFleet.SERVER_HISTORY, WatcherFleet.SERVER_BUFFER);
 
+  @Option(
+      names = "--full-disk",
+      paramLabel = "yes|no",
+      description =
+          "Keep one node's data on a file system in memory, and fill that once. Takes root. "
+              + "That node's data is gone after the run.")
+  ChaosMain.YesNo fullDisk = ChaosMain.YesNo.YES;
+
   @Mixin ChaosOptions options = new ChaosOptions();
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -37,15 +52,52 @@ final class ChaosCommand implements Callable<Integer> {
     options.check(spec.commandLine());
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties();
     System.out.println("chaos: " + options + ", data and logs in " + setup.directory());
-    String settings = setup.settings();
+    String settings = withQuota(setup.settings());
     // Given settings of watches win.
     String watch = settings.contains("watch") ? "" : SMALL_WATCH_BUFFERS;
+    int node = 1 + Math.floorMod(options.seed, setup.size());
+    Optional<Mount> disk = mount(setup.directory().resolve("node-" + node));
+    if (disk.isEmpty() && options.anomaly == Anomaly.FULL_DISK_WRITE) {
+      return ChaosMain.SKIPPED;
+    }
     ChaosReport report;
     try (ProcessCluster cluster = ProcessCluster.start(setup.withSettings(settings + watch))) {
       cluster.awaitServing(START_PATIENCE);
-      report = new ChaosRun(cluster, options).run();
+      report =
+          new ChaosRun(cluster, options, disk.map(own -> new FullDisk(cluster, node, own))).run();
+    } finally {
+      disk.ifPresent(Mount::close);
     }
     report.print(System.out);
     return report.passed() ? 0 : 1;
+  }
+
+  /// TOML permits each table once, so the quota goes into the given one if there is one.
+  private String withQuota(String given) {
+    if (options.quotaBytes() == 0) {
+      return given + "\n";
+    }
+    if (given.contains("max_data_size")) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "the run sets max_data_size itself: leave it out, or add --min-refusals 0");
+    }
+    String quota = "[limits]\nmax_data_size = " + options.quotaBytes() + "\n";
+    return (given.contains("[limits]") ? given.replace("[limits]", quota) : given + "\n" + quota)
+        + "\n";
+  }
+
+  /// A disk that can be filled. Without one the run goes on with all other faults, and says so.
+  private Optional<Mount> mount(Path at) throws IOException {
+    Optional<String> whyNot = fullDisk.isYes() ? Mount.whyNot() : Optional.of("--full-disk no");
+    if (whyNot.isEmpty()) {
+      try {
+        return Optional.of(Mount.tmpfs(at, FullDisk.BYTES));
+      } catch (IllegalStateException notEvenForRoot) {
+        whyNot = Optional.of(notEvenForRoot.toString());
+      }
+    }
+    System.out.println("SKIPPED chaos, the full disk: " + whyNot.orElseThrow());
+    return Optional.empty();
   }
 }

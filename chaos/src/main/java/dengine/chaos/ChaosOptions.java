@@ -3,6 +3,7 @@ package dengine.chaos;
 import dengine.chaos.workload.Anomaly;
 import dengine.chaos.workload.HistoryBudget;
 import dengine.chaos.workload.RegisterWorkload;
+import dengine.embedded.EngineConfig;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
@@ -21,6 +22,10 @@ final class ChaosOptions {
 
   private static final int OPERATIONS_PER_MINUTE = 400_000;
   private static final int EVENTS_PER_MINUTE = 600_000;
+
+  private static final long LEAST_QUOTA = 2 << 20;
+  private static final long QUOTA_PER_SECOND = 16 << 10;
+  private static final long MOST_QUOTA = 64 << 20;
 
   @Option(names = "--seconds", paramLabel = "N", description = "How long clients and faults go on.")
   int seconds = 60;
@@ -80,6 +85,14 @@ final class ChaosOptions {
           "How often watches must be resumed, begin anew, overflow and break, each where that is "
               + "expected.")
   int minOutcomes = 2;
+
+  @Option(
+      names = "--min-refusals",
+      paramLabel = "N",
+      description =
+          "Fewer checked writes that a full data quota refuses are a failure. "
+              + "With 0 no greedy client fills the quota.")
+  int minRefusals = 20;
 
   @Option(
       names = "--max-ops",
@@ -167,6 +180,19 @@ final class ChaosOptions {
     return Math.clamp(seconds / 60, 1, MAX_RECORDED_MINUTES);
   }
 
+  /// The data quota that the greedy client fills: small, but with room for what the others keep
+  /// until the end. 0 without that client.
+  long quotaBytes() {
+    return minRefusals == 0
+        ? 0
+        : Math.min(LEAST_QUOTA + maxSeconds() * QUOTA_PER_SECOND, MOST_QUOTA);
+  }
+
+  /// Engines of this JVM for this run.
+  EngineConfig configure(EngineConfig config) {
+    return config.withLimits(config.limits().withMaxDataBytes(quotaBytes()));
+  }
+
   HistoryBudget budget() {
     return new HistoryBudget(maxOperations(), maxEvents(), maxSeconds());
   }
@@ -186,7 +212,7 @@ final class ChaosOptions {
   public String toString() {
     return ("--seconds %d --max-seconds %d --clients %d --connections %d --seed %d --min-kills %d"
             + " --min-ops %d --min-events %d --min-turns %d --max-ops %d --max-events %d --keys %d"
-            + " --epoch-ms %d --pause-us %d --lie %s")
+            + " --epoch-ms %d --pause-us %d --min-refusals %d --lie %s")
         .formatted(
             seconds,
             maxSeconds(),
@@ -202,6 +228,7 @@ final class ChaosOptions {
             keys,
             epochMillis,
             pauseMicros,
+            minRefusals,
             anomaly.name().toLowerCase(Locale.ROOT));
   }
 }

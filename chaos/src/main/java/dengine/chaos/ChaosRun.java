@@ -7,6 +7,8 @@ import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.cluster.TestClient;
 import dengine.chaos.coordination.CoordinationWorkload;
 import dengine.chaos.nemesis.FaultCounts;
+import dengine.chaos.nemesis.FullDisk;
+import dengine.chaos.nemesis.GreedyClient;
 import dengine.chaos.nemesis.Nemesis;
 import dengine.chaos.watch.WatchVerdict;
 import dengine.chaos.watch.WatcherFleet;
@@ -32,9 +34,13 @@ final class ChaosRun {
 
   private final ClusterUnderTest cluster;
   private final ChaosOptions options;
+  private final Optional<FullDisk> disk;
   private final FaultCounts faults = new FaultCounts();
 
-  ChaosRun(ClusterUnderTest cluster, ChaosOptions options) {
+  /// @param cluster its nodes have the quota of [ChaosOptions#quotaBytes]
+  /// @param disk of one of them, if it can be filled
+  ChaosRun(ClusterUnderTest cluster, ChaosOptions options, Optional<FullDisk> disk) {
+    this.disk = disk;
     this.cluster = cluster;
     this.options = options;
   }
@@ -56,8 +62,9 @@ final class ChaosRun {
     List<TestClient> connections =
         Stream.generate(cluster::connect).limit(options.connections).toList();
     watchers.start();
-    workload.start(connections);
-    Nemesis nemesis = new Nemesis(cluster, faults, workload::answers, options.seed);
+    workload.start(connections, () -> disk.filter(FullDisk::isFull).isPresent());
+    Optional<GreedyClient> greedy = greedyBeside(workload);
+    Nemesis nemesis = new Nemesis(cluster, faults, workload::answers, greedy, disk, options.seed);
     nemesis.start();
     String lasted = letRun(nemesis, workload, watchers, coordination);
     nemesis.stop();
@@ -76,14 +83,44 @@ final class ChaosRun {
       watched = watchers.end(client);
     } finally {
       watchers.close();
+      greedy.ifPresent(GreedyClient::close);
       connections.forEach(TestClient::close);
     }
     List<String> failures = new ArrayList<>(cluster.deaths());
     difference.ifPresent(failures::add);
     failures.addAll(coordination.missing(options.minKills));
+    greedy.flatMap(GreedyClient::failure).ifPresent(failures::add);
+    failures.addAll(missingRefusals(workload));
+    disk.flatMap(ChaosRun::failureOn).ifPresent(failures::add);
+    String refused = "writes refused by the quota " + workload.quotaRefusals();
     return ChaosReport.of(options.seed, minimum(), faults, workload, failures)
-        .plus(List.of(coordination.summary(), lasted), uncoordinated)
+        .plus(List.of(refused, coordination.summary(), lasted), uncoordinated)
         .plus(watched.lines(), watched.failures(options.minEvents, options.minOutcomes));
+  }
+
+  private Optional<GreedyClient> greedyBeside(RegisterWorkload workload) {
+    return options.quotaBytes() == 0
+        ? Optional.empty()
+        : Optional.of(
+            new GreedyClient(
+                cluster.connectForCoordination(), options.quotaBytes(), workload::quotaRefusals));
+  }
+
+  private List<String> missingRefusals(RegisterWorkload workload) {
+    long refused = workload.quotaRefusals();
+    return refused < options.minRefusals
+        ? List.of("only " + refused + " writes refused by the quota, wanted " + options.minRefusals)
+        : List.of();
+  }
+
+  private static Optional<String> failureOn(FullDisk disk) {
+    if (disk.exitCode().isEmpty()) {
+      return Optional.of("the node with the full disk did not end");
+    }
+    int code = disk.exitCode().getAsInt();
+    return code == DiskFailureCommand.EXIT_IO_ERROR
+        ? Optional.empty()
+        : Optional.of("the node with the full disk ended with exit code " + code);
   }
 
   private ChaosReport.Minimum minimum() {
@@ -108,12 +145,19 @@ final class ChaosRun {
       List<String> missing = watchers.missing(options.minEvents, options.minOutcomes);
       missing.addAll(minimum().missing(faults, workload.answers()));
       missing.addAll(coordination.missing(options.minKills));
+      missing.addAll(missingRefusals(workload));
+      if (disk.isPresent() && faults.of(FaultCounts.Fault.DISK_FULL) == 0) {
+        missing.add("the end of a node whose disk is full");
+      }
       if (missing.isEmpty()) {
         break;
       }
       waitedFor = missing;
       if (faults.processesKilled() >= options.minKills) {
         nemesis.killRarely();
+      }
+      if (missingRefusals(workload).isEmpty()) {
+        nemesis.leaveRoom();
       }
       TimeUnit.MILLISECONDS.sleep(100);
     }

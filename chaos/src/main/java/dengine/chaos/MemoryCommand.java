@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,10 +29,11 @@ final class MemoryCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     options.check(spec.commandLine());
     Path directory = Files.createTempDirectory("dengine-chaos");
-    Cluster.Setup setup = Cluster.of(3).config(config -> config.withDeadline(DEADLINE));
+    Cluster.Setup setup =
+        Cluster.of(3).config(config -> options.configure(config).withDeadline(DEADLINE));
     ChaosReport report;
     try (ClusterUnderTest cluster = new MemoryCluster(setup.start(directory), DEADLINE)) {
-      report = new ChaosRun(cluster, options).run();
+      report = new ChaosRun(cluster, options, Optional.empty()).run();
     }
     report.print(System.out);
     System.out.println("data in " + directory);

@@ -17,7 +17,7 @@ class AnomalyTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @EnumSource(names = {"STALE_READ", "LOST_WRITE", "DOUBLE_WRITE"})
+  @EnumSource(names = {"STALE_READ", "LOST_WRITE", "DOUBLE_WRITE", "REFUSED_WRITE"})
   void theCheckersFindAClientThatShowsAnAnomaly(Anomaly anomaly) throws InterruptedException {
     ChaosReport report = runBriefly(anomaly);
 
@@ -46,6 +46,7 @@ class AnomalyTest {
   }
 
   private ChaosReport runBriefly(Anomaly anomaly) throws InterruptedException {
+    boolean needsFullQuota = anomaly == Anomaly.REFUSED_WRITE;
     return ChaosRunTest.run(
         directory,
         ChaosOptions.parse(
@@ -54,6 +55,8 @@ class AnomalyTest {
             "--min-ops=100",
             "--min-events=0",
             "--min-turns=0",
+            "--min-refusals=" + (needsFullQuota ? 20 : 0),
+            "--max-seconds=" + (needsFullQuota ? 40 : 12),
             // One operation in 50 is wrong; to judge more of them only takes longer.
             "--max-ops=20000",
             "--lie=" + anomaly.name().toLowerCase(Locale.ROOT)));

@@ -5,6 +5,7 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.QuotaExceededException;
 import dengine.api.RejectedException;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
@@ -159,7 +160,7 @@ public final class MemoryCluster implements ClusterUnderTest {
         if (client.isPresent()) {
           try {
             return request.apply(client.get());
-          } catch (InvalidRequestException lasting) {
+          } catch (InvalidRequestException | QuotaExceededException lasting) {
             throw lasting;
           } catch (RejectedException refused) {
             last = refused;

@@ -111,7 +111,7 @@ final class ServerProcess {
     signal("CONT");
   }
 
-  /// The exit code of a process that ended without [#kill] or [#stop].
+  /// The exit code of a process that ended without [#kill], [#stop] or [#awaitEnd].
   synchronized OptionalInt diedWith() {
     Process present = process;
     return present == null || present.isAlive() || endedByUs
@@ -223,6 +223,9 @@ final class ServerProcess {
     }
     if (!present.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException("node " + id + " did not end within " + patience);
+    }
+    synchronized (this) {
+      endedByUs = true; // by the fault that the caller waited for
     }
     return present.exitValue();
   }

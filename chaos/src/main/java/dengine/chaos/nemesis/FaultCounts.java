@@ -28,7 +28,13 @@ public final class FaultCounts {
     LEADER_DEAF,
 
     PAIR_ONE_WAY,
-    SLOW
+    SLOW,
+
+    /// The data quota had no room for a small value.
+    QUOTA_FULL,
+
+    /// A node ended because its disk was full.
+    DISK_FULL
   }
 
   private final Map<Fault, Integer> counts = new EnumMap<>(Fault.class);

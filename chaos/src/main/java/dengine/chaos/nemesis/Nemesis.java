@@ -1,11 +1,13 @@
 package dengine.chaos.nemesis;
 
+import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ClusterUnderTest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -13,8 +15,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/// Kills, pauses and cuts off nodes, each kind of fault in a thread of its own, so that they
-/// overlap in every way. Each fault ends after a while, so that a majority is never gone for long.
+/// Kills, pauses and cuts off nodes, and fills their quota, each kind of fault in a thread of its
+/// own, so that they overlap in every way. Each fault ends after a while, so that a majority is
+/// never gone for long.
 public final class Nemesis {
 
   /// So many answers of clients lie between the end of a fault and the next one of its kind.
@@ -27,16 +30,25 @@ public final class Nemesis {
   /// Rare kills wait for that many answers so many times more.
   private static final int RARE_KILL_WAITS = 10;
 
+  /// Nodes that were killed last have yet to start, on a machine that may be busy.
+  private static final Duration ROOM_PATIENCE = Duration.ofMinutes(2);
+
   private final ClusterUnderTest cluster;
   private final FaultCounts counts;
   private final LongSupplier answers;
-  private final List<Thread> threads;
+  private final Optional<GreedyClient> greedy;
+  private final Optional<FullDisk> disk;
+  private final List<Thread> threads = new ArrayList<>();
 
   /// Still to come in this round; only the thread `network` uses it.
   private final List<NetworkFault> networkFaults = new ArrayList<>();
 
+  /// Only the thread `kill` uses it.
+  private boolean diskWasFilled;
+
   private volatile boolean running = true;
   private volatile boolean killsRarely;
+  private volatile boolean leavesRoom;
 
   private enum NetworkFault {
     ISOLATE_LEADER,
@@ -59,17 +71,28 @@ public final class Nemesis {
 
   /// @param answers how many answers clients got so far. Each kind of fault waits for some more
   ///     before it strikes again, so that a slow machine gets faults in proportion to its answers
-  public Nemesis(ClusterUnderTest cluster, FaultCounts counts, LongSupplier answers, long seed) {
+  /// @param greedy fills the data quota again and again
+  /// @param disk is filled once
+  public Nemesis(
+      ClusterUnderTest cluster,
+      FaultCounts counts,
+      LongSupplier answers,
+      Optional<GreedyClient> greedy,
+      Optional<FullDisk> disk,
+      long seed) {
     this.cluster = cluster;
     this.counts = counts;
     this.answers = answers;
-    this.threads =
-        List.of(
-            Thread.ofVirtual().name("kill").unstarted(() -> repeat(this::kill, seed)),
-            Thread.ofVirtual().name("pause").unstarted(() -> repeat(this::pause, ~seed)),
-            Thread.ofVirtual()
-                .name("network")
-                .unstarted(() -> repeat(this::hurtNetwork, seed * 31)));
+    this.greedy = greedy;
+    this.disk = disk;
+    addThread("kill", this::kill, seed);
+    addThread("pause", this::pause, ~seed);
+    addThread("network", this::hurtNetwork, seed * 31);
+    greedy.ifPresent(client -> addThread("quota", random -> fillQuota(client, random), seed * 37));
+  }
+
+  private void addThread(String name, Fault fault, long seed) {
+    threads.add(Thread.ofVirtual().name(name).unstarted(() -> repeat(fault, seed)));
   }
 
   public void start() {
@@ -81,6 +104,11 @@ public final class Nemesis {
     killsRarely = true;
   }
 
+  /// Fills the quota no more: a slow watch overflows only while writes go on.
+  public void leaveRoom() {
+    leavesRoom = true;
+  }
+
   /// Waits until the present faults have ended, and leaves the cluster whole.
   public void stop() throws InterruptedException {
     running = false;
@@ -90,6 +118,7 @@ public final class Nemesis {
     cluster.nodes().forEach(cluster::resume);
     cluster.heal(true);
     cluster.nodes().forEach(cluster::start);
+    greedy.ifPresent(client -> Await.await("room in the quota", ROOM_PATIENCE).until(client::free));
   }
 
   private void repeat(Fault fault, long seed) {
@@ -121,6 +150,12 @@ public final class Nemesis {
     for (int i = 0; killsRarely && i < RARE_KILL_WAITS; i++) {
       awaitAnswers();
     }
+    // In this thread, since no other may start the node. First, while the log's files are small.
+    if (disk.isPresent() && !diskWasFilled) {
+      diskWasFilled = true;
+      fillDisk(disk.get());
+      return;
+    }
     sleep(random, 800, 2_200);
     int percent = random.nextInt(100);
     if (percent < 6) {
@@ -144,6 +179,26 @@ public final class Nemesis {
     // Where processes start slowly, the next kill would otherwise always hit a cluster without a
     // majority.
     waitUntil(() -> victims.stream().allMatch(cluster::follows));
+  }
+
+  private void fillDisk(FullDisk full) throws InterruptedException {
+    full.fill(() -> running);
+    if (full.exitCode().isPresent()) {
+      counts.add(FaultCounts.Fault.DISK_FULL);
+    }
+    cluster.start(full.node());
+    waitUntil(() -> cluster.follows(full.node()));
+  }
+
+  private void fillQuota(GreedyClient client, RandomGenerator random) throws InterruptedException {
+    BooleanSupplier wanted = () -> running && !leavesRoom;
+    if (client.fill(wanted)) {
+      counts.add(FaultCounts.Fault.QUOTA_FULL);
+      client.keepFull(wanted);
+    }
+    waitUntil(client::free);
+    long next = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(random.nextInt(4_000, 10_000));
+    waitUntil(() -> System.nanoTime() >= next);
   }
 
   private void pause(RandomGenerator random) throws InterruptedException {

@@ -3,6 +3,7 @@ package dengine.chaos.workload;
 import dengine.api.Bytes;
 import dengine.api.KeyValue;
 import dengine.api.Page;
+import dengine.api.QuotaExceededException;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.api.Swap;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// A client that shows an [Anomaly] now and then. For one thread.
 final class AnomalousClient implements TestClient {
@@ -21,15 +23,18 @@ final class AnomalousClient implements TestClient {
 
   private final TestClient client;
   private final Anomaly anomaly;
+  private final BooleanSupplier diskIsFull;
   private final Map<Bytes, Optional<KeyValue>> firstFound = new HashMap<>();
   private Optional<Write> earlier = Optional.empty();
+  private Optional<QuotaExceededException> refusal = Optional.empty();
   private long lastRevision;
   private int calls;
 
   private record Write(Bytes key, Bytes value) {}
 
-  AnomalousClient(TestClient client, Anomaly anomaly) {
+  AnomalousClient(TestClient client, Anomaly anomaly, BooleanSupplier diskIsFull) {
     this.client = client;
+    this.diskIsFull = diskIsFull;
     this.anomaly = anomaly;
   }
 
@@ -39,18 +44,37 @@ final class AnomalousClient implements TestClient {
 
   @Override
   public long put(Bytes key, Bytes value) {
-    if (isDue(Anomaly.LOST_WRITE)) {
+    if (isDue(Anomaly.LOST_WRITE)
+        || (anomaly == Anomaly.FULL_DISK_WRITE && diskIsFull.getAsBoolean())) {
       return lastRevision + 1;
     }
     if (isDue(Anomaly.DOUBLE_WRITE)) {
       earlier.ifPresent(write -> client.put(write.key(), write.value()));
       earlier = Optional.empty();
     }
-    lastRevision = client.put(key, value);
+    lastRevision =
+        anomaly == Anomaly.REFUSED_WRITE ? putAndRefuse(key, value) : client.put(key, value);
     if (earlier.isEmpty()) {
       earlier = Optional.of(new Write(key, value));
     }
     return lastRevision;
+  }
+
+  /// Repeats the quota's last refusal for the first write that has room again.
+  private long putAndRefuse(Bytes key, Bytes value) {
+    long revision;
+    try {
+      revision = client.put(key, value);
+    } catch (QuotaExceededException full) {
+      refusal = Optional.of(full);
+      throw full;
+    }
+    Optional<QuotaExceededException> outdated = refusal;
+    refusal = Optional.empty();
+    if (outdated.isPresent()) {
+      throw outdated.get();
+    }
+    return revision;
   }
 
   @Override

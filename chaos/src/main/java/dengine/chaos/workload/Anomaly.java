@@ -13,6 +13,12 @@ public enum Anomaly {
   /// A write is carried out, and once more later.
   DOUBLE_WRITE,
 
+  /// After the data quota has refused a write, the next one is refused and carried out.
+  REFUSED_WRITE,
+
+  /// While a disk is full, writes are acknowledged and not carried out.
+  FULL_DISK_WRITE,
+
   /// Watches leave changes out.
   LOST_EVENT,
 

@@ -6,6 +6,7 @@ import dengine.api.DEngineException;
 import dengine.api.KeyValue;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.Page;
+import dengine.api.QuotaExceededException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
 import dengine.api.Scan;
@@ -29,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -73,6 +75,7 @@ public final class RegisterWorkload {
   private final Map<Bytes, Bytes> lastSeen = new ConcurrentHashMap<>();
   private final Set<String> unexpectedFailures = ConcurrentHashMap.newKeySet();
   private final LongAdder answers = new LongAdder();
+  private final LongAdder quotaRefusals = new LongAdder();
   private volatile boolean running = true;
 
   /// How the clients behave.
@@ -94,13 +97,18 @@ public final class RegisterWorkload {
 
   /// Starts all clients, which share these connections.
   public void start(List<TestClient> connections) {
+    start(connections, () -> false);
+  }
+
+  /// Starts all clients beside a disk that gets full, for [Anomaly#FULL_DISK_WRITE].
+  public void start(List<TestClient> connections, BooleanSupplier diskIsFull) {
     for (int i = 0; i < settings.clients(); i++) {
       int number = i + 1;
       TestClient connection = connections.get(i % connections.size());
       TestClient client =
           settings.anomaly() == Anomaly.NONE || settings.anomaly().ofWatches()
               ? connection
-              : new AnomalousClient(connection, settings.anomaly());
+              : new AnomalousClient(connection, settings.anomaly(), diskIsFull);
       Random random = new Random(settings.seed() + number);
       threads.add(
           Thread.ofVirtual().name("client-" + number).start(() -> run(number, client, random)));
@@ -128,6 +136,11 @@ public final class RegisterWorkload {
   /// How many calls were answered so far.
   public long answers() {
     return answers.sum();
+  }
+
+  /// How many writes in the history of [#operations] the data quota has refused so far.
+  public long quotaRefusals() {
+    return quotaRefusals.sum();
   }
 
   /// Exceptions that no client should ever get, each once.
@@ -310,11 +323,20 @@ public final class RegisterWorkload {
 
   /// Carries a call out, records its outcome, and counts it if it was answered.
   private boolean record(History.Pending pending, Supplier<Answer> call) {
-    boolean answered = attempt(pending, call);
+    boolean answered = attempt(pending, () -> countingRefusals(call));
     if (answered) {
       answers.increment();
     }
     return answered;
+  }
+
+  private Answer countingRefusals(Supplier<Answer> call) {
+    try {
+      return call.get();
+    } catch (QuotaExceededException full) {
+      quotaRefusals.increment();
+      throw full;
+    }
   }
 
   private boolean attempt(History.Pending pending, Supplier<Answer> call) {
