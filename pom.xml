@@ -68,8 +68,8 @@
     <test.forks>1</test.forks>
     <!-- A test JVM that is still running after this many seconds is killed and the build fails. -->
     <test.timeout.seconds>1800</test.timeout.seconds>
-    <!-- Modules for users of older Java set this to false: their tests run on Maven's own Java as well. -->
-    <test.on.older.java.skip>true</test.on.older.java.skip>
+    <!-- Modules for users of older Java set this to `test`: their tests run on Maven's own Java as well. -->
+    <test.on.older.java.phase>none</test.on.older.java.phase>
 
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
@@ -826,12 +826,11 @@
             <executions>
               <execution>
                 <id>tests-on-older-java</id>
-                <phase>test</phase>
+                <phase>${test.on.older.java.phase}</phase>
                 <goals>
                   <goal>test</goal>
                 </goals>
                 <configuration>
-                  <skip>${test.on.older.java.skip}</skip>
                   <jvm>${java.home}/bin/java</jvm>
                   <argLine>-XX:TieredStopAtLevel=1 -Xmx1g</argLine>
                   <reportsDirectory>${project.build.directory}/surefire-reports-older-java</reportsDirectory>

@@ -16,6 +16,6 @@
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
-    <test.on.older.java.skip>false</test.on.older.java.skip>
+    <test.on.older.java.phase>test</test.on.older.java.phase>
   </properties>
 </project>

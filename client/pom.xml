@@ -19,7 +19,7 @@
     <javadoc.internal>dengine.client.admin:dengine.client.connection:dengine.client.watch</javadoc.internal>
     <module.name>dengine.client</module.name>
     <maven.compiler.release>17</maven.compiler.release>
-    <test.on.older.java.skip>false</test.on.older.java.skip>
+    <test.on.older.java.phase>test</test.on.older.java.phase>
   </properties>
 
   <dependencies>

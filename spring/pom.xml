@@ -17,7 +17,7 @@
   <properties>
     <module.name>dengine.spring</module.name>
     <maven.compiler.release>17</maven.compiler.release>
-    <test.on.older.java.skip>false</test.on.older.java.skip>
+    <test.on.older.java.phase>test</test.on.older.java.phase>
   </properties>
 
   <dependencies>
