@@ -36,6 +36,9 @@ final class ChaosCommand implements Callable<Integer> {
       """
           .formatted(WatcherFleet.SERVER_HISTORY, WatcherFleet.SERVER_BUFFER);
 
+  /// So that reads at past revisions are answered, and judged.
+  private static final String HISTORY = "[storage.history]\nenable = true\n";
+
   @Option(
       names = "--full-disk",
       paramLabel = "yes|no",
@@ -52,7 +55,8 @@ final class ChaosCommand implements Callable<Integer> {
     options.check(spec.commandLine());
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties();
     System.out.println("chaos: " + options + ", data and logs in " + setup.directory());
-    String settings = withQuota(setup.settings());
+    String settings =
+        withQuota(setup.settings()) + (setup.settings().contains("history") ? "" : HISTORY);
     // Given settings of watches win.
     String watch = settings.contains("watch") ? "" : SMALL_WATCH_BUFFERS;
     int node = 1 + Math.floorMod(options.seed, setup.size());

@@ -2,6 +2,7 @@ package dengine.chaos;
 
 import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.cluster.MemoryCluster;
+import dengine.kv.VersionHistory.Bounds;
 import dengine.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,10 @@ final class MemoryCommand implements Callable<Integer> {
     options.check(spec.commandLine());
     Path directory = Files.createTempDirectory("dengine-chaos");
     Cluster.Setup setup =
-        Cluster.of(3).config(config -> options.configure(config).withDeadline(DEADLINE));
+        Cluster.of(3)
+            .config(
+                config ->
+                    options.configure(config).withDeadline(DEADLINE).withHistory(Bounds.DEFAULT));
     ChaosReport report;
     try (ClusterUnderTest cluster = new MemoryCluster(setup.start(directory), DEADLINE)) {
       report = new ChaosRun(cluster, options, Optional.empty()).run();
