@@ -142,9 +142,9 @@ final class EtcdErrors {
       // No timeout, and no other attempt helps: the caller has to learn what does.
       case ClusterUnavailableException _ when message.contains("not all members") ->
           error(Status.UNAVAILABLE, message);
-      // It took place, and its answer is too large: no client should simply try again.
+      // It took place, but there is no memory for its answer: not a code that invites a retry.
       case OutcomeUnknownException _ when message.contains("heap") ->
-          error(Status.RESOURCE_EXHAUSTED, message);
+          error(Status.UNKNOWN, message);
       case ClusterUnavailableException _, OutcomeUnknownException _ ->
           error(Status.UNAVAILABLE, "etcdserver: request timed out");
       case ClosedException _, EngineStoppedException _ ->

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Auth;
+import dengine.api.KeyRange;
+import dengine.api.Permission;
+import dengine.api.Permission.Access;
 import dengine.api.Role;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
@@ -12,9 +15,14 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.kv.VersionHistory;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.access.Token;
 import dengine.kv.watch.WatchLimits;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.PutRequest;
+import dengine.proto.etcd.RangeRequest;
+import dengine.proto.etcd.RangeResponse;
 import dengine.proto.etcd.ResponseHeader;
 import dengine.proto.etcd.WatchCancelRequest;
 import dengine.proto.etcd.WatchCreateRequest;
@@ -30,6 +38,7 @@ import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -133,6 +142,38 @@ final class WatchStreamsTest {
         .setCanceled(true)
         .setCancelReason(reason)
         .build();
+  }
+
+  /// Its pages are read past the rules, so all depends on the check at its beginning.
+  @Test
+  void aStreamOfARangeTakesTheRightToAllOfIt() {
+    engine.client().put("b", "secret");
+    Auth auth = engine.admin().auth();
+    auth.addUser("ada", Optional.empty());
+    auth.putRole(new Role("some", List.of(new Permission(Access.READ, KeyRange.of("a", "c")))));
+    auth.grant("ada", "some");
+    requireUsers();
+    AccessRules rules = engine.client().rules();
+    Caller ada = new Caller("ada", rules.account("ada").orElseThrow().generation());
+    String token = Token.issue(ada, rules, Instant.now());
+
+    assertThat(firstPageUpTo("c", token).getKvsCount()).isEqualTo(1);
+    assertThatThrownBy(() -> firstPageUpTo("d", token)).hasMessageContaining("permission denied");
+    assertThatThrownBy(() -> firstPageUpTo("c", "old.1")).hasMessageContaining("invalid auth");
+  }
+
+  private RangeResponse firstPageUpTo(String end, String token) {
+    Metadata headers = new Metadata();
+    headers.put(SlidingTokens.TOKEN, token);
+    return KVGrpc.newBlockingStub(channel)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .rangeStream(
+            RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("a"))
+                .setRangeEnd(ByteString.copyFromUtf8(end))
+                .build())
+        .next()
+        .getRangeResponse();
   }
 
   @Test
