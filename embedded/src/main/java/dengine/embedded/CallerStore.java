@@ -65,6 +65,12 @@ record CallerStore(
   /// A range that takes no more memory is read in about the time that its call takes anyway.
   private static final int SMALL_RANGE_BYTES = 128 << 10;
 
+  /// The same for a query that returns one entry: a lock's line of some thousand waiters.
+  private static final int SMALL_LINE_BYTES = 1 << 20;
+
+  /// A read of the past goes through all changes since.
+  private static final int RECENT_REVISIONS = 4096;
+
   /// The same store for a write that may come more than once.
   CallerStore numbered(WriteNumber which) {
     return new CallerStore(store, node, watches, gate, rangeReads, caller, route, which);
@@ -264,23 +270,24 @@ record CallerStore(
 
   /// Whether a query is quickly answered. It goes through its whole range, whatever its limit.
   boolean isSmall(RangeQuery query) {
-    return query.revision() == 0
-        ? isSmall(query.keys(), Integer.MAX_VALUE)
-        : query.keys().isOneKey();
+    if (query.revision() != 0 && query.revision() < store.revision() - RECENT_REVISIONS) {
+      return query.keys().isOneKey();
+    }
+    int bytes = query.limit() == 1 ? SMALL_LINE_BYTES : SMALL_RANGE_BYTES;
+    return isSmall(query.keys(), Integer.MAX_VALUE, bytes);
   }
 
   /// Whether a page of a scan is quickly filled.
   boolean isSmall(Scan scan) {
     KeyRange all = KeyRange.prefix(scan.prefix());
     Bytes from = scan.from().filter(key -> key.compareTo(all.from()) > 0).orElse(all.from());
-    return isSmall(new KeyRange(from, all.to()), scan.limit());
+    return isSmall(new KeyRange(from, all.to()), scan.limit(), SMALL_RANGE_BYTES);
   }
 
-  private boolean isSmall(KeyRange keys, int wanted) {
+  private boolean isSmall(KeyRange keys, int wanted, int bytes) {
     try {
       RangeResult first =
-          store.collect(
-              RangeCollector.ofPage(RangeQuery.of(keys).limit(wanted), SMALL_RANGE_BYTES));
+          store.collect(RangeCollector.ofPage(RangeQuery.of(keys).limit(wanted), bytes));
       return !first.more() || first.entries().size() == wanted;
     } catch (RuntimeException cannotTell) {
       return false; // the read itself says what is wrong, if anything is

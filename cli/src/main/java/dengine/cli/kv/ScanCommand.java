@@ -152,7 +152,8 @@ public final class ScanCommand implements Callable<Integer> {
     List<KeyValue> found = result.entries().stream().map(Entry::keyValue).toList();
     print(read, found, Json.object("count", result.count()));
     if (result.more()) {
-      hint("these are " + found.size() + " of " + result.count() + " keys: see --limit");
+      String more = found.size() < limit ? "no more fit into one answer" : "see --limit";
+      hint("these are " + found.size() + " of " + result.count() + " keys: " + more);
     }
     return ExitCode.OK;
   }
