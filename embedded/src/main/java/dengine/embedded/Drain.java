@@ -1,12 +1,21 @@
 package dengine.embedded;
 
+import dengine.api.ClusterMember;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Takes a node out of service for maintenance and back into it. While it is out, it hands
-/// leadership to other nodes, as often as it is elected; it keeps its vote and its data, and goes
-/// on answering. A restart takes it back into service.
+/// leadership to other nodes; it keeps its vote and its data, and goes on answering. A restart
+/// takes it back into service.
+///
+/// Nodes do not know of each other's drain. So a node that is elected again chooses another
+/// successor, and leads for a while when it has tried them all.
 ///
 /// Any thread.
 final class Drain {
@@ -14,35 +23,50 @@ final class Drain {
   private static final Duration PAUSE = Duration.ofMillis(500);
   private static final Duration LONGEST_TRANSFER = Duration.ofSeconds(5);
 
+  /// For how long a voter is passed over after it took over, or did not.
+  private static final Duration AFTER_SUCCESS = Duration.ofMinutes(1);
+
+  private static final Duration AFTER_FAILURE = Duration.ofSeconds(2);
+
   private final Node node;
+  private final ClusterView cluster;
 
-  /// Whether the node is out of service. Each drain has a worker of its own, which ends with it.
-  private volatile boolean isOn;
+  /// Null while the node is in service. Each drain has a worker of its own, which ends with it.
+  private volatile @Nullable Thread worker;
 
-  Drain(Node node) {
+  Drain(Node node, ClusterView cluster) {
     this.node = node;
+    this.cluster = cluster;
   }
 
   boolean isOn() {
-    return isOn;
+    return worker != null;
   }
 
   synchronized void begin() {
-    if (!isOn) {
-      isOn = true;
-      Thread.ofVirtual().name("dengine-drain").start(this::handOver);
+    if (worker == null) {
+      Thread fresh = Thread.ofVirtual().name("dengine-drain").unstarted(this::handOver);
+      worker = fresh;
+      fresh.start();
     }
   }
 
   synchronized void end() {
-    isOn = false;
+    worker = null;
   }
 
   private void handOver() {
+    Map<Integer, Long> passedOverUntil = new HashMap<>();
     try {
-      while (isOn && !node.condition().isEnding()) {
+      while (Thread.currentThread().equals(worker) && !node.condition().isEnding()) {
+        passedOverUntil.values().removeIf(end -> System.nanoTime() - end >= 0);
         if (node.condition().isLeading()) {
-          transfer();
+          successor(passedOverUntil)
+              .ifPresent(
+                  id -> {
+                    Duration rest = transfer(id) ? AFTER_SUCCESS : AFTER_FAILURE;
+                    passedOverUntil.put(id, System.nanoTime() + rest.toNanos());
+                  });
         }
         Thread.sleep(PAUSE);
       }
@@ -51,11 +75,26 @@ final class Drain {
     }
   }
 
-  private void transfer() {
+  /// Of the voters that answer and are not passed over, the one with the most of the log.
+  private Optional<Integer> successor(Map<Integer, Long> passedOver) {
     try {
-      node.transferLeadership(0, LONGEST_TRANSFER);
+      return cluster.view().members().stream()
+          .filter(member -> member.standing() == ClusterMember.Standing.VOTER)
+          .filter(member -> member.id() != node.id() && !passedOver.containsKey(member.id()))
+          .filter(member -> member.silentMillis().orElse(1) == 0)
+          .min(Comparator.comparingLong(member -> member.lag().orElse(Long.MAX_VALUE)))
+          .map(ClusterMember::id);
+    } catch (NodeException stoppingOrBusy) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean transfer(int to) {
+    try {
+      node.transferLeadership(to, LONGEST_TRANSFER);
+      return true;
     } catch (NodeException refused) {
-      // No other node can lead at present: this one goes on, and tries again.
+      return false;
     }
   }
 }

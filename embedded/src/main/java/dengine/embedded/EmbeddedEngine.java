@@ -99,7 +99,7 @@ public final class EmbeddedEngine implements AutoCloseable {
     this.certificates = certificates;
     this.cluster = new ClusterView(node, config.members(), config.raft().electionTimeout());
     this.shutdown = new EngineShutdown(node);
-    this.drain = new Drain(node);
+    this.drain = new Drain(node, cluster);
     // The client refers to this engine, so an application may keep the client alone.
     this.client = client(this::close);
     // However the node ends, watches get what was applied, and then their last event.

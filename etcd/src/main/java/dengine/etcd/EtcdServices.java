@@ -115,7 +115,8 @@ public final class EtcdServices implements AutoCloseable {
             .toList();
     guarded.forEach(transport::registerDirect);
     JsonRoutes routes = new JsonRoutes(guarded);
-    transport.serveHttp(() -> new JsonGateway(routes, hasLeader));
+    transport.serveHttp(
+        () -> new JsonGateway(routes, hasLeader, () -> engine.admin().isDraining()));
     client.whenRulesChange(watches::checkRights);
     this.timers =
         transport.executor() instanceof ScheduledExecutorService timer

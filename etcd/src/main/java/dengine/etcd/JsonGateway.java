@@ -43,6 +43,7 @@ final class JsonGateway extends ChannelDuplexHandler {
 
   private final JsonRoutes routes;
   private final BooleanSupplier hasLeader;
+  private final BooleanSupplier isDraining;
   private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
 
   /// Whether a request is being answered.
@@ -61,7 +62,9 @@ final class JsonGateway extends ChannelDuplexHandler {
   private boolean knowsChunks;
 
   /// @param hasLeader whether the node knows one
-  JsonGateway(JsonRoutes routes, BooleanSupplier hasLeader) {
+  /// @param isDraining whether the node was taken out of service
+  JsonGateway(JsonRoutes routes, BooleanSupplier hasLeader, BooleanSupplier isDraining) {
+    this.isDraining = isDraining;
     this.routes = routes;
     this.hasLeader = hasLeader;
   }
@@ -147,17 +150,23 @@ final class JsonGateway extends ChannelDuplexHandler {
     switch (path) {
       case "/version" -> answer(context, HttpResponseStatus.OK, VERSION);
       case "/health", "/readyz", "/livez" -> {
-        if (alone || hasLeader.getAsBoolean()) {
+        if (path.equals("/readyz") && isDraining.getAsBoolean()) {
+          unhealthy(context, "DRAINING");
+        } else if (alone || hasLeader.getAsBoolean()) {
           answer(context, HttpResponseStatus.OK, "{\"health\":\"true\",\"reason\":\"\"}");
         } else {
-          answer(
-              context,
-              HttpResponseStatus.SERVICE_UNAVAILABLE,
-              "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}");
+          unhealthy(context, "RAFT NO LEADER");
         }
       }
       default -> fail(context, Status.NOT_FOUND.withDescription("Not Found"));
     }
+  }
+
+  private void unhealthy(ChannelHandlerContext context, String reason) {
+    answer(
+        context,
+        HttpResponseStatus.SERVICE_UNAVAILABLE,
+        "{\"health\":\"false\",\"reason\":\"" + reason + "\"}");
   }
 
   private GatewayCall.Answers answers(ChannelHandlerContext context, Route route) {

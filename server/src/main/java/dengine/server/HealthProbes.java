@@ -35,7 +35,7 @@ final class HealthProbes {
   /// Answers with the state of this node from now on.
   void answer(HttpEndpoints http) {
     http.answer("/livez", _ -> live());
-    http.answer("/readyz", _ -> ready());
+    http.answer("/readyz", _ -> ready(now()));
     http.answer("/primary", _ -> primary());
     http.answer("/replica", _ -> replica());
   }
@@ -55,8 +55,7 @@ final class HealthProbes {
   }
 
   /// Readiness: whether the node takes calls.
-  private HttpAnswer ready() {
-    NodeState now = now();
+  private HttpAnswer ready(NodeState now) {
     if (engine.admin().isDraining()) {
       return HttpAnswer.no("draining " + text(now));
     }
@@ -83,15 +82,14 @@ final class HealthProbes {
     return HttpAnswer.yes(text(now));
   }
 
-  /// Whether the node serves as a follower or learner.
+  /// Whether the node is ready, as a follower or learner.
   private HttpAnswer replica() {
     NodeState now = now();
     boolean replica =
-        now.isServing()
-            && now.role()
-                .filter(role -> role == Member.Role.FOLLOWER || role == Member.Role.LEARNER)
-                .isPresent();
-    return replica ? HttpAnswer.yes(text(now)) : HttpAnswer.no(text(now));
+        now.role()
+            .filter(role -> role == Member.Role.FOLLOWER || role == Member.Role.LEARNER)
+            .isPresent();
+    return replica ? ready(now) : HttpAnswer.no(text(now));
   }
 
   private static String text(NodeState now) {

@@ -27,10 +27,12 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -99,6 +101,53 @@ final class HttpEndpointsTest {
     assertThat(get(left, "/primary").statusCode()).isEqualTo(503);
     assertThat(get(left, "/readyz").statusCode()).isEqualTo(503);
     assertThat(get(left, "/livez").statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void aDrainedNodeIsNeitherReadyNorAReplicaAndLeadershipComesToRest() throws Exception {
+    List<String> addresses = List.of(FreeAddress.find(), FreeAddress.find(), FreeAddress.find());
+    for (int id = 1; id <= 3; id++) {
+      start(id, three(id, addresses));
+    }
+    int first = servers.getFirst().engine().waitReady(LONG).id();
+    // Of successors that are equally good, this one is the last choice.
+    StandaloneEngine inService = servers.get(first == 3 ? 1 : 2);
+    List<StandaloneEngine> drained = servers.stream().filter(s -> !s.equals(inService)).toList();
+
+    drained.forEach(server -> server.engine().admin().drain(true));
+
+    inService.engine().lifecycle().await(NodeState::isLeader, LONG);
+    for (StandaloneEngine server : drained) {
+      server.engine().waitReady(LONG);
+      assertThat(get(server, "/readyz").body()).startsWith("draining");
+      assertThat(get(server, "/replica").statusCode()).isEqualTo(503);
+      assertThat(etcdsProbe(server, "/readyz")).isEqualTo(503);
+      assertThat(etcdsProbe(server, "/livez")).isEqualTo(200);
+    }
+
+    inService.engine().admin().drain(true);
+
+    AtomicLong term = new AtomicLong();
+    Awaitility.await("an end of the elections")
+        .atMost(Duration.ofSeconds(30))
+        .during(Duration.ofSeconds(2))
+        .until(
+            () -> {
+              long now = inService.engine().lifecycle().state().term();
+              return term.getAndSet(now) == now;
+            });
+    inService.engine().admin().drain(false);
+    inService.engine().waitReady(LONG);
+    assertThat(get(inService, "/readyz").statusCode()).isEqualTo(200);
+    assertThat(etcdsProbe(inService, "/readyz")).isEqualTo(200);
+  }
+
+  private int etcdsProbe(StandaloneEngine server, String path) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + server.address() + path))
+            .version(HttpClient.Version.HTTP_1_1)
+            .build();
+    return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
   }
 
   @Test
