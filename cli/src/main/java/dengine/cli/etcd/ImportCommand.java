@@ -5,6 +5,7 @@ import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.Condition;
 import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.Operation;
 import dengine.api.TimeToLive;
@@ -42,7 +43,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Copy the keys of an etcd into the cluster, from a file that 'etcdctl snapshot save' wrote.",
       "Locks keep their order, and keys their leases, which begin anew, but neither"
-          + " revisions nor earlier versions."
+          + " revisions nor earlier versions. For a running etcd: 'etcdctl make-mirror'.",
+      "Exit code 1: not all keys were copied; the message says how many."
     })
 public final class ImportCommand implements Callable<Integer> {
 
@@ -79,7 +81,7 @@ public final class ImportCommand implements Callable<Integer> {
     PathCheck.file(file, "snapshot");
     ByteString start = ByteString.copyFromUtf8(prefix);
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, key -> key.startsWith(start))) {
-      Copy copy = cluster.withClient(context, client -> new Copy(client, snapshot));
+      Copy copy = cluster.withClient(context, client -> new Copy(client, snapshot).run());
       output.print(context, Json.object("keys", copy.keys, "leases", copy.granted.size()));
       return ExitCode.OK;
     } catch (BoltFile.DamagedException damaged) {
@@ -99,7 +101,7 @@ public final class ImportCommand implements Callable<Integer> {
   /// One run. Each batch is written whole or not at all.
   private final class Copy {
     private final Client client;
-    private final int all;
+    private final EtcdSnapshot snapshot;
     private final Map<Long, Long> leases;
     private final Set<Long> granted = new TreeSet<>();
     private final List<Operation> operations = new ArrayList<>();
@@ -111,8 +113,39 @@ public final class ImportCommand implements Callable<Integer> {
 
     Copy(Client client, EtcdSnapshot snapshot) {
       this.client = client;
-      this.all = snapshot.size();
+      this.snapshot = snapshot;
       this.leases = snapshot.leases();
+    }
+
+    Copy run() {
+      try {
+        copyAll();
+        return this;
+      } catch (DEngineException failure) {
+        if (keys == 0 && granted.isEmpty() && !(failure instanceof InvalidRequestException)) {
+          throw failure;
+        }
+        // The exit codes of such failures would say that nothing was changed.
+        throw unfinished(batch() + failure.getMessage(), "To go on when that is mended");
+      }
+    }
+
+    private String batch() {
+      if (names.isEmpty()) {
+        return "";
+      }
+      String others = names.size() == 1 ? "" : " and the next " + (names.size() - 1);
+      return "stopped at the key " + names.getFirst() + others + ": ";
+    }
+
+    private CommandException unfinished(String why, String remedy) {
+      return new CommandException(
+          ExitCode.NEGATIVE,
+          "%s; %s of %s keys were copied before. %s: --replace"
+              .formatted(why, keys, snapshot.size(), remedy));
+    }
+
+    private void copyAll() {
       List<KeyValue> leased = new ArrayList<>();
       snapshot.forEach(
           found -> {
@@ -184,16 +217,9 @@ public final class ImportCommand implements Callable<Integer> {
                 .findFirst()
                 .map(key -> "the key " + key)
                 .orElse("a key");
-        throw new CommandException(
-            ExitCode.NEGATIVE,
-            "the cluster has "
-                + existing
-                + " already; "
-                + keys
-                + " of "
-                + all
-                + " keys were copied before. To replace existing keys, or to go on after an"
-                + " interrupted import: --replace");
+        throw unfinished(
+            "the cluster has " + existing + " already",
+            "To replace existing keys, or to go on after an interrupted import");
       }
       keys += operations.size();
       operations.clear();

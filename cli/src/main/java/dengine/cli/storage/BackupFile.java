@@ -98,7 +98,8 @@ final class BackupFile implements AutoCloseable {
             + ", or is not a backup ("
             + damage.what()
             + "): it cannot be restored. Use another copy or an earlier backup. While the cluster"
-            + " runs, 'dengine snapshot save' makes a new one");
+            + " runs, 'dengine snapshot save' makes a new one. A snapshot of etcd is read by"
+            + " 'dengine import'");
   }
 
   /// Temporary files of other saves to the same name: killed ones, or ones that still run.

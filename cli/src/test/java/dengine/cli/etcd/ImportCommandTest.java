@@ -57,11 +57,16 @@ final class ImportCommandTest {
       content = in.readAllBytes();
     }
     snapshot = Files.write(folder.resolve("etcd.db"), content);
+    startServer("1MiB");
+  }
+
+  private void startServer(String largestValue) {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
                 .set("cluster.db_root_dir", folder.resolve("data").toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
+                .set("limits.max_value_size", largestValue)
                 .build());
     server.engine().waitReady(Duration.ofSeconds(30));
     shell.connector = new GrpcConnector();
@@ -150,6 +155,23 @@ final class ImportCommandTest {
     assertThat(shell.run("import", snapshot.toString(), "--prefix", "many/", "--replace")).isZero();
     assertThat(text("many/299")).isEqualTo("v299");
     assertThat(count()).isEqualTo(270);
+  }
+
+  @Test
+  void anImportThatMeetsALimitSaysHowFarItCameAndCanGoOn() {
+    server.close();
+    startServer("10KiB");
+
+    assertThat(shell.run("import", snapshot.toString())).isOne();
+    assertThat(count()).isPositive();
+    assertThat(shell.err)
+        .contains("stopped at the key ", "limits.max_value_size", "--replace")
+        .contains(count() + " of " + KEYS + " keys were copied");
+
+    server.close();
+    startServer("1MiB");
+    assertThat(shell.run("import", snapshot.toString(), "--replace")).as(shell.err).isZero();
+    assertThat(count()).isEqualTo(KEYS);
   }
 
   @Test
