@@ -137,6 +137,11 @@ public interface AsyncClient {
     return get(Bytes.of(key));
   }
 
+  /// See [Client#get(String, ReadPolicy)].
+  default CompletableFuture<Optional<KeyValue>> get(String key, ReadPolicy policy) {
+    return get(Bytes.of(key), policy);
+  }
+
   /// See [Client#get(Bytes, ReadPolicy)].
   CompletableFuture<Optional<KeyValue>> get(Bytes key, ReadPolicy policy);
 

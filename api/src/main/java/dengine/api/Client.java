@@ -36,7 +36,7 @@ public interface Client extends AutoCloseable {
   ///
   /// ```java
   /// long written = client.put("greeting", "hello");
-  /// client.atLeast(written).get(Bytes.of("greeting"), ReadPolicy.EVENTUAL); // finds it
+  /// client.atLeast(written).get("greeting", ReadPolicy.EVENTUAL); // finds it
   /// ```
   ///
   /// Writes and watches are not affected. The two share everything else; closing one closes both.
@@ -194,6 +194,11 @@ public interface Client extends AutoCloseable {
   /// Reads a key, linearizable.
   default Optional<KeyValue> get(String key) {
     return get(Bytes.of(key));
+  }
+
+  /// Reads a key.
+  default Optional<KeyValue> get(String key, ReadPolicy policy) {
+    return get(Bytes.of(key), policy);
   }
 
   /// Reads a key.

@@ -72,7 +72,7 @@ final class MembershipTest {
     assertThat(three.member(3).orElseThrow().address()).isEqualTo(address(third));
     assertThat(three.member(3).orElseThrow().incarnation()).isNotZero();
     first.client().put("k", "w");
-    assertThat(second.client().get(dengine.api.Bytes.of("k"), ReadPolicy.EVENTUAL)).isPresent();
+    assertThat(second.client().get("k", ReadPolicy.EVENTUAL)).isPresent();
     ClusterMembership listed = first.admin().listMembers();
     assertThat(listed.leader()).isEqualTo(1);
     assertThat(listed.members()).allMatch(member -> member.lag().isPresent());
@@ -104,8 +104,7 @@ final class MembershipTest {
     back.waitReady(LONG);
 
     assertThat(leaderOf(second, third)).isSameAs(leader);
-    awaitThat(
-        () -> back.client().get(dengine.api.Bytes.of("new"), ReadPolicy.EVENTUAL).isPresent());
+    awaitThat(() -> back.client().get("new", ReadPolicy.EVENTUAL).isPresent());
   }
 
   private static EmbeddedEngine leaderOf(EmbeddedEngine... some) {
