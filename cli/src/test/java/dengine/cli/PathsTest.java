@@ -92,6 +92,7 @@ final class PathsTest {
       ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8),
       ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE),
       ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16BE),
+      ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16),
       text.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8),
       text.replace("\n", "\r").getBytes(StandardCharsets.UTF_8),
     };

@@ -7,12 +7,14 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /// Reads text files as editors save them: in UTF-8, with a byte-order mark or without, or in the
 /// UTF-16 that some editors call Unicode; with the line ends of any system.
 public final class TextFile {
 
-  private static final char MARK = '\uFEFF';
+  /// A converter such as `iconv` puts its own mark before the one that a file has.
+  private static final Pattern MARKS = Pattern.compile("^\uFEFF+");
 
   private TextFile() {}
 
@@ -28,8 +30,7 @@ public final class TextFile {
   /// @throws CharacterCodingException if they are no such text
   public static String decode(byte[] bytes) throws CharacterCodingException {
     String text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    String unmarked = text.indexOf(MARK) == 0 ? text.substring(1) : text;
-    return unmarked.replace("\r\n", "\n").replace('\r', '\n');
+    return MARKS.matcher(text).replaceFirst("").replace("\r\n", "\n").replace('\r', '\n');
   }
 
   private static Charset charset(byte[] bytes) {
