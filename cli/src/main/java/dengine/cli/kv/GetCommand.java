@@ -36,6 +36,7 @@ public final class GetCommand implements Callable<Integer> {
   private final CommandContext context;
   @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
+  @Mixin AtLeastOption atLeast = new AtLeastOption();
 
   @Option(
       names = {"-p", "--policy"},
@@ -61,7 +62,7 @@ public final class GetCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<Bytes> wanted = keys.stream().map(format.encoding::decode).toList();
-    Values values = cluster.withClient(context, client -> read(client, wanted));
+    Values values = cluster.withClient(context, client -> read(atLeast.on(client), wanted));
     List<KeyValue> found = values.values().stream().flatMap(Optional::stream).toList();
     switch (format.outputOr(OutputFormat.VALUE)) {
       case TABLE -> context.out().print(format.table(found, context));

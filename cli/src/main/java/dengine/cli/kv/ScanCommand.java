@@ -34,6 +34,7 @@ public final class ScanCommand implements Callable<Integer> {
   private final CommandContext context;
   @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
+  @Mixin AtLeastOption atLeast = new AtLeastOption();
 
   @Option(
       names = {"-p", "--policy"},
@@ -113,7 +114,7 @@ public final class ScanCommand implements Callable<Integer> {
     if (end != null || order != null || reverse || count || revision != 0) {
       return query(range(KeyRange.prefix(beginning), start));
     }
-    Page page = cluster.withClient(context, client -> client.scan(scan));
+    Page page = cluster.withClient(context, client -> atLeast.on(client).scan(scan));
     Map<String, @Nullable Object> more = Json.object();
     page.next().ifPresent(next -> format.putBytes(more, "next", next));
     print(page.revision(), page.entries(), more);
@@ -143,7 +144,7 @@ public final class ScanCommand implements Callable<Integer> {
     RangeQuery all = RangeQuery.of(keys).at(revision).orderBy(by).limit(limit).policy(policy);
     RangeQuery ordered = reverse ? all.reversed() : all;
     RangeQuery query = count ? ordered.countOnly() : keysOnly ? ordered.keysOnly() : ordered;
-    RangeResult result = cluster.withClient(context, client -> client.query(query));
+    RangeResult result = cluster.withClient(context, client -> atLeast.on(client).query(query));
     long read = revision == 0 ? result.revision() : revision;
     if (count) {
       printCount(read, result.count());

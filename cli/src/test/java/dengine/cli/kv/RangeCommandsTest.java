@@ -109,6 +109,30 @@ final class RangeCommandsTest {
   }
 
   @Test
+  void aPrefixIsDeletedAtOnceButNeverAnEmptyOne() {
+    shell.run("put", "gone/1", "v");
+    shell.run("put", "gone/2", "v");
+
+    assertThat(shell.run("delete", "", "--prefix")).isEqualTo(2);
+    assertThat(shell.run("delete", "gone/", "--prefix", "-o", "json")).isZero();
+
+    assertThat(shell.out).matches("\\{\"revision\":[0-9]+,\"deleted\":2}\n");
+    assertThat(keys()).isEqualTo("/j/a /j/b /j/c /k");
+  }
+
+  @Test
+  void aReadWaitsForARevision() {
+    assertThat(shell.run("get", "/k", "-p", "eventual", "--at-least", "1")).isZero();
+
+    for (String command : new String[] {"get", "scan"}) {
+      assertThat(
+              shell.run(
+                  command, "/k", "-p", "eventual", "--at-least", "1000000", "--timeout", "300ms"))
+          .isEqualTo(5);
+    }
+  }
+
+  @Test
   void aWatchTakesARange() {
     shell.run("put", "zz-outside", "v");
     shell.run("put", "zy-inside", "v");
