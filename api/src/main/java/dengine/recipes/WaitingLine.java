@@ -45,7 +45,7 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
   WaitingLine {
     if (ttl.compareTo(SHORTEST_TTL) < 0 || ttl.compareTo(TimeToLive.LONGEST) > 0) {
       throw new InvalidRequestException(
-          "time to live", ttl, SHORTEST_TTL + " to " + TimeToLive.LONGEST);
+          "time to live", ttl, SHORTEST_TTL.toMillis() + " ms to 100 years");
     }
     if (places < 1) {
       throw new InvalidRequestException("permits", places, "1 or more");

@@ -46,7 +46,8 @@ final class DoctorCommand implements Callable<Integer> {
       names = "--listen",
       paramLabel = "HOST:PORT",
       defaultValue = "127.0.0.1:9081",
-      description = "The address on which the node will listen. Default: 127.0.0.1:9081.")
+      description =
+          "The node's address, where it is asked how full it is. Default: 127.0.0.1:9081.")
   String listen = "127.0.0.1:9081";
 
   @Option(

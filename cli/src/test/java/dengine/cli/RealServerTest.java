@@ -141,6 +141,8 @@ final class RealServerTest {
     assertThat(shell.run("elect", "workers", "me", "true")).isZero();
     assertThat(shell.run("lock", "a job", "--", "true")).isZero();
     assertThat(shell.run("elect", "workers")).isEqualTo(2);
+    assertThat(shell.run("lock", "a job", "--wait", "1s", "true")).isEqualTo(2);
+    assertThat(shell.err).contains("options come before the name");
     assertThat(shell.run("lock", "-w", "soon", "a job")).isEqualTo(2);
     assertThat(shell.run("lock", "-w", "30", "a job")).isEqualTo(2);
     assertThat(shell.err).contains("--wait 30: the unit is missing");

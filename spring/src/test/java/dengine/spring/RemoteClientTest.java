@@ -104,7 +104,7 @@ class RemoteClientTest {
     "dengine.password=secret, dengine.password, dengine.user is missing",
     "dengine.tls.key=app.key, dengine.tls.key, dengine.tls.certificate is missing",
     "dengine.tls.authority=none.crt, dengine.tls.authority, none.crt",
-    "dengine.integration.time-to-live=1ms, dengine.integration.time-to-live, PT0.5S",
+    "dengine.integration.time-to-live=1ms, dengine.integration.time-to-live, 500 ms",
   })
   void aWrongPropertyIsNamedWithWhatToDo(String setting, String property, String hint) {
     application

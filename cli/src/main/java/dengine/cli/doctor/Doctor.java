@@ -152,7 +152,9 @@ public final class Doctor {
   private Finding port() {
     try (ServerSocket socket =
         new ServerSocket(listen.port(), 1, InetAddress.getByName(listen.host()))) {
-      return Finding.ok("port", listen.host() + ":" + socket.getLocalPort() + " is free");
+      return Finding.ok(
+          "port",
+          listen.host() + ":" + socket.getLocalPort() + " is free: no node runs there (--listen)");
     } catch (IOException e) {
       return Finding.warning(
           "port",

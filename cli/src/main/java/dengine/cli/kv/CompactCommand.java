@@ -20,7 +20,7 @@ public final class CompactCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "REVISION",
-      description = "The oldest revision that can still be read afterwards.")
+      description = "The oldest revision that is kept, unless it is forgotten already.")
   long revision;
 
   CompactCommand(CommandContext context) {
@@ -30,7 +30,7 @@ public final class CompactCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     long _ = cluster.<Long>withClient(context, (Client client) -> client.compact(revision));
-    output.print(context, Json.object("oldest_revision", revision));
+    output.print(context, Json.object("forgotten_before", revision));
     return ExitCode.OK;
   }
 }

@@ -32,6 +32,9 @@ record HeldProgram(CommandContext context, String what, List<String> program, Du
     // Other commands want it between their own arguments and the program.
     if (!program.isEmpty() && program.getFirst().equals("--")) {
       program = program.subList(1, program.size());
+    } else if (!program.isEmpty() && program.getFirst().startsWith("-")) {
+      throw new CommandException(
+          ExitCode.USAGE, program.getFirst() + " is no program: options come before the name");
     }
   }
 
