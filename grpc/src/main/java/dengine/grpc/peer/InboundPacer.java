@@ -52,6 +52,7 @@ final class InboundPacer {
   private final long patienceNanos;
   private final Map<SocketAddress, PacedConnection> connections = new ConcurrentHashMap<>();
 
+  private final PeerPriority priority = new PeerPriority();
   private final SequencedSet<PacedConnection> waiting = new LinkedHashSet<>();
 
   /// The connections that have claims and do not wait.
@@ -99,7 +100,7 @@ final class InboundPacer {
     channel
         .config()
         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2048, largestRead));
-    channel.pipeline().addFirst(new PacedConnection(this, channel));
+    channel.pipeline().addFirst(new PacedConnection(this, priority, channel));
   }
 
   void opened(PacedConnection connection) {

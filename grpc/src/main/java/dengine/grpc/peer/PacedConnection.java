@@ -29,6 +29,7 @@ final class PacedConnection extends ChannelDuplexHandler {
   long progressAt;
 
   private final InboundPacer pacer;
+  private final PeerPriority priority;
   private final Channel channel;
   private final SocketAddress address;
   private volatile boolean exempt;
@@ -38,8 +39,9 @@ final class PacedConnection extends ChannelDuplexHandler {
   private long recent;
   private long halvedAt = System.nanoTime();
 
-  PacedConnection(InboundPacer pacer, Channel channel) {
+  PacedConnection(InboundPacer pacer, PeerPriority priority, Channel channel) {
     this.pacer = pacer;
+    this.priority = priority;
     this.channel = channel;
     this.address = channel.remoteAddress();
   }
@@ -54,6 +56,7 @@ final class PacedConnection extends ChannelDuplexHandler {
 
   void exempt() {
     exempt = true;
+    priority.add(channel);
   }
 
   boolean isExempt() {
@@ -152,6 +155,14 @@ final class PacedConnection extends ChannelDuplexHandler {
   public void read(ChannelHandlerContext context) throws Exception {
     if (!held) {
       super.read(context);
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+    super.channelReadComplete(context);
+    if (!exempt) {
+      priority.clientWasRead();
     }
   }
 
