@@ -635,6 +635,14 @@
       </properties>
     </profile>
 
+    <!-- The comparison with other Raft engines, which no other build should have to download. bench/peers/run builds it. -->
+    <profile>
+      <id>peers</id>
+      <modules>
+        <module>bench/peers</module>
+      </modules>
+    </profile>
+
     <!-- Translating addresses is dear on virtual machines. Where the kernel has no huge pages, Java goes on without. -->
     <profile>
       <id>huge-pages</id>

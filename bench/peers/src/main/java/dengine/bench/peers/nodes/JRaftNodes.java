@@ -1,0 +1,97 @@
+package dengine.bench.peers.nodes;
+
+import com.alipay.remoting.rpc.RpcServer;
+import com.alipay.sofa.jraft.Closure;
+import com.alipay.sofa.jraft.Iterator;
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.RaftGroupService;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
+import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// SOFAJRaft with default settings: its log is in RocksDB and synced, nodes talk over TCP, and it
+/// takes no snapshots.
+final class JRaftNodes implements Nodes {
+
+  private static final class MapMachine extends StateMachineAdapter {
+    private final MapState state;
+
+    MapMachine(MapState state) {
+      this.state = state;
+    }
+
+    @Override
+    public void onApply(Iterator entries) {
+      for (; entries.hasNext(); entries.next()) {
+        state.apply(entries.getData().duplicate());
+        Closure done = entries.done();
+        if (done != null) {
+          done.run(Status.OK());
+        }
+      }
+    }
+  }
+
+  private final List<MapState> states = MapState.forEachNode();
+  private final List<Node> nodes = new ArrayList<>();
+  private Node leader;
+
+  JRaftNodes(Path data) throws IOException {
+    List<PeerId> peers =
+        Loopback.freeTcpPorts(COUNT).stream().map(port -> new PeerId(Loopback.HOST, port)).toList();
+    for (int i = 0; i < COUNT; i++) {
+      Path directory = Files.createDirectory(data.resolve("node-" + i));
+      NodeOptions options = new NodeOptions();
+      options.setFsm(new MapMachine(states.get(i)));
+      options.setLogUri(directory.resolve("log").toString());
+      options.setRaftMetaUri(directory.resolve("meta").toString());
+      options.setInitialConf(new Configuration(peers));
+      PeerId self = peers.get(i);
+      nodes.add(new RaftGroupService("peers", self, options, server(self)).start());
+    }
+    leader = nodes.getFirst();
+  }
+
+  /// The server that SOFAJRaft would make itself, except that that one listens on all interfaces.
+  private static BoltRpcServer server(PeerId self) {
+    BoltRpcServer server = new BoltRpcServer(new RpcServer(self.getIp(), self.getPort(), true));
+    RaftRpcServerFactory.addRaftRequestProcessors(server);
+    return server;
+  }
+
+  @Override
+  public boolean findLeader() {
+    var found = nodes.stream().filter(Node::isLeader).findAny();
+    found.ifPresent(node -> leader = node);
+    return found.isPresent();
+  }
+
+  @Override
+  public void put(byte[] key, Answers answers) {
+    Closure done =
+        status -> {
+          if (status.isOk()) {
+            answers.succeeded();
+          } else {
+            answers.failed(status);
+          }
+        };
+    leader.apply(new Task(ByteBuffer.wrap(Writes.command(key)), done));
+  }
+
+  @Override
+  public List<Long> applied() {
+    return MapState.writes(states);
+  }
+}

@@ -1,0 +1,83 @@
+package dengine.bench.peers.nodes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.microraft.RaftEndpoint;
+import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.RaftGroupMembersView;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.persistence.RaftEndpointPersistentState;
+import io.microraft.model.persistence.RaftTermPersistentState;
+import io.microraft.persistence.RaftStoreSerializer;
+import java.nio.ByteBuffer;
+import java.util.function.Function;
+
+/// The bytes for MicroRaft's store, which leaves their format to the application. Entries and
+/// snapshots are binary and whole, the rare rest is text. No node restarts, so nothing is read.
+final class MicroRaftSerializer implements RaftStoreSerializer {
+
+  private record WriteOnly<T>(Function<T, byte[]> format) implements Serializer<T> {
+    @Override
+    public byte[] serialize(T value) {
+      return format.apply(value);
+    }
+
+    @Override
+    public T deserialize(byte[] bytes) {
+      throw new UnsupportedOperationException("no node restarts");
+    }
+  }
+
+  @Override
+  public Serializer<LogEntry> logEntrySerializer() {
+    return new WriteOnly<>(MicroRaftSerializer::entry);
+  }
+
+  @Override
+  public Serializer<SnapshotChunk> snapshotChunkSerializer() {
+    return new WriteOnly<>(MicroRaftSerializer::snapshot);
+  }
+
+  @Override
+  public Serializer<RaftGroupMembersView> raftGroupMembersViewSerializer() {
+    return new WriteOnly<>(MicroRaftSerializer::text);
+  }
+
+  @Override
+  public Serializer<RaftEndpoint> raftEndpointSerializer() {
+    return new WriteOnly<>(MicroRaftSerializer::text);
+  }
+
+  @Override
+  public Serializer<RaftEndpointPersistentState> raftEndpointPersistentStateSerializer() {
+    return new WriteOnly<>(MicroRaftSerializer::text);
+  }
+
+  @Override
+  public Serializer<RaftTermPersistentState> raftTermPersistentState() {
+    return new WriteOnly<>(MicroRaftSerializer::text);
+  }
+
+  private static byte[] entry(LogEntry entry) {
+    byte[] operation =
+        entry.getOperation() instanceof byte[] command ? command : text(entry.getOperation());
+    return ByteBuffer.allocate(Long.BYTES + Integer.BYTES + operation.length)
+        .putLong(entry.getIndex())
+        .putInt(entry.getTerm())
+        .put(operation)
+        .array();
+  }
+
+  private static byte[] snapshot(SnapshotChunk chunk) {
+    var snapshot = (MapState.Snapshot) chunk.getOperation();
+    ByteBuffer bytes =
+        ByteBuffer.allocate(Long.BYTES + snapshot.entries().size() * Writes.COMMAND_BYTES);
+    bytes.putLong(snapshot.writes());
+    snapshot.entries().forEach((key, value) -> bytes.putLong(key).put(value));
+    return bytes.array();
+  }
+
+  private static byte[] text(Object value) {
+    return value.toString().getBytes(UTF_8);
+  }
+}

@@ -1,0 +1,25 @@
+package dengine.bench.peers.nodes;
+
+import java.util.Locale;
+
+/// An engine and the conditions under which it runs.
+public enum Side {
+  OURS,
+  JRAFT,
+  JGROUPS,
+  AERON,
+  MICRORAFT_SQLITE,
+  OURS_MEMORY,
+  MICRORAFT;
+
+  /// Whether the engine is d-engine.
+  public boolean isOurs() {
+    return this == OURS || this == OURS_MEMORY;
+  }
+
+  /// The name in flags and tables.
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}
