@@ -33,12 +33,12 @@ public final class FrameTarget implements Target {
   private static void read(ByteBuf in) {
     try {
       FrameReader frames = new FrameReader();
-      byte[] first = frames.next(in, Handshake.BYTES);
+      byte[] first = frames.nextCopy(in, Handshake.BYTES);
       if (first != null) {
         Status _ = Handshake.decode(first).check(7, 1);
       }
       while (in.isReadable()) {
-        byte[] _ = frames.next(in, LONGEST_FRAME);
+        var _ = frames.next(in, LONGEST_FRAME);
       }
     } catch (MalformedPacketException e) {
       // Declared.

@@ -37,7 +37,7 @@ interface Connection {
   /// Whether the peer accepted the connection and there is room in its window.
   boolean canSend();
 
-  void send(byte[] packet);
+  void send(Packet packet);
 
   /// Whether it pays to encode a packet for [#sendAtOnce]. Any thread.
   default boolean maySendAtOnce() {
@@ -47,7 +47,7 @@ interface Connection {
   /// Sends a small packet on the calling thread, if that needs no waiting. Any thread.
   ///
   /// @return false if nothing of it was sent
-  default boolean sendAtOnce(byte[] packet) {
+  default boolean sendAtOnce(Packet packet) {
     return false;
   }
 

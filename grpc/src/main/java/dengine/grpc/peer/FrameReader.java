@@ -1,43 +1,81 @@
 package dengine.grpc.peer;
 
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts the bytes of a [FramedStream] into frames: a length (u32), then so many bytes. Each
-/// byte is copied once, and no network buffer is kept. Owned by the connection's event loop.
+/// Cuts the bytes of a [FramedStream] into frames: a length (u32), then so many bytes. A frame that
+/// has come whole is not copied, and no network buffer is kept. Owned by the connection's event
+/// loop.
 final class FrameReader {
+
+  /// The array for frames that come in parts is used again up to this size.
+  private static final int MOST_KEPT_BYTES = 512 << 10;
 
   private int lengthBytes;
   private int length;
-  private byte @Nullable [] frame;
-  private int filled;
+  private byte[] kept = {};
+
+  /// The frame whose end is still to come.
+  private @Nullable ByteBuffer partial;
 
   /// Takes bytes up to the end of the next frame.
   ///
   /// @param most the longest permitted frame
-  /// @return its content; null if more must come first
-  byte @Nullable [] next(ByteBuf in, int most) throws MalformedPacketException {
-    byte[] content = frame;
+  /// @return its content from 0 to the limit, valid until the next call or until `in` is released;
+  ///     null if more must come first
+  @Nullable ByteBuffer next(ByteBuf in, int most) throws MalformedPacketException {
+    ByteBuffer content = partial;
     if (content == null) {
-      for (; lengthBytes < Integer.BYTES; lengthBytes++) {
-        if (!in.isReadable()) {
-          return null;
-        }
-        length = length << Byte.SIZE | in.readUnsignedByte();
+      if (!readLength(in, most)) {
+        return null;
       }
-      if (length < 0 || length > most) {
-        throw new MalformedPacketException(
-            "a frame of %s bytes exceeds the limit of %d"
-                .formatted(Integer.toUnsignedString(length), most));
+      if (in.readableBytes() >= length) {
+        return in.readSlice(length).nioBuffer().slice();
       }
-      content = new byte[length];
-      lengthBytes = 0;
-      filled = 0;
+      content = ByteBuffer.wrap(arrayFor(length), 0, length);
     }
-    int part = Math.min(content.length - filled, in.readableBytes());
-    in.readBytes(content, filled, part);
-    filled += part;
-    frame = filled < content.length ? content : null;
-    return frame == null ? content : null;
+    int part = Math.min(content.remaining(), in.readableBytes());
+    in.readBytes(content.array(), content.position(), part);
+    content.position(content.position() + part);
+    partial = content.hasRemaining() ? content : null;
+    return partial == null ? content.flip() : null;
+  }
+
+  /// The same as a copy.
+  byte @Nullable [] nextCopy(ByteBuf in, int most) throws MalformedPacketException {
+    ByteBuffer content = next(in, most);
+    if (content == null) {
+      return null;
+    }
+    byte[] copy = new byte[content.remaining()];
+    content.get(copy);
+    return copy;
+  }
+
+  private boolean readLength(ByteBuf in, int most) throws MalformedPacketException {
+    for (; lengthBytes < Integer.BYTES; lengthBytes++) {
+      if (!in.isReadable()) {
+        return false;
+      }
+      length = length << Byte.SIZE | in.readUnsignedByte();
+    }
+    if (length < 0 || length > most) {
+      throw new MalformedPacketException(
+          "a frame of %s bytes exceeds the limit of %d"
+              .formatted(Integer.toUnsignedString(length), most));
+    }
+    lengthBytes = 0;
+    return true;
+  }
+
+  private byte[] arrayFor(int bytes) {
+    if (bytes > MOST_KEPT_BYTES) {
+      return new byte[bytes];
+    }
+    if (bytes > kept.length) {
+      kept = new byte[Math.clamp(2L * kept.length, bytes, MOST_KEPT_BYTES)];
+    }
+    return kept;
   }
 }

@@ -50,13 +50,20 @@ final class FrameWriter {
         .writeBytes(content);
   }
 
+  private ByteBuf frame(Packet content) {
+    ByteBuf frame = channel.alloc().ioBuffer(Integer.BYTES + content.length());
+    frame.writeInt(content.length());
+    content.writeTo(frame.internalNioBuffer(Integer.BYTES, content.length()));
+    return frame.writerIndex(Integer.BYTES + content.length());
+  }
+
   /// Writes a frame of any size. Only the event loop calls it.
-  void write(byte[] content) {
+  void write(Packet content) {
     lock.lock();
     try {
       if (!tryWrite(content)) {
         writeRest();
-        handOver(frame(channel, content));
+        handOver(frame(content));
       }
     } finally {
       lock.unlock();
@@ -64,15 +71,16 @@ final class FrameWriter {
   }
 
   /// Writes a frame if that is possible without waiting. Any thread.
-  boolean tryWrite(byte[] content) {
-    if (socket == null || content.length > Connection.SMALL_PACKET_BYTES || !lock.tryLock()) {
+  boolean tryWrite(Packet content) {
+    if (socket == null || content.length() > Connection.SMALL_PACKET_BYTES || !lock.tryLock()) {
       return false;
     }
     try {
       if (unfinished > 0 || rest != null) {
         return false;
       }
-      socket.write(buffer.clear().putInt(content.length).put(content).flip());
+      content.writeTo(buffer.clear().putInt(content.length()));
+      socket.write(buffer.flip());
       if (buffer.hasRemaining()) {
         rest = Unpooled.copiedBuffer(buffer);
         finishing.request();

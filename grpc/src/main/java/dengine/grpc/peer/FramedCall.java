@@ -6,7 +6,6 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -39,7 +38,7 @@ final class FramedCall extends ChannelInboundHandlerAdapter {
   /// A peer asks for an echo twice a second. After so many checks without a byte it is gone.
   private static final int SILENT_CHECKS = 4;
 
-  private final ServerCallHandler<byte[], byte[]> service;
+  private final PeerService service;
   private final Attributes attributes;
   private final int maxPacketBytes;
   private final FrameReader frames = new FrameReader();
@@ -49,7 +48,7 @@ final class FramedCall extends ChannelInboundHandlerAdapter {
   private volatile boolean ended;
 
   /// @param attributes the remote address, and the session of TLS if there is one
-  FramedCall(ServerCallHandler<byte[], byte[]> service, Attributes attributes, int maxPacketBytes) {
+  FramedCall(PeerService service, Attributes attributes, int maxPacketBytes) {
     this.service = service;
     this.attributes = attributes;
     this.maxPacketBytes = maxPacketBytes;
@@ -86,11 +85,16 @@ final class FramedCall extends ChannelInboundHandlerAdapter {
     silentChecks = 0;
     try {
       while (in.isReadable() && !ended) {
-        byte[] frame = frames.next(in, listener == null ? Handshake.BYTES : maxPacketBytes);
-        if (frame != null && listener != null) {
-          listener.onMessage(frame);
-        } else if (frame != null) {
-          listener = service.startCall(new Call(context), Handshake.decode(frame).headers());
+        if (listener instanceof PeerService.Incoming accepted) {
+          ByteBuffer packet = frames.next(in, maxPacketBytes);
+          if (packet != null) {
+            accepted.onPacket(packet);
+          }
+        } else {
+          byte[] first = frames.nextCopy(in, Handshake.BYTES);
+          if (first != null) {
+            listener = service.startCall(new Call(context), Handshake.decode(first).headers());
+          }
         }
       }
     } catch (MalformedPacketException e) {

@@ -94,7 +94,7 @@ final class FramedStream implements PacketStream {
   }
 
   @Override
-  public void send(byte[] packet) {
+  public void send(Packet packet) {
     FrameWriter present = writer;
     if (present != null) {
       present.write(packet);
@@ -107,7 +107,7 @@ final class FramedStream implements PacketStream {
   }
 
   @Override
-  public boolean sendAtOnce(byte[] packet) {
+  public boolean sendAtOnce(Packet packet) {
     FrameWriter present = writer;
     return present != null && present.tryWrite(packet);
   }
@@ -170,7 +170,7 @@ final class FramedStream implements PacketStream {
       ByteBuf in = (ByteBuf) bytes;
       try {
         while (in.isReadable() && !ended) {
-          byte[] answer = answers.next(in, FramedCall.ANSWER_BYTES);
+          byte[] answer = answers.nextCopy(in, FramedCall.ANSWER_BYTES);
           if (answer != null) {
             take(context.channel(), answer);
           }

@@ -57,9 +57,9 @@ final class GrpcStream implements PacketStream {
   }
 
   @Override
-  public void send(byte[] packet) {
+  public void send(Packet packet) {
     if (call != null) {
-      call.sendMessage(packet);
+      call.sendMessage(packet.toArray());
     }
   }
 

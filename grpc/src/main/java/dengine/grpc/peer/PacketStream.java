@@ -25,13 +25,13 @@ interface PacketStream {
 
   boolean hasRoom();
 
-  void send(byte[] packet);
+  void send(Packet packet);
 
   default boolean maySendAtOnce() {
     return false;
   }
 
-  default boolean sendAtOnce(byte[] packet) {
+  default boolean sendAtOnce(Packet packet) {
     return false;
   }
 

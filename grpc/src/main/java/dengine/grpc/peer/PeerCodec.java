@@ -129,47 +129,70 @@ final class PeerCodec {
     return bytes;
   }
 
-  /// Encodes a packet.
+  /// The packet with these messages. The list must not change until the packet is written.
   ///
   /// @param bytes the sum of the messages' [#size]
   /// @param echo whether the receiver answers at once
+  static Packet packet(List<Message> messages, int bytes, boolean echo) {
+    return new MessagePacket(messages, HEADER_BYTES + bytes, echo);
+  }
+
+  /// The same as bytes.
   static byte[] encode(List<Message> messages, int bytes, boolean echo) {
-    byte[] packet = new byte[HEADER_BYTES + bytes];
-    ByteBuffer out = ByteBuffer.wrap(packet);
-    out.put(VERSION).put(echo ? ECHO : 0).putShort((short) messages.size()).putInt(0);
-    for (Message message : messages) {
-      put(out, message);
+    return packet(messages, bytes, echo).toArray();
+  }
+
+  private record MessagePacket(List<Message> messages, int length, boolean echo) implements Packet {
+    @Override
+    public void writeTo(ByteBuffer target) {
+      ByteBuffer out = target.slice(target.position(), length);
+      out.put(VERSION).put(echo ? ECHO : 0).putShort((short) messages.size()).putInt(0);
+      for (Message message : messages) {
+        put(out, message);
+      }
+      // A reused buffer would send what it held before.
+      if (out.hasRemaining()) {
+        throw new IllegalStateException(out.remaining() + " bytes more than the messages need");
+      }
+      out.putInt(CRC_AT, checksum(out));
+      target.position(target.position() + length);
     }
-    assert !out.hasRemaining() : out.remaining() + " bytes more than the messages need";
-    out.putInt(CRC_AT, checksum(packet));
-    return packet;
   }
 
   /// The checksum of a packet: of all its bytes except the four of the checksum itself.
   static int checksum(byte[] packet) {
+    return checksum(ByteBuffer.wrap(packet));
+  }
+
+  private static int checksum(ByteBuffer packet) {
+    int length = packet.limit();
     CRC32C crc = new CRC32C();
-    crc.update(packet, 0, CRC_AT);
-    crc.update(packet, HEADER_BYTES, packet.length - HEADER_BYTES);
+    crc.update(packet.position(0).limit(CRC_AT));
+    crc.update(packet.limit(length).position(HEADER_BYTES));
     return (int) crc.getValue();
   }
 
   /// Decodes a packet into its messages, in the order in which they were sent.
   static List<Message> decode(byte[] packet) throws MalformedPacketException {
-    if (packet.length < HEADER_BYTES) {
+    return decode(ByteBuffer.wrap(packet));
+  }
+
+  /// The same for a packet that fills a buffer from 0 to its limit. Messages keep nothing of it.
+  static List<Message> decode(ByteBuffer packet) throws MalformedPacketException {
+    if (packet.limit() < HEADER_BYTES) {
       throw new MalformedPacketException(
-          "a packet of " + packet.length + " bytes is shorter than its header");
+          "a packet of " + packet.limit() + " bytes is shorter than its header");
     }
-    if (packet[0] != VERSION) {
+    if (packet.get(0) != VERSION) {
       throw new MalformedPacketException(
-          "packet of protocol version " + packet[0] + ", expected " + VERSION);
+          "packet of protocol version " + packet.get(0) + ", expected " + VERSION);
     }
-    PacketReader reader = new PacketReader(packet);
-    if (reader.in.getInt(CRC_AT) != checksum(packet)) {
+    if (packet.getInt(CRC_AT) != checksum(packet)) {
       throw new MalformedPacketException(
-          "the checksum of a packet of " + packet.length + " bytes does not match");
+          "the checksum of a packet of " + packet.limit() + " bytes does not match");
     }
     try {
-      return reader.messages();
+      return new PacketReader(packet).messages();
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       throw new MalformedPacketException("the content of a packet is invalid", e);
     }
@@ -200,8 +223,8 @@ final class PeerCodec {
   }
 
   /// Whether the sender asks for an echo. Only for packets that [#decode] accepted.
-  static boolean asksForEcho(byte[] packet) {
-    return (packet[1] & ECHO) != 0;
+  static boolean asksForEcho(ByteBuffer packet) {
+    return (packet.get(1) & ECHO) != 0;
   }
 
   private static void put(ByteBuffer out, Message message) {
@@ -361,8 +384,8 @@ final class PeerCodec {
     private final ByteBuffer in;
     private int withMembers;
 
-    private PacketReader(byte[] packet) {
-      in = ByteBuffer.wrap(packet);
+    private PacketReader(ByteBuffer packet) {
+      in = packet;
     }
 
     private List<Message> messages() throws MalformedPacketException {

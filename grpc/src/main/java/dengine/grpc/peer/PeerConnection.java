@@ -93,7 +93,7 @@ final class PeerConnection implements Connection {
   }
 
   @Override
-  public void send(byte[] packet) {
+  public void send(Packet packet) {
     PacketStream present = stream;
     if (present != null && !closed) {
       present.send(packet);
@@ -107,7 +107,7 @@ final class PeerConnection implements Connection {
   }
 
   @Override
-  public boolean sendAtOnce(byte[] packet) {
+  public boolean sendAtOnce(Packet packet) {
     PacketStream present = stream;
     return present != null && present.sendAtOnce(packet);
   }
@@ -131,7 +131,7 @@ final class PeerConnection implements Connection {
       }
     } else if (echoAskedAt == 0) {
       echoAskedAt = now;
-      send(PeerCodec.encode(List.of(), 0, true));
+      send(PeerCodec.packet(List.of(), 0, true));
     } else if (now - echoAskedAt > options.silenceTimeout().toNanos()) {
       owner.lost(this, "no sign of life for " + options.silenceTimeout().toMillis() + " ms");
     }

@@ -91,7 +91,7 @@ final class PeerLink implements Connection.Owner {
     Connection present = connection;
     // In this order: a message leaves the queue only after `draining` is set.
     if (present != null && present.maySendAtOnce() && sendQueue.isEmpty() && !draining) {
-      byte[] packet = SendQueue.smallPacket(messages);
+      Packet packet = SendQueue.smallPacket(messages);
       if (packet != null && present.sendAtOnce(packet)) {
         return;
       }
@@ -256,7 +256,7 @@ final class PeerLink implements Connection.Owner {
     }
     draining = true;
     while (present.canSend()) {
-      byte[] packet = sendQueue.nextPacket();
+      Packet packet = sendQueue.nextPacket();
       if (packet == null) {
         break;
       }

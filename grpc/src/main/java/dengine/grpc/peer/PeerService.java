@@ -10,6 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -129,7 +130,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
 
   /// One accepted connection. Its event loop uses the call, and [#close] ends it from another
   /// thread. gRPC's calls are not thread-safe, hence the lock; it is never contended otherwise.
-  private final class Incoming extends ServerCall.Listener<byte[]> {
+  final class Incoming extends ServerCall.Listener<byte[]> {
     private final ServerCall<byte[], byte[]> call;
     private final int from;
     private final Receiver messages;
@@ -160,6 +161,11 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
 
     @Override
     public void onMessage(byte[] packet) {
+      onPacket(ByteBuffer.wrap(packet));
+    }
+
+    /// Delivers the messages of a packet, and keeps nothing of its buffer.
+    void onPacket(ByteBuffer packet) {
       List<Message> received;
       try {
         received = PeerCodec.decode(packet);
@@ -170,10 +176,11 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
         end(Status.DATA_LOSS.withDescription("malformed packet: " + e.getMessage()));
         return;
       }
+      boolean echo = PeerCodec.asksForEcho(packet);
       for (Message message : received) {
         messages.received(from, message);
       }
-      next(PeerCodec.asksForEcho(packet));
+      next(echo);
     }
 
     private synchronized void next(boolean echo) {

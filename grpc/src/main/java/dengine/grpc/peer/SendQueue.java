@@ -73,7 +73,7 @@ final class SendQueue {
   }
 
   /// One small packet with all these messages; null if they do not fit.
-  static byte @Nullable [] smallPacket(List<Message> messages) {
+  static @Nullable Packet smallPacket(List<Message> messages) {
     int bytes = 0;
     for (Message message : messages) {
       bytes += PeerCodec.size(message);
@@ -82,11 +82,11 @@ final class SendQueue {
         return null;
       }
     }
-    return PeerCodec.encode(messages, bytes, false);
+    return PeerCodec.packet(messages, bytes, false);
   }
 
   /// The next packet, as full as the waiting messages allow; null if none waits.
-  byte @Nullable [] nextPacket() {
+  @Nullable Packet nextPacket() {
     List<Message> messages = new ArrayList<>();
     int bytes = pieceIsDue ? 0 : take(queue, PeerCodec.MAX_MESSAGES - 1, messages, 0);
     int withPiece = take(pieces, 1, messages, bytes);
@@ -95,7 +95,7 @@ final class SendQueue {
       return null;
     }
     queuedBytes.addAndGet(-withPiece);
-    return PeerCodec.encode(messages, withPiece, false);
+    return PeerCodec.packet(messages, withPiece, false);
   }
 
   /// Moves messages into a packet until it is full. A single message always fits.

@@ -38,9 +38,9 @@ final class FramesTest {
       random.nextBytes(content);
       int choice = random.nextInt(5);
       if (choice == 0) {
-        writer.write(content);
+        writer.write(new Content(content));
         sent.add(content);
-      } else if (choice == 1 && writer.tryWrite(content)) {
+      } else if (choice == 1 && writer.tryWrite(new Content(content))) {
         sent.add(content);
         atOnce++;
       } else if (choice == 2) {
@@ -64,19 +64,44 @@ final class FramesTest {
         .hasMessageContaining(Integer.toUnsignedString(length) + " bytes");
   }
 
+  @Test
+  void framesOfAnySizeInPartsHoldNothingOfTheFramesBefore() throws Exception {
+    FrameReader reader = new FrameReader();
+    for (int length : new int[] {100, 30, 101, 512 << 10, 7, (512 << 10) + 1, 300 << 10, 2}) {
+      byte[] content = new byte[length];
+      random.nextBytes(content);
+      ByteBuf frame = Unpooled.copyInt(length).writeBytes(content);
+
+      assertThat(reader.next(frame.readSlice(5), 1 << 20)).isNull();
+      assertThat(reader.nextCopy(frame, 1 << 20)).isEqualTo(content);
+    }
+  }
+
   private List<byte[]> readInPortions() throws MalformedPacketException {
     FrameReader reader = new FrameReader();
     List<byte[]> frames = new ArrayList<>();
     while (wire.isReadable()) {
       ByteBuf portion = wire.readSlice(Math.min(wire.readableBytes(), random.nextInt(30)));
       while (portion.isReadable()) {
-        byte[] frame = reader.next(portion, 19);
+        byte[] frame = reader.nextCopy(portion, 19);
         if (frame != null) {
           frames.add(frame);
         }
       }
     }
     return frames;
+  }
+
+  private record Content(byte[] bytes) implements Packet {
+    @Override
+    public int length() {
+      return bytes.length;
+    }
+
+    @Override
+    public void writeTo(ByteBuffer out) {
+      out.put(bytes);
+    }
   }
 
   private final class LateWrites extends ChannelOutboundHandlerAdapter {

@@ -118,8 +118,8 @@ public class InterleavedPeerLinkTest {
               new ModelThreads(),
               () -> queue.add(MESSAGES.get(0)),
               () -> queue.add(MESSAGES.get(1)));
-          byte[] first = queue.nextPacket();
-          require(first != null && first.length == packet(MESSAGES.get(0)), queue);
+          Packet first = queue.nextPacket();
+          require(first != null && first.length() == packet(MESSAGES.get(0)), queue);
         });
   }
 

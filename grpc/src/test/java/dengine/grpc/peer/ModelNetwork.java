@@ -95,9 +95,9 @@ final class ModelNetwork implements Connection.Factory, Receiver, PeerLinks.Fact
     }
 
     @Override
-    public void send(byte[] packet) {
+    public void send(Packet packet) {
       try {
-        sent.addAll(PeerCodec.decode(packet));
+        sent.addAll(PeerCodec.decode(packet.toArray()));
       } catch (MalformedPacketException e) {
         throw new AssertionError(e);
       }
@@ -109,7 +109,7 @@ final class ModelNetwork implements Connection.Factory, Receiver, PeerLinks.Fact
     }
 
     @Override
-    public boolean sendAtOnce(byte[] packet) {
+    public boolean sendAtOnce(Packet packet) {
       send(packet);
       return true;
     }

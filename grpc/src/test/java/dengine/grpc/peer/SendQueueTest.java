@@ -90,9 +90,9 @@ final class SendQueueTest {
   }
 
   private List<Message> next() throws MalformedPacketException {
-    byte[] packet = queue.nextPacket();
+    Packet packet = queue.nextPacket();
     assertThat(packet).isNotNull();
-    return PeerCodec.decode(packet);
+    return PeerCodec.decode(packet.toArray());
   }
 
   private static Message piece(long offset, int bytes) {
