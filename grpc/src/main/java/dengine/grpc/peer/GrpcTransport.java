@@ -105,7 +105,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     this.security = security;
     this.peerService =
         new PeerService(options, security, log, this::arrived, address -> pacer().exempt(address));
-    this.plain = new PlainNegotiator(peerService, options.maxMessageBytes(), closed::get);
+    this.plain = new PlainNegotiator(peerService, options, closed::get);
     this.loops =
         new NioEventLoopGroup(
             threads, new DefaultThreadFactory("dengine-" + options.nodeId() + "-net", true));
@@ -158,8 +158,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
           .permitKeepAliveTime(1, TimeUnit.SECONDS)
           .permitKeepAliveWithoutCalls(true)
           .maxConcurrentCallsPerConnection(options.maxCallsPerConnection())
-          // Clients whose calls all time out together reset that many streams; more is an attack.
-          .maxRstFramesPerWindow(2 * options.maxCallsPerConnection(), 1)
+          .maxRstFramesPerWindow(CancellationLimit.MOST_RESETS, 1)
           .maxInboundMessageSize(options.maxMessageBytes())
           .maxInboundMetadataSize(LARGEST_METADATA)
           .intercept(new MetadataLimitInterceptor())

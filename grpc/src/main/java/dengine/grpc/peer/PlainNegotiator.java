@@ -33,15 +33,16 @@ final class PlainNegotiator implements ProtocolNegotiator {
 
   private final PeerService peers;
   private final int maxMessageBytes;
+  private final int maxCalls;
   private final BooleanSupplier isClosing;
   private volatile @Nullable Supplier<ChannelHandler> http;
 
-  /// @param maxMessageBytes most bytes of one message of gRPC
   /// @param isClosing whether the transport ends its connections
-  PlainNegotiator(PeerService peers, int maxMessageBytes, BooleanSupplier isClosing) {
+  PlainNegotiator(PeerService peers, TransportOptions options, BooleanSupplier isClosing) {
     this.peers = peers;
     this.isClosing = isClosing;
-    this.maxMessageBytes = maxMessageBytes;
+    this.maxMessageBytes = options.maxMessageBytes();
+    this.maxCalls = options.maxCallsPerConnection();
   }
 
   /// Has connections with HTTP/1.1 served: the handler gets whole requests.
@@ -100,6 +101,7 @@ final class PlainNegotiator implements ProtocolNegotiator {
             .addAfter(context.name(), null, new FramedCall(peers, origin, maxMessageBytes));
       } else if (served == null || agrees(in, PREFACE)) {
         PacedFrames.install(context, grpc, maxMessageBytes);
+        CancellationLimit.install(grpc, maxCalls);
         ChannelHandler next = InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
         context.pipeline().addAfter(context.name(), null, next);
         // gRPC sends this through the pipeline when a connection is made, and its handlers wait for
