@@ -33,8 +33,8 @@ public final class SegmentFiles {
   private static final String SPARE = "spare.seg";
 
   /// Most dropped files that wait to be used again. Snapshots come in bursts, each of which drops
-  /// as many files as were filled since the one before.
-  private static final int MAX_DROPPED = 2;
+  /// as many files as were filled since the one before: up to four with the default settings.
+  private static final int MAX_DROPPED = 4;
 
   /// Files that must fit into the free space for dropped ones to be kept: otherwise they could take
   /// the space of the next snapshot.
