@@ -63,6 +63,9 @@ public record TransactionCommand(Transaction transaction) {
   private static final int VALUE = 1;
   private static final int OF_RANGE = 64;
 
+  private static final int SMALL_BYTES = 256;
+  private static final int BYTES_AROUND_PUT = 20;
+
   private static final int GET = 0;
   private static final int QUERY = -1;
   private static final int DELETE_RANGE = -2;
@@ -163,7 +166,7 @@ public record TransactionCommand(Transaction transaction) {
 
   /// The encoded form, a new array. Check with [Limits#check(Transaction)] first.
   public byte[] encode() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(estimatedBytes());
     try (DataOutputStream target = new DataOutputStream(bytes)) {
       target.writeByte(VERSION);
       target.writeByte(KIND);
@@ -172,6 +175,18 @@ public record TransactionCommand(Transaction transaction) {
       throw new UncheckedIOException(impossible); // memory does not fail
     }
     return bytes.toByteArray();
+  }
+
+  /// Puts make a transaction large. An array that grows would copy them once more, and be half
+  // empty.
+  private int estimatedBytes() {
+    int bytes = SMALL_BYTES;
+    for (Operation operation : transaction.operations()) {
+      if (operation instanceof Operation.Put put) {
+        bytes += BYTES_AROUND_PUT + put.key().length() + put.value().length();
+      }
+    }
+    return bytes;
   }
 
   private static void encode(DataOutputStream target, Transaction transaction) throws IOException {

@@ -15,6 +15,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -80,11 +81,27 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
         return delegate.parse(stream);
       }
       // The length was checked against the server's maximum before.
-      byte[] message = stream.readAllBytes();
+      byte[] message = readAll(stream);
       requireFewParts(message, type);
-      return delegate.parse(new ByteArrayInputStream(message));
+      return delegate.parse(new WholeMessage(message));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Of a stream without a known length, the JDK and protobuf each collect pieces and join them.
+  private static byte[] readAll(InputStream stream) throws IOException {
+    if (!(stream instanceof KnownLength)) {
+      return stream.readAllBytes();
+    }
+    byte[] message = new byte[stream.available()];
+    new DataInputStream(stream).readFully(message);
+    return message;
+  }
+
+  private static final class WholeMessage extends ByteArrayInputStream implements KnownLength {
+    WholeMessage(byte[] message) {
+      super(message);
     }
   }
 

@@ -21,6 +21,7 @@ public record CallerCommand(Caller caller, byte[] command) {
   private static final byte VERSION = 1;
   private static final byte KIND = 5;
   private static final int USER_AT = 4;
+  private static final int BEGINNING_BYTES = 32;
 
   /// The command with its caller.
   public byte[] encode() {
@@ -58,6 +59,14 @@ public record CallerCommand(Caller caller, byte[] command) {
   /// The command itself, with or without a caller.
   static byte[] plain(byte[] encoded) {
     return is(encoded) ? decode(encoded).command : encoded;
+  }
+
+  /// The first bytes of the command itself: enough to tell its kind, without a copy of its values.
+  static byte[] beginning(byte[] encoded) {
+    int at =
+        is(encoded) ? USER_AT + ((short) BigEndian.SHORT.get(encoded, 2) & 0xffff) + Long.BYTES : 0;
+    int from = Math.min(at, encoded.length);
+    return Arrays.copyOfRange(encoded, from, Math.min(from + BEGINNING_BYTES, encoded.length));
   }
 
   @Override

@@ -145,8 +145,8 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   private static boolean endsLease(byte[] command) {
-    byte[] plain = CallerCommand.plain(command);
-    return LeaseCommand.is(plain) && LeaseCommand.endsOne(plain);
+    byte[] beginning = CallerCommand.beginning(command);
+    return LeaseCommand.is(beginning) && LeaseCommand.endsOne(beginning);
   }
 
   /// Some entries of a batch, with the commands that are permitted, and without their callers.
