@@ -44,6 +44,9 @@ final class OrderedIndex {
 
   private byte[] splitBound = Branch.NO_BOUND;
 
+  /// Whether the key that is being added is above all others.
+  private boolean ascending;
+
   OrderedIndex(VersionedRecords records) {
     this.records = records;
   }
@@ -66,6 +69,7 @@ final class OrderedIndex {
 
   /// Adds a key that is not there; its record must be in the slot already.
   void add(byte[] key, int offset, int length, int slot) {
+    ascending = isAboveAll(key, offset, length);
     Node left = add(root, key, offset, length, slot);
     Node right = splitOff;
     if (right == null) {
@@ -78,10 +82,22 @@ final class OrderedIndex {
         new Branch(batch, new Node[] {left, right}, new byte[][] {Branch.NO_BOUND, splitBound}, 2);
   }
 
+  /// Keys of a snapshot come in order, and so do many others: they need no search. The last bound
+  /// of a branch is not above the keys of its last child, and no node is empty.
+  private boolean isAboveAll(byte[] key, int offset, int length) {
+    Node node = root;
+    while (node instanceof Branch branch) {
+      node = branch.children[branch.count - 1];
+    }
+    Leaf last = (Leaf) node;
+    return last.count > 0
+        && records.compareKey(last.slots[last.count - 1], key, offset, length) < 0;
+  }
+
   private Node add(Node node, byte[] key, int offset, int length, int slot) {
     return switch (node) {
       case Leaf leaf -> {
-        int place = leaf.lowerBound(records, key, offset, length);
+        int place = ascending ? leaf.count : leaf.lowerBound(records, key, offset, length);
         if (leaf.count == CAPACITY) {
           yield split(leaf, place, slot);
         }
@@ -92,7 +108,7 @@ final class OrderedIndex {
         yield own;
       }
       case Branch branch -> {
-        int place = branch.childOf(key, offset, length);
+        int place = ascending ? branch.count - 1 : branch.childOf(key, offset, length);
         Node child = add(branch.children[place], key, offset, length, slot);
         Branch own = own(branch);
         own.children[place] = child;
