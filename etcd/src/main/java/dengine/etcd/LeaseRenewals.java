@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -28,26 +27,45 @@ final class LeaseRenewals {
   /// Then another attempt begins beside the last one: a leader that is cut off sends no refusal.
   private static final long PATIENCE_MILLIS = 1000;
 
-  private static final Executor AFTER_A_PAUSE =
-      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+  private static final long RETRY_NANOS = 50_000_000;
+
+  /// An entry costs all nodes as much as thirty renewals in it. While several clients renew,
+  /// entries are therefore at least this far apart: nothing beside a time to live.
+  private static final long SPACING_NANOS = 5_000_000;
+
+  /// Runs a task later.
+  @FunctionalInterface
+  interface Timer {
+    void after(long nanos, Runnable task);
+  }
 
   private record Waiting(long id, CompletableFuture<Long> seconds) {}
 
   private final Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine;
   private final LongSupplier nanoTime;
+  private final Timer timer;
 
   // Guarded by `this`.
   private List<Waiting> waiting = new ArrayList<>();
   private boolean busy;
 
   LeaseRenewals(Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine) {
-    this(engine, System::nanoTime);
+    this(engine, System::nanoTime, LeaseRenewals::later);
   }
 
   LeaseRenewals(
-      Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine, LongSupplier nanoTime) {
+      Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine,
+      LongSupplier nanoTime,
+      Timer timer) {
     this.engine = engine;
     this.nanoTime = nanoTime;
+    this.timer = timer;
+  }
+
+  /// Not in the common pool: an application that keeps it busy would let leases end.
+  private static void later(long nanos, Runnable task) {
+    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Thread::startVirtualThread)
+        .execute(task);
   }
 
   /// Renews a lease.
@@ -77,7 +95,8 @@ final class LeaseRenewals {
       waiting = new ArrayList<>(waiting.subList(size, waiting.size()));
     }
     CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
-    attempt(batch.stream().map(Waiting::id).toList(), nanoTime.getAsLong(), answer);
+    long begun = nanoTime.getAsLong();
+    attempt(batch.stream().map(Waiting::id).toList(), begun, answer);
     var _ =
         answer.whenComplete(
             (leases, failure) -> {
@@ -88,11 +107,20 @@ final class LeaseRenewals {
                   batch.get(i).seconds.completeExceptionally(failure);
                 }
               }
-              synchronized (this) {
-                busy = false;
+              long pause = begun + SPACING_NANOS - nanoTime.getAsLong();
+              if (pause > 0 && batch.size() > 1 && batch.size() < LeaseRequest.MOST_RENEWED) {
+                timer.after(pause, this::resume);
+              } else {
+                resume();
               }
-              next();
             });
+  }
+
+  private void resume() {
+    synchronized (this) {
+      busy = false;
+    }
+    next();
   }
 
   /// The first attempt that succeeds gives the answer, even if it is slow.
@@ -129,7 +157,7 @@ final class LeaseRenewals {
             || cause instanceof NotLeaderException
             || cause instanceof ClusterUnavailableException;
     if (mayPass && nanoTime.getAsLong() - begun < DEADLINE.toNanos()) {
-      AFTER_A_PAUSE.execute(() -> attempt(ids, begun, answer));
+      timer.after(RETRY_NANOS, () -> attempt(ids, begun, answer));
     } else {
       answer.completeExceptionally(
           silent ? new OutcomeUnknownException("no leader has answered in time") : failure);

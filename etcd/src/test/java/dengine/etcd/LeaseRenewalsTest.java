@@ -3,6 +3,7 @@ package dengine.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.RateLimitedException;
@@ -12,6 +13,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,20 +22,27 @@ final class LeaseRenewalsTest {
 
   private final BlockingQueue<CompletableFuture<List<LeaseStatus>>> attempts =
       new LinkedBlockingQueue<>();
+  private final BlockingQueue<LeaseRequest> requests = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Due> timers = new LinkedBlockingQueue<>();
   private final AtomicLong now = new AtomicLong();
   private final LeaseRenewals renewals =
       new LeaseRenewals(
-          _ -> {
+          request -> {
+            requests.add(request);
             CompletableFuture<List<LeaseStatus>> attempt = new CompletableFuture<>();
             attempts.add(attempt);
             return attempt;
           },
-          now::get);
+          now::get,
+          (nanos, task) -> timers.add(new Due(nanos, task)));
+
+  private record Due(long nanos, Runnable task) {}
 
   @Test
   void aRenewalIsSentAgainUntilItsDeadline() throws Exception {
     CompletableFuture<Long> renewal = renewals.renew(1);
     attempts.take().completeExceptionally(new OutcomeUnknownException("first"));
+    timers.take().task.run();
     var second = attempts.take();
 
     now.set(Duration.ofSeconds(7).toNanos());
@@ -46,6 +55,7 @@ final class LeaseRenewalsTest {
   void aSlowAttemptCountsAfterTheNextHasBegun() throws Exception {
     CompletableFuture<Long> renewal = renewals.renew(1);
     var slow = attempts.take();
+    timers.take().task.run();
     var _ = attempts.take();
 
     Duration minute = Duration.ofMinutes(1);
@@ -61,5 +71,38 @@ final class LeaseRenewalsTest {
     attempts.take().completeExceptionally(new RateLimitedException("full", Duration.ZERO));
 
     assertThat(renewal).isCompletedExceptionally();
+  }
+
+  @Test
+  void oneClientNeverWaitsButRenewalsOfSeveralAreGathered() throws Exception {
+    var _ = renewals.renew(1);
+    var _ = renewals.renew(2);
+    var _ = renewals.renew(3);
+    answer(1);
+    now.set(Duration.ofMillis(2).toNanos());
+    answer(2, 3);
+
+    var fourth = renewals.renew(4);
+    var _ = renewals.renew(5);
+
+    assertThat(attempts).isEmpty();
+    Due pause = timers.remove();
+    assertThat(pause.nanos).isEqualTo(Duration.ofMillis(3).toNanos());
+    pause.task.run();
+    now.set(Duration.ofMillis(7).toNanos());
+    answer(4, 5);
+    assertThat(fourth).isCompletedWithValue(60L);
+    assertThat(timers).as("no pause after an entry that took long enough").isEmpty();
+  }
+
+  /// Answers the next attempt, which must be for these leases.
+  private void answer(long... ids) {
+    List<Long> leases = LongStream.of(ids).boxed().toList();
+    assertThat(requests.remove()).isEqualTo(new LeaseRequest.Renew(leases));
+    Duration minute = Duration.ofMinutes(1);
+    attempts
+        .remove()
+        .complete(
+            leases.stream().map(id -> new LeaseStatus(id, minute, minute, List.of())).toList());
   }
 }
