@@ -5,8 +5,6 @@ import dengine.engine.Node;
 import dengine.engine.NodeException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +20,6 @@ final class Drain {
 
   private static final Duration PAUSE = Duration.ofMillis(500);
   private static final Duration LONGEST_TRANSFER = Duration.ofSeconds(5);
-
-  /// For how long a voter is passed over after it took over, or did not.
-  private static final Duration AFTER_SUCCESS = Duration.ofMinutes(1);
-
-  private static final Duration AFTER_FAILURE = Duration.ofSeconds(2);
 
   private final Node node;
   private final ClusterView cluster;
@@ -56,17 +49,12 @@ final class Drain {
   }
 
   private void handOver() {
-    Map<Integer, Long> passedOverUntil = new HashMap<>();
+    TriedSuccessors tried = new TriedSuccessors();
     try {
       while (Thread.currentThread().equals(worker) && !node.condition().isEnding()) {
-        passedOverUntil.values().removeIf(end -> System.nanoTime() - end >= 0);
+        tried.observe(node.role().leader(), System.nanoTime());
         if (node.condition().isLeading()) {
-          successor(passedOverUntil)
-              .ifPresent(
-                  id -> {
-                    Duration rest = transfer(id) ? AFTER_SUCCESS : AFTER_FAILURE;
-                    passedOverUntil.put(id, System.nanoTime() + rest.toNanos());
-                  });
+          successor(tried).ifPresent(id -> tried.offered(id, transfer(id), System.nanoTime()));
         }
         Thread.sleep(PAUSE);
       }
@@ -76,11 +64,11 @@ final class Drain {
   }
 
   /// Of the voters that answer and are not passed over, the one with the most of the log.
-  private Optional<Integer> successor(Map<Integer, Long> passedOver) {
+  private Optional<Integer> successor(TriedSuccessors tried) {
     try {
       return cluster.view().members().stream()
           .filter(member -> member.standing() == ClusterMember.Standing.VOTER)
-          .filter(member -> member.id() != node.id() && !passedOver.containsKey(member.id()))
+          .filter(member -> member.id() != node.id() && !tried.contains(member.id()))
           .filter(member -> member.silentMillis().orElse(1) == 0)
           .min(Comparator.comparingLong(member -> member.lag().orElse(Long.MAX_VALUE)))
           .map(ClusterMember::id);
