@@ -8,6 +8,7 @@ import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.Operation;
+import dengine.api.OutcomeUnknownException;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.cli.context.CommandContext;
@@ -126,7 +127,16 @@ public final class ImportCommand implements Callable<Integer> {
           throw failure;
         }
         // The exit codes of such failures would say that nothing was changed.
-        throw unfinished(batch() + failure.getMessage(), "To go on when that is mended");
+        String why = batch() + failure.getMessage();
+        if (failure instanceof OutcomeUnknownException) {
+          throw new CommandException(
+              ExitCode.OUTCOME_UNKNOWN,
+              "%s; at least %s of %s keys were copied. To go on: --replace"
+                  .formatted(why, keys, snapshot.size()));
+        }
+        throw keys == 0
+            ? new CommandException(ExitCode.NEGATIVE, why + "; no key was copied")
+            : unfinished(why, "To go on when that is mended");
       }
     }
 

@@ -175,6 +175,17 @@ final class ImportCommandTest {
   }
 
   @Test
+  void anImportThatCopiedNothingDoesNotAdviseToReplaceKeys() {
+    server.close();
+    startServer("10KiB");
+
+    assertThat(shell.run("import", snapshot.toString(), "--prefix", "large")).isOne();
+
+    assertThat(count()).isZero();
+    assertThat(shell.err).contains("no key was copied").doesNotContain("--replace");
+  }
+
+  @Test
   void anotherOrDamagedFileIsRefusedWhole() throws IOException {
     content[50_000] ^= 1;
     Files.write(snapshot, content);
