@@ -29,9 +29,11 @@ final class LeaseRenewals {
 
   private static final long RETRY_NANOS = 50_000_000;
 
-  /// An entry costs all nodes as much as thirty renewals in it. While several clients renew,
-  /// entries are therefore at least this far apart: nothing beside a time to live.
+  /// An entry costs the nodes as much as dozens of renewals in it. So one with at least
+  /// [#MANY] is followed by the next only after this time, which is nothing beside a time to live.
   private static final long SPACING_NANOS = 5_000_000;
+
+  private static final int MANY = 16;
 
   /// Runs a task later.
   @FunctionalInterface
@@ -108,7 +110,7 @@ final class LeaseRenewals {
                 }
               }
               long pause = begun + SPACING_NANOS - nanoTime.getAsLong();
-              if (pause > 0 && batch.size() > 1 && batch.size() < LeaseRequest.MOST_RENEWED) {
+              if (pause > 0 && batch.size() >= MANY && batch.size() < LeaseRequest.MOST_RENEWED) {
                 timer.after(pause, this::resume);
               } else {
                 resume();

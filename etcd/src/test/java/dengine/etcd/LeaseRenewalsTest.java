@@ -74,30 +74,34 @@ final class LeaseRenewalsTest {
   }
 
   @Test
-  void oneClientNeverWaitsButRenewalsOfSeveralAreGathered() throws Exception {
-    var _ = renewals.renew(1);
-    var _ = renewals.renew(2);
-    var _ = renewals.renew(3);
-    answer(1);
+  void afterManyRenewalsTheNextAreGatheredButFewNeverWait() {
+    renew(1, 16);
+    answer(1, 1);
+    renew(17, 32);
+    answer(2, 16);
     now.set(Duration.ofMillis(2).toNanos());
-    answer(2, 3);
+    answer(17, 32);
 
-    var fourth = renewals.renew(4);
-    var _ = renewals.renew(5);
+    renew(33, 48);
 
     assertThat(attempts).isEmpty();
     Due pause = timers.remove();
     assertThat(pause.nanos).isEqualTo(Duration.ofMillis(3).toNanos());
     pause.task.run();
     now.set(Duration.ofMillis(7).toNanos());
-    answer(4, 5);
-    assertThat(fourth).isCompletedWithValue(60L);
+    answer(33, 48);
     assertThat(timers).as("no pause after an entry that took long enough").isEmpty();
   }
 
+  private void renew(long first, long last) {
+    for (long id = first; id <= last; id++) {
+      var _ = renewals.renew(id);
+    }
+  }
+
   /// Answers the next attempt, which must be for these leases.
-  private void answer(long... ids) {
-    List<Long> leases = LongStream.of(ids).boxed().toList();
+  private void answer(long first, long last) {
+    List<Long> leases = LongStream.rangeClosed(first, last).boxed().toList();
     assertThat(requests.remove()).isEqualTo(new LeaseRequest.Renew(leases));
     Duration minute = Duration.ofMinutes(1);
     attempts
