@@ -38,7 +38,7 @@ public final class SegmentFiles {
 
   /// Files that must fit into the free space for dropped ones to be kept: otherwise they could take
   /// the space of the next snapshot.
-  private static final int SPACIOUS = 4;
+  private static final int SPACIOUS = 2 * MAX_DROPPED;
 
   /// A file that is ready to get a header and its name.
   ///
