@@ -177,8 +177,7 @@ public record TransactionCommand(Transaction transaction) {
     return bytes.toByteArray();
   }
 
-  /// Puts make a transaction large. An array that grows would copy them once more, and be half
-  // empty.
+  /// Puts make a transaction large. An array that grows would copy them once more.
   private int estimatedBytes() {
     int bytes = SMALL_BYTES;
     for (Operation operation : transaction.operations()) {

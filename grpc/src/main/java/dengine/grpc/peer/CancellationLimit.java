@@ -16,7 +16,8 @@ import io.netty.handler.codec.http2.Http2Stream;
 /// clients end each single renewal of a lease. Owned by the connection's event loop.
 final class CancellationLimit extends Http2FrameListenerDecorator {
 
-  /// gRPC's limit per second, for streams that never become calls. No client gets so many answers.
+  /// gRPC's limit per second, above the answers that any client gets. It alone sees the streams
+  /// that are refused beyond the concurrent calls; these cost less than a call, and begin no work.
   static final int MOST_RESETS = 200_000;
 
   private static final long SECOND = 1_000_000_000L;

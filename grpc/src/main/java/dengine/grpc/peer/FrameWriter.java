@@ -53,7 +53,12 @@ final class FrameWriter {
   private ByteBuf frame(Packet content) {
     ByteBuf frame = channel.alloc().ioBuffer(Integer.BYTES + content.length());
     frame.writeInt(content.length());
-    content.writeTo(frame.internalNioBuffer(Integer.BYTES, content.length()));
+    try {
+      content.writeTo(frame.internalNioBuffer(Integer.BYTES, content.length()));
+    } catch (RuntimeException defect) {
+      frame.release();
+      throw defect;
+    }
     return frame.writerIndex(Integer.BYTES + content.length());
   }
 

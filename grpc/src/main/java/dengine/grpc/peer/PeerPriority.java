@@ -29,8 +29,9 @@ final class PeerPriority {
 
   /// Prefers a connection for as long as it is open.
   void add(Channel peer) {
-    peers.add(peer);
-    var _ = peer.closeFuture().addListener(_ -> peers.remove(peer));
+    if (peers.add(peer)) {
+      var _ = peer.closeFuture().addListener(_ -> peers.remove(peer));
+    }
   }
 
   /// Called by an event loop that has finished a read of a client's connection.

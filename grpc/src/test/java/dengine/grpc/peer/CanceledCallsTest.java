@@ -13,6 +13,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCalls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,12 @@ final class CanceledCallsTest {
       MethodDescriptor.newBuilder(ProtoUtils.marshaller(EMPTY), ProtoUtils.marshaller(EMPTY))
           .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
           .setFullMethodName("test.Canceled/Stream")
+          .build();
+
+  private static final MethodDescriptor<Empty, Empty> UNARY =
+      STREAM.toBuilder()
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("test.Answered/Unary")
           .build();
 
   /// The server's end of the newest call.
@@ -87,6 +95,27 @@ final class CanceledCallsTest {
       var _ = arrival.thenAccept(served -> served.sendHeaders(new Metadata()));
       CompletableFuture.anyOf(next.answered, next.ended).get();
       next.call.cancel("done", null);
+    }
+
+    assertThat(lasting.ended).isNotDone();
+  }
+
+  @Test
+  void callsThatAreAnsweredPastGrpcDoNotCountAsCanceled() {
+    server.registerDirect(
+        () ->
+            ServerServiceDefinition.builder("test.Answered")
+                .addMethod(
+                    UNARY,
+                    ServerCalls.asyncUnaryCall(
+                        (_, caller) -> {
+                          caller.onNext(EMPTY);
+                          caller.onCompleted();
+                        }))
+                .build());
+
+    for (int i = 0; i < 100; i++) {
+      var _ = ClientCalls.blockingUnaryCall(channel, UNARY, CallOptions.DEFAULT, EMPTY);
     }
 
     assertThat(lasting.ended).isNotDone();

@@ -46,7 +46,8 @@ final class Results {
     }
     System.out.printf(
         "%nRates are medians of the slots, ratios are medians of the ratios within each round."
-            + " %d processors, Java %s.%n",
+            + " %d processors, Java %s.%n"
+            + "Only Aeron's writes come from a client over a socket.%n",
         Runtime.getRuntime().availableProcessors(), Runtime.version());
   }
 
