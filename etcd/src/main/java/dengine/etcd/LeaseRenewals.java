@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -27,47 +28,27 @@ final class LeaseRenewals {
   /// Then another attempt begins beside the last one: a leader that is cut off sends no refusal.
   private static final long PATIENCE_MILLIS = 1000;
 
-  private static final long RETRY_NANOS = 50_000_000;
-
-  /// An entry costs the nodes as much as dozens of renewals in it. So one with at least
-  /// [#MANY] is followed by the next only after this time, which is nothing beside a time to live.
-  private static final long SPACING_NANOS = 5_000_000;
-
-  private static final int MANY = 16;
-
-  /// Runs a task later.
-  @FunctionalInterface
-  interface Timer {
-    void after(long nanos, Runnable task);
-  }
+  /// Not the common pool: an application that keeps it busy would let leases end.
+  private static final Executor AFTER_A_PAUSE =
+      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   private record Waiting(long id, CompletableFuture<Long> seconds) {}
 
   private final Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine;
   private final LongSupplier nanoTime;
-  private final Timer timer;
 
   // Guarded by `this`.
   private List<Waiting> waiting = new ArrayList<>();
   private boolean busy;
 
   LeaseRenewals(Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine) {
-    this(engine, System::nanoTime, LeaseRenewals::later);
+    this(engine, System::nanoTime);
   }
 
   LeaseRenewals(
-      Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine,
-      LongSupplier nanoTime,
-      Timer timer) {
+      Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine, LongSupplier nanoTime) {
     this.engine = engine;
     this.nanoTime = nanoTime;
-    this.timer = timer;
-  }
-
-  /// Not in the common pool: an application that keeps it busy would let leases end.
-  private static void later(long nanos, Runnable task) {
-    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Thread::startVirtualThread)
-        .execute(task);
   }
 
   /// Renews a lease.
@@ -97,8 +78,7 @@ final class LeaseRenewals {
       waiting = new ArrayList<>(waiting.subList(size, waiting.size()));
     }
     CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
-    long begun = nanoTime.getAsLong();
-    attempt(batch.stream().map(Waiting::id).toList(), begun, answer);
+    attempt(batch.stream().map(Waiting::id).toList(), nanoTime.getAsLong(), answer);
     var _ =
         answer.whenComplete(
             (leases, failure) -> {
@@ -109,20 +89,11 @@ final class LeaseRenewals {
                   batch.get(i).seconds.completeExceptionally(failure);
                 }
               }
-              long pause = begun + SPACING_NANOS - nanoTime.getAsLong();
-              if (pause > 0 && batch.size() >= MANY && batch.size() < LeaseRequest.MOST_RENEWED) {
-                timer.after(pause, this::resume);
-              } else {
-                resume();
+              synchronized (this) {
+                busy = false;
               }
+              next();
             });
-  }
-
-  private void resume() {
-    synchronized (this) {
-      busy = false;
-    }
-    next();
   }
 
   /// The first attempt that succeeds gives the answer, even if it is slow.
@@ -159,7 +130,7 @@ final class LeaseRenewals {
             || cause instanceof NotLeaderException
             || cause instanceof ClusterUnavailableException;
     if (mayPass && nanoTime.getAsLong() - begun < DEADLINE.toNanos()) {
-      timer.after(RETRY_NANOS, () -> attempt(ids, begun, answer));
+      AFTER_A_PAUSE.execute(() -> attempt(ids, begun, answer));
     } else {
       answer.completeExceptionally(
           silent ? new OutcomeUnknownException("no leader has answered in time") : failure);
