@@ -69,20 +69,6 @@ class SegmentReuseTest {
     }
   }
 
-  @Test
-  void theFourFilesThatASnapshotDropsAreAllUsedAgain() throws IOException {
-    try (FileStorageEngine engine = Changes.open(directory, SMALL)) {
-      write(engine, 1, 5);
-      compact(engine, 4);
-      assertThat(waiting()).isEqualTo(4);
-
-      write(engine, 6, 9);
-
-      assertThat(waiting()).isZero();
-      assertThat(engine.log().read(5, 9, 100_000)).hasSize(5);
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFileWithAnotherHardLinkIsNot(boolean sinceItWasDropped) throws IOException {

@@ -33,12 +33,12 @@ public final class SegmentFiles {
   private static final String SPARE = "spare.seg";
 
   /// Most dropped files that wait to be used again. Snapshots come in bursts, each of which drops
-  /// as many files as were filled since the one before: up to four with the default settings.
-  private static final int MAX_DROPPED = 4;
+  /// as many files as were filled since the one before.
+  private static final int MAX_DROPPED = 2;
 
   /// Files that must fit into the free space for dropped ones to be kept: otherwise they could take
   /// the space of the next snapshot.
-  private static final int SPACIOUS = 2 * MAX_DROPPED;
+  private static final int SPACIOUS = 4;
 
   /// A file that is ready to get a header and its name.
   ///
