@@ -136,7 +136,7 @@ final class StateFeed<S> implements AutoCloseable {
       try {
         begun = source.apply(this::accept);
       } catch (RuntimeException failure) {
-        endWith(WireError.of(failure).asDetailedStatus());
+        endWith(Optional.empty(), WireError.of(failure).asDetailedStatus());
         return;
       }
       boolean tooLate;
@@ -175,18 +175,15 @@ final class StateFeed<S> implements AutoCloseable {
     ///
     /// @param last sent before, even to a caller that is behind
     void end(Optional<S> last, Status status) {
-      synchronized (this) {
-        if (!isOver) {
-          last.map(body).ifPresent(caller::onNext);
-        }
-      }
-      endWith(status.asRuntimeException());
+      endWith(last, status.asRuntimeException());
     }
 
-    private void endWith(Throwable status) {
+    /// In one step: between two, a waiting state could follow the last one.
+    private void endWith(Optional<S> last, Throwable status) {
       synchronized (this) {
         if (!isOver) {
           isOver = true;
+          last.map(body).ifPresent(caller::onNext);
           caller.onError(status);
         }
       }
