@@ -1,12 +1,13 @@
 # shellcheck shell=bash
 # Sourced by the checks in this folder. The caller defines `scratch`, the folder of what it writes.
 
+# The reason comes last: of a long output often only the end is kept.
 fail() {
-  echo "dist/${0##*/}: $*" >&2
   local log
   for log in "$scratch"/*.log; do
     [ ! -e "$log" ] || printf '\n%s\n%s\n' "$log" "$(grep -v '^\s*at ' "$log" | tail -n 40)" >&2
   done
+  printf '\ndist/%s: %s\n' "${0##*/}" "$*" >&2
   exit 1
 }
 
