@@ -15,6 +15,8 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -70,12 +72,23 @@ public final class HttpEndpoints implements AutoCloseable {
 
   private final @Nullable NodeCertificates certificates;
   private final EventLoopGroup loop;
-  private final Channel server;
+
+  /// The port and its connections. The loop does not close them if it is told to end while it runs
+  /// a task.
+  private final ChannelGroup channels;
+
   private final ExecutorService threads;
   private final Map<String, Function<HttpQuery, HttpAnswer>> sources =
       new ConcurrentSkipListMap<>();
   private final ConnectionLimit connections = new ConnectionLimit(MOST_CONNECTIONS);
   private final String address;
+
+  /// Held while another thread gives work to the loop: Netty logs errors for work that comes while
+  /// the loop ends, or later.
+  private final Object handOver = new Object();
+
+  /// Guarded by [#handOver].
+  private boolean closed;
 
   /// With a class that Netty 4.1 has too, like the rest of the node.
   @SuppressWarnings("deprecation")
@@ -90,6 +103,7 @@ public final class HttpEndpoints implements AutoCloseable {
       throw new BindException("unknown host name");
     }
     this.loop = new NioEventLoopGroup(1, new DefaultThreadFactory("dengine-http", true));
+    this.channels = new DefaultChannelGroup(loop.next(), true);
     var bound =
         new ServerBootstrap()
             .group(loop)
@@ -105,8 +119,8 @@ public final class HttpEndpoints implements AutoCloseable {
       failure.initCause(bound.cause());
       throw failure;
     }
-    this.server = bound.channel();
-    int port = ((InetSocketAddress) server.localAddress()).getPort();
+    channels.add(bound.channel());
+    int port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
     this.address = new HostPort(at.host(), port).toString();
   }
 
@@ -138,12 +152,19 @@ public final class HttpEndpoints implements AutoCloseable {
     return address;
   }
 
+  /// Releases the port and ends all connections. Any thread; a second call waits for the first one.
   @Override
   public void close() {
-    server.close().awaitUninterruptibly(CLOSE_MILLIS);
-    threads.shutdownNow();
-    loop.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
-        .awaitUninterruptibly(2 * CLOSE_MILLIS);
+    synchronized (handOver) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+      channels.close().awaitUninterruptibly(CLOSE_MILLIS);
+      threads.shutdownNow();
+      loop.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
+          .awaitUninterruptibly(2 * CLOSE_MILLIS);
+    }
   }
 
   private final class Initializer extends ChannelInitializer<Channel> {
@@ -156,6 +177,7 @@ public final class HttpEndpoints implements AutoCloseable {
         var _ = channel.close();
         return;
       }
+      channels.add(channel);
       ChannelPipeline pipeline = channel.pipeline();
       pipeline.addLast(new WriteTimeoutHandler(UNREAD_SECONDS));
       if (certificates != null) {
@@ -265,7 +287,7 @@ public final class HttpEndpoints implements AutoCloseable {
         String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
         send(context, method, HttpAnswer.text(404, available));
       } else if (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD)) {
-        threads.execute(() -> send(context, method, ask(query, source)));
+        threads.execute(() -> sendUnlessClosed(context, method, ask(query, source)));
       } else {
         String refusal = method + " is not supported, use GET or HEAD\n";
         send(context, method, HttpAnswer.text(405, refusal));
@@ -293,6 +315,15 @@ public final class HttpEndpoints implements AutoCloseable {
       } catch (RuntimeException failure) {
         LOG.log(System.Logger.Level.DEBUG, "event=http-failed", failure);
         return HttpAnswer.no(String.valueOf(failure.getMessage()));
+      }
+    }
+
+    private void sendUnlessClosed(
+        ChannelHandlerContext context, HttpMethod method, HttpAnswer answer) {
+      synchronized (handOver) {
+        if (!closed) {
+          context.executor().execute(() -> send(context, method, answer));
+        }
       }
     }
 

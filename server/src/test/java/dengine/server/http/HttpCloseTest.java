@@ -1,0 +1,100 @@
+package dengine.server.http;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.server.config.HostPort;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+
+/// Netty complains when its loop gets a task while it ends, or afterwards. A stop must be quiet.
+class HttpCloseTest {
+
+  private static final HostPort ANY_PORT = new HostPort("127.0.0.1", 0);
+
+  private final Logger netty = Logger.getLogger("io.netty");
+  private final List<String> complaints = new CopyOnWriteArrayList<>();
+  private final Handler listener =
+      new Handler() {
+        @Override
+        public void publish(LogRecord line) {
+          if (line.getLevel().intValue() >= Level.WARNING.intValue()) {
+            complaints.add(line.getMessage());
+          }
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+      };
+
+  @BeforeEach
+  void listen() {
+    netty.addHandler(listener);
+  }
+
+  @AfterEach
+  void stopListening() {
+    netty.removeHandler(listener);
+  }
+
+  @RepeatedTest(20)
+  void aStopEndsConnectionsAndDropsLateAnswers() throws Exception {
+    CompletableFuture<Thread> asked = new CompletableFuture<>();
+    CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+    HttpEndpoints http = HttpEndpoints.listen(ANY_PORT, null);
+    http.answer(
+        "/slow",
+        _ -> {
+          asked.complete(Thread.currentThread());
+          return answer.join();
+        });
+    int port = Integer.parseInt(http.address().substring(http.address().indexOf(':') + 1));
+    try (Socket caller = new Socket(ANY_PORT.host(), port)) {
+      caller.setSoTimeout(30_000);
+      caller.getOutputStream().write("GET /slow HTTP/1.1\r\n\r\n".getBytes(US_ASCII));
+      Thread answering = asked.get();
+
+      http.close();
+      answer.complete(HttpAnswer.yes("late"));
+      answering.join();
+
+      assertThat(caller.getInputStream().readAllBytes()).isEmpty();
+    }
+    assertThat(complaints).isEmpty();
+  }
+
+  /// After a signal, the shutdown hook and the main thread both close the server.
+  @Test
+  void severalThreadsMayCloseAtOnce() throws Exception {
+    for (int round = 0; round < 100; round++) {
+      HttpEndpoints http = HttpEndpoints.listen(ANY_PORT, null);
+      Thread first = Thread.ofPlatform().start(http::close);
+      Runnable again =
+          () -> {
+            while (first.isAlive()) {
+              http.close();
+            }
+          };
+      for (Thread other :
+          Stream.generate(() -> Thread.ofPlatform().start(again)).limit(8).toList()) {
+        other.join();
+      }
+    }
+
+    assertThat(complaints).isEmpty();
+  }
+}
