@@ -22,6 +22,7 @@
     <module>bom</module>
     <module>raft</module>
     <module>interleaving</module>
+    <module>ports</module>
     <module>api</module>
     <module>engine</module>
     <module>storage</module>
@@ -152,6 +153,11 @@
       <dependency>
         <groupId>io.dengine</groupId>
         <artifactId>dengine-interleaving</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.dengine</groupId>
+        <artifactId>dengine-ports</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -61,5 +61,10 @@
       <artifactId>bcpkix-jdk18on</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-ports</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

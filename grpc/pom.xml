@@ -83,6 +83,11 @@
       <artifactId>dengine-interleaving</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-ports</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

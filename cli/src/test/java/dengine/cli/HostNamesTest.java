@@ -7,6 +7,7 @@ import dengine.api.WatchEvent;
 import dengine.client.ClientLoop;
 import dengine.client.GrpcClient;
 import dengine.client.connection.NettyLoop;
+import dengine.ports.FreePorts;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
@@ -47,7 +48,7 @@ final class HostNamesTest {
 
   @BeforeEach
   void start() throws IOException {
-    String address = Shell.freeAddress();
+    String address = FreePorts.address();
     port = HostPort.parse(address).port();
     named = "store.test:" + port;
     server =

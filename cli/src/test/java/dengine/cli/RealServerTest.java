@@ -18,6 +18,7 @@ import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.ports.FreePorts;
 import dengine.recipes.DistributedLock;
 import dengine.recipes.Holding;
 import dengine.server.StandaloneEngine;
@@ -333,7 +334,7 @@ final class RealServerTest {
 
   @Test
   void anEmbeddedEngineShowsItsStatusAndServesNoClients() throws IOException {
-    String address = Shell.freeAddress();
+    String address = FreePorts.address();
     EngineConfig config =
         EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder.resolve("embedded"));
     try (EmbeddedEngine engine = EmbeddedEngine.start(config)) {

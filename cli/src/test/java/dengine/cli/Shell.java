@@ -10,11 +10,7 @@ import dengine.cli.context.NodeReport;
 import dengine.cli.context.SecurityOptions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,14 +121,5 @@ public final class Shell implements Connector {
   @Override
   public void drain(String address, boolean out, Duration longest) {
     drained.add(address + (out ? " out" : " back"));
-  }
-
-  /// A local address with a free port.
-  public static String freeAddress() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -9,10 +9,9 @@ import dengine.api.ReadPolicy;
 import dengine.engine.NodeException;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.Limits;
+import dengine.ports.FreePorts;
 import dengine.raft.RaftOptions;
 import dengine.raft.Refusal;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +43,9 @@ final class LargeValuesTest {
   @Test
   void theLargestValueIsWrittenReplicatedAndFoundAgain() {
     List<MemberAddress> members =
-        IntStream.rangeClosed(1, 3).mapToObj(id -> MemberAddress.voter(id, freeAddress())).toList();
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(id -> MemberAddress.voter(id, FreePorts.address()))
+            .toList();
     byte[] value = new byte[LARGE.maxValueBytes()];
     value[value.length - 1] = 7;
     startAll(members);
@@ -116,13 +117,5 @@ final class LargeValuesTest {
     EmbeddedEngine engine = EmbeddedEngine.start(config);
     engines.add(engine);
     return engine;
-  }
-
-  private static String freeAddress() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
-    } catch (java.io.IOException e) {
-      throw new AssertionError(e);
-    }
   }
 }

@@ -12,8 +12,7 @@ import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
 import dengine.api.ReadPolicy;
 import dengine.api.Values;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import dengine.ports.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,7 +128,9 @@ final class LifecycleTest {
     EngineConfig lonely =
         EngineConfig.of(
             1,
-            List.of(MemberAddress.voter(1, freeAddress()), MemberAddress.voter(2, freeAddress())),
+            List.of(
+                MemberAddress.voter(1, FreePorts.address()),
+                MemberAddress.voter(2, FreePorts.address())),
             folder);
     EmbeddedEngine engine = start(lonely);
 
@@ -142,9 +143,9 @@ final class LifecycleTest {
   private void startThree() {
     List<MemberAddress> members =
         List.of(
-            MemberAddress.voter(1, freeAddress()),
-            MemberAddress.voter(2, freeAddress()),
-            MemberAddress.voter(3, freeAddress()));
+            MemberAddress.voter(1, FreePorts.address()),
+            MemberAddress.voter(2, FreePorts.address()),
+            MemberAddress.voter(3, FreePorts.address()));
     for (int id = 1; id <= 3; id++) {
       start(EngineConfig.of(id, members, folder.resolve("node-" + id)));
     }
@@ -154,13 +155,5 @@ final class LifecycleTest {
     EmbeddedEngine engine = EmbeddedEngine.start(config);
     engines.add(engine);
     return engine;
-  }
-
-  private static String freeAddress() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
-    } catch (java.io.IOException e) {
-      throw new AssertionError(e);
-    }
   }
 }

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Leader;
 import dengine.engine.NodeStatus;
+import dengine.ports.FreePorts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,9 +37,9 @@ final class PeerLagsTest {
   void peersComeAndGoWithTheReadingOfMeters() throws Exception {
     List<MemberAddress> members =
         List.of(
-            MemberAddress.voter(1, freeAddress()),
-            MemberAddress.voter(2, freeAddress()),
-            MemberAddress.voter(3, freeAddress()));
+            MemberAddress.voter(1, FreePorts.address()),
+            MemberAddress.voter(2, FreePorts.address()),
+            MemberAddress.voter(3, FreePorts.address()));
     for (int id = 1; id <= 3; id++) {
       engines.add(EmbeddedEngine.start(EngineConfig.of(id, members, folder.resolve("node-" + id))));
     }
@@ -104,11 +103,5 @@ final class PeerLagsTest {
     return registry.find("dengine.raft.peer.lag").gauges().stream()
         .map(gauge -> String.valueOf(gauge.getId().getTag("peer")))
         .toList();
-  }
-
-  private static String freeAddress() throws Exception {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
-    }
   }
 }

@@ -8,8 +8,7 @@ import dengine.api.LeaseStatus;
 import dengine.api.Leases;
 import dengine.api.QuotaExceededException;
 import dengine.kv.Limits;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import dengine.ports.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,9 +78,9 @@ final class QuotaTest {
   void aFollowerWithLessRoomThanTheLeaderCounts() throws Exception {
     List<MemberAddress> members =
         List.of(
-            MemberAddress.voter(1, freeAddress()),
-            MemberAddress.voter(2, freeAddress()),
-            MemberAddress.voter(3, freeAddress()));
+            MemberAddress.voter(1, FreePorts.address()),
+            MemberAddress.voter(2, FreePorts.address()),
+            MemberAddress.voter(3, FreePorts.address()));
     for (int id = 1; id <= 3; id++) {
       EngineConfig config =
           EngineConfig.builder(folder.resolve("node-" + id))
@@ -116,11 +115,5 @@ final class QuotaTest {
       }
     }
     throw new AssertionError("nothing was refused");
-  }
-
-  private static String freeAddress() throws Exception {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
-    }
   }
 }

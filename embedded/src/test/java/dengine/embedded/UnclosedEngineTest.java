@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Admin;
 import dengine.engine.Node;
+import dengine.ports.FreePorts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -118,7 +117,7 @@ final class UnclosedEngineTest {
 
   @Test
   void aProcessEndsThoughItsEngineWasNotClosedAndLeavesNoLockBehind() throws Exception {
-    String address = freeAddress();
+    String address = FreePorts.address();
     Process process =
         new ProcessBuilder(
                 List.of(
@@ -152,12 +151,6 @@ final class UnclosedEngineTest {
       EmbeddedEngine engine = EmbeddedEngine.start(config);
       engine.waitReady(LONG);
       engine.client().put("greeting", "hello");
-    }
-  }
-
-  private static String freeAddress() throws Exception {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "127.0.0.1:" + socket.getLocalPort();
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.embedded.LossReport;
 import dengine.engine.Node;
+import dengine.ports.FreePorts;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import java.lang.ProcessBuilder.Redirect;
@@ -117,8 +118,8 @@ final class UnclosedServerTest {
 
   @Test
   void aProcessEndsThoughItsServerWasNotClosedAndLeavesNoLockOrPortBehind() throws Exception {
-    String address = FreeAddress.find();
-    String http = FreeAddress.find();
+    String address = FreePorts.address();
+    String http = FreePorts.address();
     Path output = folder.resolve("output");
     Process process =
         new ProcessBuilder(

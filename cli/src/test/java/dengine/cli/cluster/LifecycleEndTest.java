@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.DEngineException;
 import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
-import dengine.cli.Shell;
 import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.ports.FreePorts;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import dengine.storage.Disk;
@@ -63,7 +63,7 @@ final class LifecycleEndTest {
 
   @Test
   void aNodeThatFailsReportsTheCauseAndIsThenUnreachable() throws Exception {
-    String address = Shell.freeAddress();
+    String address = FreePorts.address();
     EngineConfig config = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder);
     try (EmbeddedEngine engine =
             EmbeddedEngine.builder(config)

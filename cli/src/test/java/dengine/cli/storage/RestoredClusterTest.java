@@ -10,6 +10,7 @@ import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.ports.FreePorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -42,7 +43,7 @@ final class RestoredClusterTest {
   private final Map<Integer, EmbeddedEngine> engines = new TreeMap<>();
   private final List<MemberAddress> members =
       IntStream.rangeClosed(1, 3)
-          .mapToObj(id -> MemberAddress.voter(id, Shell.freeAddress()))
+          .mapToObj(id -> MemberAddress.voter(id, FreePorts.address()))
           .toList();
 
   @AfterEach

@@ -7,6 +7,7 @@ import dengine.cli.CommandProcess;
 import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
 import dengine.client.GrpcClient;
+import dengine.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ final class SaveAcrossCrashTest {
 
   @Test
   void aSaveDuringWhichTheServerIsKilledIsCompleteAfterItsRestart() throws Exception {
-    String address = Shell.freeAddress();
+    String address = FreePorts.address();
     Path file = scratch.resolve("backup");
     Shell shell = new Shell();
     shell.connector = new GrpcConnector();

@@ -3,12 +3,10 @@ package dengine.examples.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.examples.Programs;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import dengine.ports.FreePorts;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +17,7 @@ final class GrowingExampleTest {
 
   @Test
   void oneNodeBecomesThree() throws Exception {
-    String printed = Programs.run(folder, GrowingExample.class.getName(), freePorts(3));
+    String printed = Programs.run(folder, GrowingExample.class.getName(), threePorts());
 
     // The whole output: a line that an engine logged would be in it.
     assertThat(printed)
@@ -34,21 +32,12 @@ final class GrowingExampleTest {
 
   @Test
   void ofThreeNodesOneMayGo() throws Exception {
-    String printed = Programs.run(folder, ThreeNodesExample.class.getName(), freePorts(3));
+    String printed = Programs.run(folder, ThreeNodesExample.class.getName(), threePorts());
 
     assertThat(printed).matches("hello without node [123]\n");
   }
 
-  private static List<String> freePorts(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-    }
-    List<String> ports = new ArrayList<>();
-    for (ServerSocket socket : sockets) {
-      ports.add(Integer.toString(socket.getLocalPort()));
-      socket.close();
-    }
-    return ports;
+  private static List<String> threePorts() {
+    return Stream.generate(FreePorts::port).limit(3).map(String::valueOf).toList();
   }
 }

@@ -2,10 +2,9 @@ package dengine.examples.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.ports.FreePorts;
 import dengine.testkit.cluster.Cluster;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,7 +36,7 @@ final class HttpNodeTest {
   void start() throws IOException {
     cluster = Cluster.of(3).start(folder);
     for (int id = 1; id <= 3; id++) {
-      addresses.put(id, URI.create("http://127.0.0.1:" + freePort()));
+      addresses.put(id, URI.create("http://127.0.0.1:" + FreePorts.port()));
     }
   }
 
@@ -151,11 +150,5 @@ final class HttpNodeTest {
     assertThat(put(http, leader, "x".repeat(70_000)).statusCode()).isEqualTo(413);
     assertThat(get(leader, "/kv/")).isEqualTo(400);
     assertThat(get(leader, "/other")).isEqualTo(404);
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 }

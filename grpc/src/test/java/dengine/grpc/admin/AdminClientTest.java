@@ -22,11 +22,10 @@ import dengine.client.GrpcClient;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeAdmin;
 import dengine.grpc.fake.FakeNode;
+import dengine.ports.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -233,10 +232,7 @@ final class AdminClientTest {
 
   @Test
   void aServerThatCannotBeReachedIsNoUnknownOutcome() throws Exception {
-    String dead;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      dead = "127.0.0.1:" + socket.getLocalPort();
-    }
+    String dead = FreePorts.address();
     try (GrpcClient halfDead = connect(dead + "," + leader.transport.address());
         GrpcClient allDead = connect(dead)) {
 

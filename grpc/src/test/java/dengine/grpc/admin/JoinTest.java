@@ -14,6 +14,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeNode;
 import dengine.grpc.peer.PeerSecurity;
+import dengine.ports.FreePorts;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.cluster.JoinRequest;
 import dengine.proto.cluster.JoinResponse;
@@ -22,8 +23,6 @@ import dengine.proto.common.NodeStatus;
 import dengine.tls.NodeTls;
 import io.grpc.Status;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -91,10 +90,7 @@ final class JoinTest {
 
   @Test
   void aSeedThatIsDeadIsPassedOver() throws Exception {
-    String dead;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      dead = "127.0.0.1:" + socket.getLocalPort();
-    }
+    String dead = FreePorts.address();
 
     JoinClient.Cluster found =
         JoinClient.find(List.of(dead, follower.transport.address()), PLAIN, LONG);
@@ -109,10 +105,7 @@ final class JoinTest {
 
   @Test
   void theLogSaysWhichMembersAreAskedAndWhatTheyAnswer() throws Exception {
-    String dead;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      dead = "127.0.0.1:" + socket.getLocalPort();
-    }
+    String dead = FreePorts.address();
     List<String> lines = new CopyOnWriteArrayList<>();
     Logger log = Logger.getLogger(JoinClient.class.getName());
     Handler listener = listener(lines);

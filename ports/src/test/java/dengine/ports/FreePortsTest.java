@@ -1,0 +1,28 @@
+package dengine.ports;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import org.junit.jupiter.api.Test;
+
+class FreePortsTest {
+
+  private final InetAddress loopback = InetAddress.getLoopbackAddress();
+
+  @Test
+  void aPortCanBeListenedOnButNotClaimedAgain() throws IOException {
+    int port = FreePorts.port();
+
+    new ServerSocket(port, 1, loopback).close();
+
+    assertThat(port).isBetween(FreePorts.FIRST, FreePorts.LAST);
+    assertThat(FreePorts.port()).isNotEqualTo(port);
+    assertThatThrownBy(() -> new DatagramSocket(port, loopback).close())
+        .isInstanceOf(BindException.class);
+  }
+}
