@@ -6,8 +6,10 @@ import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.KeyRange;
+import dengine.api.OutcomeUnknownException;
 import dengine.api.RangeQuery;
 import dengine.cli.Shell;
+import dengine.cli.context.Connector;
 import dengine.cli.context.GrpcConnector;
 import dengine.etcd.bolt.BoltFile;
 import dengine.proto.etcd.KVGrpc;
@@ -24,12 +26,16 @@ import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -183,6 +189,49 @@ final class ImportCommandTest {
 
     assertThat(count()).isZero();
     assertThat(shell.err).contains("no key was copied").doesNotContain("--replace");
+  }
+
+  @Test
+  void aBatchWhoseAnswerIsLostIsReportedAsUnknownAndTheImportCanGoOn() {
+    AtomicInteger commits = new AtomicInteger();
+    Client client =
+        watched(
+            Client.class,
+            server.engine().newClient(),
+            (method, result) -> {
+              if (method.equals("commit") && commits.incrementAndGet() == 2) {
+                throw new OutcomeUnknownException("no answer came");
+              }
+              return result;
+            });
+    shell.connector = connectingTo(client);
+
+    assertThat(shell.run("import", snapshot.toString())).isEqualTo(4);
+
+    assertThat(shell.err).contains("no answer came; at least 128 of 275 keys", "--replace");
+    assertThat(count()).isGreaterThan(128);
+    shell.connector = new GrpcConnector();
+    assertThat(shell.run("import", snapshot.toString(), "--replace")).as(shell.err).isZero();
+    assertThat(count()).isEqualTo(KEYS);
+  }
+
+  private static Connector connectingTo(Client client) {
+    return watched(
+        Connector.class,
+        new Shell(),
+        (_, result) ->
+            switch (result) {
+              case Client _ -> client;
+              case Connector _ -> connectingTo(client);
+              case null, default -> result;
+            });
+  }
+
+  /// @param after gets the name and the result of each call, and gives what the caller gets
+  private static <T> T watched(Class<T> type, T real, BiFunction<String, Object, Object> after) {
+    InvocationHandler handler =
+        (_, method, arguments) -> after.apply(method.getName(), method.invoke(real, arguments));
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @Test

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.ArrayDeque;
@@ -54,6 +56,31 @@ final class FramesTest {
 
     assertThat(atOnce).isBetween(500, 3500);
     assertThat(readInPortions().toArray(byte[][]::new)).isDeepEqualTo(sent.toArray(byte[][]::new));
+  }
+
+  @Test
+  void aPacketThatCannotBeEncodedSendsNothingAndKeepsNoBuffer() {
+    UnpooledByteBufAllocator buffers = new UnpooledByteBufAllocator(true);
+    EmbeddedChannel channel = new EmbeddedChannel();
+    channel.config().setAllocator(buffers);
+    Packet longerThanItSays =
+        new Packet() {
+          @Override
+          public int length() {
+            return 4;
+          }
+
+          @Override
+          public void writeTo(ByteBuffer out) {
+            out.putLong(0);
+          }
+        };
+
+    assertThatThrownBy(() -> new FrameWriter(channel, null).write(longerThanItSays))
+        .isInstanceOf(BufferOverflowException.class);
+
+    assertThat(channel.outboundMessages()).isEmpty();
+    assertThat(buffers.metric().usedDirectMemory() + buffers.metric().usedHeapMemory()).isZero();
   }
 
   @ParameterizedTest
