@@ -31,7 +31,8 @@ public final class EtcdCommand implements Callable<Integer> {
   private static final int LEASES = 100_000;
   private static final int LOCK_CONTENDERS = 10;
 
-  /// A group of rows.
+  /// A group of rows. They are measured in this order: large values leave the heap while later work
+  /// runs, which would spoil the figure for the heap per lease.
   enum Work {
     IDLE,
     PUT,
@@ -80,7 +81,7 @@ public final class EtcdCommand implements Callable<Integer> {
       Turns turns = new Turns(options, ours, etcd);
       turns.both().forEach(cluster -> EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put));
       System.out.println(Turns.HEADING);
-      for (Work each : work.stream().distinct().toList()) {
+      for (Work each : work.stream().distinct().sorted().toList()) {
         measure(each, turns);
       }
     }
