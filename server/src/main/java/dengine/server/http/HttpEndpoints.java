@@ -204,6 +204,8 @@ public final class HttpEndpoints implements AutoCloseable {
     @Override
     protected void tls(ChannelHandlerContext context) {
       SslHandler handler = certificates.forPages().newHandler(context.alloc());
+      // A client that does not read must not hold its connection beyond the stop.
+      handler.setCloseNotifyFlushTimeoutMillis(CLOSE_MILLIS / 2);
       context.pipeline().addAfter(context.name(), null, handler);
     }
 
