@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.GrpcConnector;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -166,7 +166,7 @@ final class DevTest {
       try (CommandProcess fourth =
           CommandProcess.start(
               scratch,
-              with(joins, "--listen", FreePorts.address(), "--set", "cluster.join=" + seed))) {
+              with(joins, "--listen", TestPorts.address(), "--set", "cluster.join=" + seed))) {
         fourth.awaitLine("event=members node=4");
         fourth.signal("-TERM");
         assertThat(fourth.awaitExit()).isZero();

@@ -7,7 +7,7 @@ import dengine.api.WatchEvent;
 import dengine.client.ClientLoop;
 import dengine.client.GrpcClient;
 import dengine.client.connection.NettyLoop;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
@@ -48,7 +48,7 @@ final class HostNamesTest {
 
   @BeforeEach
   void start() throws IOException {
-    String address = FreePorts.address();
+    String address = TestPorts.address();
     port = HostPort.parse(address).port();
     named = "store.test:" + port;
     server =

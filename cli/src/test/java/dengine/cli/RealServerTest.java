@@ -18,7 +18,7 @@ import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.recipes.DistributedLock;
 import dengine.recipes.Holding;
 import dengine.server.StandaloneEngine;
@@ -334,7 +334,7 @@ final class RealServerTest {
 
   @Test
   void anEmbeddedEngineShowsItsStatusAndServesNoClients() throws IOException {
-    String address = FreePorts.address();
+    String address = TestPorts.address();
     EngineConfig config =
         EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder.resolve("embedded"));
     try (EmbeddedEngine engine = EmbeddedEngine.start(config)) {

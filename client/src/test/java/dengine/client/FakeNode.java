@@ -1,6 +1,7 @@
 package dengine.client;
 
 import com.google.protobuf.ByteString;
+import dengine.ports.TestPorts;
 import dengine.proto.error.ErrorCode;
 import dengine.proto.error.ErrorMetadata;
 import dengine.proto.v1.Command;
@@ -27,9 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /// A server that speaks the session protocol without an engine behind it, and misbehaves on
@@ -55,7 +54,7 @@ final class FakeNode implements AutoCloseable {
   volatile boolean endsInGoodOrder;
 
   private final FakeCluster cluster;
-  private int port;
+  private final int port = TestPorts.port();
   private Server server;
 
   FakeNode(int id, FakeCluster cluster) throws IOException {
@@ -64,30 +63,13 @@ final class FakeNode implements AutoCloseable {
     start();
   }
 
-  /// Starts, at the port it had before. An outgoing connection of anybody may have been given that
-  /// port meanwhile; it is waited for.
+  /// Starts, at the port it had before.
   void start() throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (true) {
-      try {
-        server = listen();
-        port = server.getPort();
-        return;
-      } catch (IOException taken) {
-        if (System.nanoTime() > deadline) {
-          throw taken;
-        }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-      }
-    }
-  }
-
-  private Server listen() throws IOException {
-    return NettyServerBuilder.forAddress(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
-        .addService(new Sessions())
-        .build()
-        .start();
+    server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+            .addService(new Sessions())
+            .build()
+            .start();
   }
 
   /// Ends every connection at once, like a process that is killed.

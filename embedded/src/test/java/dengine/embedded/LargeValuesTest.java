@@ -9,7 +9,7 @@ import dengine.api.ReadPolicy;
 import dengine.engine.NodeException;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.Limits;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.raft.RaftOptions;
 import dengine.raft.Refusal;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class LargeValuesTest {
   void theLargestValueIsWrittenReplicatedAndFoundAgain() {
     List<MemberAddress> members =
         IntStream.rangeClosed(1, 3)
-            .mapToObj(id -> MemberAddress.voter(id, FreePorts.address()))
+            .mapToObj(id -> MemberAddress.voter(id, TestPorts.address()))
             .toList();
     byte[] value = new byte[LARGE.maxValueBytes()];
     value[value.length - 1] = 7;

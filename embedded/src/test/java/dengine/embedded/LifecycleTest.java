@@ -12,7 +12,7 @@ import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
 import dengine.api.ReadPolicy;
 import dengine.api.Values;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,8 +129,8 @@ final class LifecycleTest {
         EngineConfig.of(
             1,
             List.of(
-                MemberAddress.voter(1, FreePorts.address()),
-                MemberAddress.voter(2, FreePorts.address())),
+                MemberAddress.voter(1, TestPorts.address()),
+                MemberAddress.voter(2, TestPorts.address())),
             folder);
     EmbeddedEngine engine = start(lonely);
 
@@ -143,9 +143,9 @@ final class LifecycleTest {
   private void startThree() {
     List<MemberAddress> members =
         List.of(
-            MemberAddress.voter(1, FreePorts.address()),
-            MemberAddress.voter(2, FreePorts.address()),
-            MemberAddress.voter(3, FreePorts.address()));
+            MemberAddress.voter(1, TestPorts.address()),
+            MemberAddress.voter(2, TestPorts.address()),
+            MemberAddress.voter(3, TestPorts.address()));
     for (int id = 1; id <= 3; id++) {
       start(EngineConfig.of(id, members, folder.resolve("node-" + id)));
     }

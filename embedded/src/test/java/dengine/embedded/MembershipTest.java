@@ -15,7 +15,7 @@ import dengine.api.ReadPolicy;
 import dengine.api.Replacement;
 import dengine.api.Snapshot;
 import dengine.api.SnapshotFailedException;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
 import java.io.ByteArrayOutputStream;
@@ -124,7 +124,7 @@ final class MembershipTest {
     var _ = await(seen, m -> voters(m).equals(List.of(1, 2, 3)));
     third.close();
 
-    String address = FreePorts.address();
+    String address = TestPorts.address();
     EngineConfig fourth = EngineConfig.joining(4, address, Join.through(address(second)), dir(4));
     Thread starting = Thread.startVirtualThread(() -> start(fourth));
     Replacement replaced = patient(first).replace(3, 4, address);
@@ -226,7 +226,7 @@ final class MembershipTest {
     first.waitReady(LONG);
     BlockingQueue<ClusterMembership> seen = watch(first);
     Join join = new Join(List.of(address(first)), true, 0, LONG);
-    var _ = start(EngineConfig.joining(2, FreePorts.address(), join, dir(2)));
+    var _ = start(EngineConfig.joining(2, TestPorts.address(), join, dir(2)));
     var _ = start(joining(3, address(first)));
     var _ = start(joining(4, address(first)));
 
@@ -241,7 +241,7 @@ final class MembershipTest {
     EngineConfig config =
         EngineConfig.joining(
             2,
-            FreePorts.address(),
+            TestPorts.address(),
             new Join(List.of("127.0.0.1:1"), false, 0, Duration.ofSeconds(2)),
             dir(2));
 
@@ -361,11 +361,11 @@ final class MembershipTest {
   }
 
   private EngineConfig alone(int id) {
-    return EngineConfig.of(id, List.of(MemberAddress.voter(id, FreePorts.address())), dir(id));
+    return EngineConfig.of(id, List.of(MemberAddress.voter(id, TestPorts.address())), dir(id));
   }
 
   private EngineConfig joining(int id, String seed) {
-    return EngineConfig.joining(id, FreePorts.address(), Join.through(seed), dir(id));
+    return EngineConfig.joining(id, TestPorts.address(), Join.through(seed), dir(id));
   }
 
   private static String address(EmbeddedEngine engine) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Leader;
 import dengine.engine.NodeStatus;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
@@ -37,9 +37,9 @@ final class PeerLagsTest {
   void peersComeAndGoWithTheReadingOfMeters() throws Exception {
     List<MemberAddress> members =
         List.of(
-            MemberAddress.voter(1, FreePorts.address()),
-            MemberAddress.voter(2, FreePorts.address()),
-            MemberAddress.voter(3, FreePorts.address()));
+            MemberAddress.voter(1, TestPorts.address()),
+            MemberAddress.voter(2, TestPorts.address()),
+            MemberAddress.voter(3, TestPorts.address()));
     for (int id = 1; id <= 3; id++) {
       engines.add(EmbeddedEngine.start(EngineConfig.of(id, members, folder.resolve("node-" + id))));
     }

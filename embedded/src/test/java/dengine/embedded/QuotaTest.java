@@ -8,7 +8,7 @@ import dengine.api.LeaseStatus;
 import dengine.api.Leases;
 import dengine.api.QuotaExceededException;
 import dengine.kv.Limits;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,9 +78,9 @@ final class QuotaTest {
   void aFollowerWithLessRoomThanTheLeaderCounts() throws Exception {
     List<MemberAddress> members =
         List.of(
-            MemberAddress.voter(1, FreePorts.address()),
-            MemberAddress.voter(2, FreePorts.address()),
-            MemberAddress.voter(3, FreePorts.address()));
+            MemberAddress.voter(1, TestPorts.address()),
+            MemberAddress.voter(2, TestPorts.address()),
+            MemberAddress.voter(3, TestPorts.address()));
     for (int id = 1; id <= 3; id++) {
       EngineConfig config =
           EngineConfig.builder(folder.resolve("node-" + id))

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Admin;
 import dengine.engine.Node;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.ProcessBuilder.Redirect;
@@ -117,7 +117,7 @@ final class UnclosedEngineTest {
 
   @Test
   void aProcessEndsThoughItsEngineWasNotClosedAndLeavesNoLockBehind() throws Exception {
-    String address = FreePorts.address();
+    String address = TestPorts.address();
     Process process =
         new ProcessBuilder(
                 List.of(

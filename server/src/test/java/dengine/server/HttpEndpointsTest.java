@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.NodeState;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -77,7 +77,7 @@ final class HttpEndpointsTest {
   @Test
   void oneOfThreeIsThePrimaryTheOthersAreReplicasAndALeaderWithoutAMajorityIsNeither()
       throws Exception {
-    List<String> addresses = List.of(FreePorts.address(), FreePorts.address(), FreePorts.address());
+    List<String> addresses = List.of(TestPorts.address(), TestPorts.address(), TestPorts.address());
     for (int id = 1; id <= 3; id++) {
       start(id, three(id, addresses));
     }
@@ -106,7 +106,7 @@ final class HttpEndpointsTest {
 
   @Test
   void aDrainedNodeIsNeitherReadyNorAReplicaAndLeadershipComesToRest() throws Exception {
-    List<String> addresses = List.of(FreePorts.address(), FreePorts.address(), FreePorts.address());
+    List<String> addresses = List.of(TestPorts.address(), TestPorts.address(), TestPorts.address());
     for (int id = 1; id <= 3; id++) {
       start(id, three(id, addresses));
     }
@@ -154,7 +154,7 @@ final class HttpEndpointsTest {
   @Test
   void aNodeThatWaitsForTheOthersIsAliveAndNotReady() throws Exception {
     StandaloneEngine server =
-        start(1, three(1, List.of(FreePorts.address(), "127.0.0.1:1", "127.0.0.1:2")));
+        start(1, three(1, List.of(TestPorts.address(), "127.0.0.1:1", "127.0.0.1:2")));
 
     assertThat(get(server, "/livez").statusCode()).isEqualTo(200);
     HttpResponse<String> ready = get(server, "/readyz");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.proto.client.ClientWriteRequest;
 import dengine.proto.client.RaftClientServiceGrpc;
 import dengine.server.config.ServerConfig;
@@ -22,14 +22,14 @@ final class LeaderlessServerTest {
 
   @Test
   void aNewNodeSendsClientsOfTheOriginalOnToTheNextOne(@TempDir Path folder) throws Exception {
-    String own = FreePorts.address();
+    String own = TestPorts.address();
     ServerConfig config =
         ServerConfig.builder()
             .set("cluster.db_root_dir", folder.toString())
             .set("cluster.listen_address", own)
             .set(
                 "cluster.initial_cluster",
-                "1=" + own + ",2=" + FreePorts.address() + ",3=" + FreePorts.address())
+                "1=" + own + ",2=" + TestPorts.address() + ",3=" + TestPorts.address())
             .build();
     ClientWriteRequest.Builder put = ClientWriteRequest.newBuilder();
     put.getCommandBuilder().getInsertBuilder().setKey(ByteString.copyFromUtf8("key"));

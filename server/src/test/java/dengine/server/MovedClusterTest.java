@@ -7,7 +7,7 @@ import dengine.api.Bytes;
 import dengine.api.ClusterMember;
 import dengine.api.DEngineException;
 import dengine.api.ReadPolicy;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ final class MovedClusterTest {
 
   @Test
   void membersFindEachOtherByTheirConfigurationAndRecordWhereTheyAreNow() {
-    List<String> free = Stream.generate(FreePorts::address).limit(6).toList();
+    List<String> free = Stream.generate(TestPorts::address).limit(6).toList();
     List<String> moved = free.subList(3, 6);
     start(free.subList(0, 3));
     await()

@@ -7,7 +7,7 @@ import dengine.api.Auth;
 import dengine.api.Permission;
 import dengine.api.Role;
 import dengine.etcd.EtcdServer;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.config.ServerConfig;
 import dengine.tls.CertificateAuthority;
 import dengine.tls.NodeTls;
@@ -50,7 +50,7 @@ final class SecureEtcdTest {
     authority
         .node("node", List.of("127.0.0.1"), NodeTls.PEER_NAME, DAY)
         .write(folder.resolve("node.crt"), folder.resolve("node.key"));
-    address = FreePorts.address();
+    address = TestPorts.address();
     server =
         StandaloneEngine.start(
             ServerConfig.builder()

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.embedded.LossReport;
 import dengine.engine.Node;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import java.lang.ProcessBuilder.Redirect;
@@ -118,8 +118,8 @@ final class UnclosedServerTest {
 
   @Test
   void aProcessEndsThoughItsServerWasNotClosedAndLeavesNoLockOrPortBehind() throws Exception {
-    String address = FreePorts.address();
-    String http = FreePorts.address();
+    String address = TestPorts.address();
+    String http = TestPorts.address();
     Path output = folder.resolve("output");
     Process process =
         new ProcessBuilder(

@@ -9,7 +9,7 @@ import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import dengine.storage.Disk;
@@ -63,7 +63,7 @@ final class LifecycleEndTest {
 
   @Test
   void aNodeThatFailsReportsTheCauseAndIsThenUnreachable() throws Exception {
-    String address = FreePorts.address();
+    String address = TestPorts.address();
     EngineConfig config = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder);
     try (EmbeddedEngine engine =
             EmbeddedEngine.builder(config)

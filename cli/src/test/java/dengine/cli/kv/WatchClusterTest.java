@@ -8,7 +8,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.client.GrpcClient;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
@@ -84,7 +84,7 @@ final class WatchClusterTest {
   private List<ServerConfig> configs() {
     List<String> addresses = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
-      addresses.add(FreePorts.address());
+      addresses.add(TestPorts.address());
     }
     List<ServerConfig> configs = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {

@@ -10,7 +10,7 @@ import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ final class RestoredClusterTest {
   private final Map<Integer, EmbeddedEngine> engines = new TreeMap<>();
   private final List<MemberAddress> members =
       IntStream.rangeClosed(1, 3)
-          .mapToObj(id -> MemberAddress.voter(id, FreePorts.address()))
+          .mapToObj(id -> MemberAddress.voter(id, TestPorts.address()))
           .toList();
 
   @AfterEach

@@ -7,7 +7,7 @@ import dengine.cli.CommandProcess;
 import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
 import dengine.client.GrpcClient;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class SaveAcrossCrashTest {
 
   @Test
   void aSaveDuringWhichTheServerIsKilledIsCompleteAfterItsRestart() throws Exception {
-    String address = FreePorts.address();
+    String address = TestPorts.address();
     Path file = scratch.resolve("backup");
     Shell shell = new Shell();
     shell.connector = new GrpcConnector();

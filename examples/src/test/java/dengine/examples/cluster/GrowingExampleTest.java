@@ -3,7 +3,7 @@ package dengine.examples.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.examples.Programs;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -38,6 +38,6 @@ final class GrowingExampleTest {
   }
 
   private static List<String> threePorts() {
-    return Stream.generate(FreePorts::port).limit(3).map(String::valueOf).toList();
+    return Stream.generate(TestPorts::port).limit(3).map(String::valueOf).toList();
   }
 }

@@ -2,7 +2,7 @@ package dengine.examples.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.net.URI;
@@ -36,7 +36,7 @@ final class HttpNodeTest {
   void start() throws IOException {
     cluster = Cluster.of(3).start(folder);
     for (int id = 1; id <= 3; id++) {
-      addresses.put(id, URI.create("http://127.0.0.1:" + FreePorts.port()));
+      addresses.put(id, URI.create("http://127.0.0.1:" + TestPorts.port()));
     }
   }
 

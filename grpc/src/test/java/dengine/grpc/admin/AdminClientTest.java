@@ -22,7 +22,7 @@ import dengine.client.GrpcClient;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeAdmin;
 import dengine.grpc.fake.FakeNode;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -232,7 +232,7 @@ final class AdminClientTest {
 
   @Test
   void aServerThatCannotBeReachedIsNoUnknownOutcome() throws Exception {
-    String dead = FreePorts.address();
+    String dead = TestPorts.address();
     try (GrpcClient halfDead = connect(dead + "," + leader.transport.address());
         GrpcClient allDead = connect(dead)) {
 

@@ -14,7 +14,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeNode;
 import dengine.grpc.peer.PeerSecurity;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.cluster.JoinRequest;
 import dengine.proto.cluster.JoinResponse;
@@ -90,7 +90,7 @@ final class JoinTest {
 
   @Test
   void aSeedThatIsDeadIsPassedOver() throws Exception {
-    String dead = FreePorts.address();
+    String dead = TestPorts.address();
 
     JoinClient.Cluster found =
         JoinClient.find(List.of(dead, follower.transport.address()), PLAIN, LONG);
@@ -105,7 +105,7 @@ final class JoinTest {
 
   @Test
   void theLogSaysWhichMembersAreAskedAndWhatTheyAnswer() throws Exception {
-    String dead = FreePorts.address();
+    String dead = TestPorts.address();
     List<String> lines = new CopyOnWriteArrayList<>();
     Logger log = Logger.getLogger(JoinClient.class.getName());
     Handler listener = listener(lines);

@@ -14,7 +14,7 @@ import java.util.List;
 /// port 0 and to outgoing connections. These lie below that range, which begins at 32768 on Linux
 /// and at 49152 elsewhere. Tests in other processes keep away because this one holds the UDP port
 /// of the same number as long as it lives.
-public final class FreePorts {
+public final class TestPorts {
 
   static final int FIRST = 12_000;
   static final int LAST = 19_999;
@@ -24,7 +24,7 @@ public final class FreePorts {
 
   private static int next = FIRST;
 
-  private FreePorts() {}
+  private TestPorts() {}
 
   /// `127.0.0.1:` and a [#port].
   public static String address() {

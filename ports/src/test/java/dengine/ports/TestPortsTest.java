@@ -10,18 +10,18 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
 
-class FreePortsTest {
+class TestPortsTest {
 
   private final InetAddress loopback = InetAddress.getLoopbackAddress();
 
   @Test
   void aPortCanBeListenedOnButNotClaimedAgain() throws IOException {
-    int port = FreePorts.port();
+    int port = TestPorts.port();
 
     new ServerSocket(port, 1, loopback).close();
 
-    assertThat(port).isBetween(FreePorts.FIRST, FreePorts.LAST);
-    assertThat(FreePorts.port()).isNotEqualTo(port);
+    assertThat(port).isBetween(TestPorts.FIRST, TestPorts.LAST);
+    assertThat(TestPorts.port()).isNotEqualTo(port);
     assertThatThrownBy(() -> new DatagramSocket(port, loopback).close())
         .isInstanceOf(BindException.class);
   }
