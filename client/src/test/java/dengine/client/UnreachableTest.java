@@ -1,16 +1,22 @@
 package dengine.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import dengine.api.ClusterUnavailableException;
-import dengine.ports.FreePorts;
+import dengine.ports.TestPorts;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
 /// The errors of a client that no server serves.
@@ -54,7 +60,7 @@ final class UnreachableTest {
 
   @Test
   void eachServerThatCannotBeReachedIsNamedWithTheReason() throws IOException {
-    int free = FreePorts.port();
+    int free = TestPorts.port();
     try (GrpcClient client = GrpcClient.builder("127.0.0.1:" + free).deadline(DEADLINE).connect()) {
       assertThatThrownBy(() -> client.put("k", "v"))
           .isInstanceOf(ClusterUnavailableException.class)
@@ -62,6 +68,26 @@ final class UnreachableTest {
       assertThatThrownBy(client.admin()::members)
           .isInstanceOf(ClusterUnavailableException.class)
           .hasMessageContaining("Connection refused");
+    }
+  }
+
+  /// Repeated, because whether Netty's loop closes what is left depends on a race.
+  @RepeatedTest(20)
+  void aClientThatIsClosedWhileItSignsInLeavesNoConnection() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      GrpcClient client =
+          GrpcClient.builder("127.0.0.1:" + silent.getLocalPort())
+              .user("app", "secret".toCharArray())
+              .connect();
+      try (Socket accepted = silent.accept()) {
+        accepted.setSoTimeout(30_000);
+        InputStream sent = accepted.getInputStream();
+        assertThat(sent.read()).isNotNegative();
+
+        client.close();
+
+        assertThatCode(sent::readAllBytes).doesNotThrowAnyException();
+      }
     }
   }
 }

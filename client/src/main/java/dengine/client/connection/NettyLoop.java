@@ -139,6 +139,11 @@ public final class NettyLoop implements ClientLoop {
     if (tls != null) {
       tls.close();
     }
+    // The loop leaves connections open if it is told to end while it runs a task.
+    SignIn asked = signIn;
+    if (asked != null && !loop.isShuttingDown()) {
+      loop.execute(asked::close);
+    }
     Future<?> unused = group.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
     if (runsHere()) {
       return; // the thread ends after this

@@ -16,8 +16,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -56,6 +59,11 @@ final class SignIn {
   private final Map<String, Server> servers = new ConcurrentHashMap<>();
   private volatile @Nullable Token token;
 
+  /// Channels that are being prepared, of which nobody else knows yet.
+  private final Set<ManagedChannel> preparing = new HashSet<>();
+
+  private boolean closed;
+
   /// @param password asked at each sign-in, so that a file may have a new one
   SignIn(String user, Callable<char[]> password, Executor loop) {
     this.user = user;
@@ -83,9 +91,16 @@ final class SignIn {
       Consumer<String> failed) {
     try {
       loop.execute(() -> server(address).prepare(channel, ready, failed));
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException ended) {
       channel.shutdownNow();
     }
+  }
+
+  /// Closes the channels that are being prepared, and those that come later. On the loop, before it
+  /// ends.
+  void close() {
+    closed = true;
+    List.copyOf(preparing).forEach(ManagedChannel::shutdownNow);
   }
 
   /// What one server says of the user.
@@ -112,15 +127,20 @@ final class SignIn {
     }
 
     void prepare(ManagedChannel channel, Consumer<ManagedChannel> ready, Consumer<String> failed) {
-      if (!isDue(token) || System.nanoTime() - pausedUntil < 0) {
+      if (closed) {
+        channel.shutdownNow();
+        failed.accept("the client is closed");
+      } else if (!isDue(token) || System.nanoTime() - pausedUntil < 0) {
         decide(channel, ready, failed);
       } else {
+        preparing.add(channel);
         signIn(channel, () -> decide(channel, ready, failed));
       }
     }
 
     private void decide(
         ManagedChannel channel, Consumer<ManagedChannel> ready, Consumer<String> failed) {
+      preparing.remove(channel);
       if (accepts(token) || !refusal.isEmpty()) {
         ready.accept(channel);
       } else {
@@ -173,7 +193,7 @@ final class SignIn {
               outcome.run();
               done.run();
             });
-      } catch (RejectedExecutionException closed) {
+      } catch (RejectedExecutionException ended) {
         // The client is closed, and its channels with it.
       }
     }
