@@ -120,8 +120,8 @@ final class LeaderForwarding implements ServerInterceptor {
       ManagedChannel channel;
       try {
         channel = transport.dial(leader);
-      } catch (StatusRuntimeException unknownHost) {
-        call.close(unknownHost.getStatus(), new Metadata());
+      } catch (StatusRuntimeException unreachable) {
+        call.close(unreachable.getStatus(), new Metadata());
         return;
       }
       MethodDescriptor<Q, R> method = call.getMethodDescriptor();

@@ -65,8 +65,8 @@ public final class MemberStatuses implements AutoCloseable {
                 AdminGrpc.newFutureStub(channel(member.address()))
                     .withDeadlineAfter(patience.toNanos(), TimeUnit.NANOSECONDS)
                     .status(StatusRequest.getDefaultInstance())));
-      } catch (StatusRuntimeException unknownHost) {
-        reports.add(new Silent(member, reason(unknownHost)));
+      } catch (StatusRuntimeException unreachable) {
+        reports.add(new Silent(member, reason(unreachable)));
       }
     }
     asked.forEach(one -> reports.add(report(one)));

@@ -90,6 +90,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   private volatile boolean sharesThread;
   private volatile boolean up;
   private volatile boolean serving;
+  private final DialledChannels dialled = new DialledChannels();
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// With a class that Netty 4.1 has too: many applications bring that version along.
@@ -356,16 +357,18 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   /// up, and so may block.
   ///
   /// @param address `host:port`
-  /// @throws StatusRuntimeException if there is no such host
+  /// @throws StatusRuntimeException if there is no such host, or this is closed
   public ManagedChannel dial(String address) {
-    return security
-        .secure(NettyChannelBuilder.forAddress(target(address)), 0)
-        .channelType(NioSocketChannel.class)
-        .eventLoopGroup(loops)
-        .proxyDetector(host -> null)
-        .disableRetry()
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
-        .build();
+    int connectMillis = (int) options.connectTimeout().toMillis();
+    return dialled.add(
+        security
+            .secure(NettyChannelBuilder.forAddress(target(address)), 0)
+            .channelType(NioSocketChannel.class)
+            .eventLoopGroup(loops)
+            .proxyDetector(host -> null)
+            .disableRetry()
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
+            .build());
   }
 
   /// Looks a member's address up for a call.
@@ -472,10 +475,13 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
         server.shutdownNow();
         server.awaitTermination(CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS);
       }
+      dialled.close(); // only now, so that calls that were passed on have had their time
+      dialled.awaitClosed(CLOSE_GRACE_MILLIS);
       peerLinks.awaitClosed(CLOSE_GRACE_MILLIS);
       stopLoops().await(2 * CLOSE_GRACE_MILLIS);
     } catch (InterruptedException e) {
       server.shutdownNow();
+      dialled.close();
       Future<?> _ = stopLoops();
       Thread.currentThread().interrupt();
     }

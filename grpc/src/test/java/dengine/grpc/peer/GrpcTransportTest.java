@@ -1,10 +1,12 @@
 package dengine.grpc.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dengine.grpc.peer.RecordingReceiver.Arrival;
+import dengine.ports.TestPorts;
 import dengine.raft.Entry;
 import dengine.raft.Message;
 import dengine.raft.Position;
@@ -229,9 +231,31 @@ final class GrpcTransportTest {
   }
 
   @Test
+  void channelsForSingleCallsEndWithTheTransport() throws Exception {
+    GrpcTransport one = listen(1, CLUSTER);
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + silent.getLocalPort();
+      ManagedChannel waiting = one.dial(address);
+      waiting.getState(true);
+      for (int i = 0; i < 100; i++) {
+        one.dial(address).shutdownNow();
+      }
+      try (Socket accepted = silent.accept()) {
+        accepted.setSoTimeout(30_000);
+
+        one.close();
+
+        assertThat(waiting.isShutdown()).isTrue();
+        assertThatCode(accepted.getInputStream()::readAllBytes).doesNotThrowAnyException();
+        assertThatThrownBy(() -> one.dial(address)).hasMessage("UNAVAILABLE: the node has stopped");
+      }
+    }
+  }
+
+  @Test
   void aReturnedNodeIsReachedAgainWithinAboutASecond() throws Exception {
     GrpcTransport one = listen(1, CLUSTER);
-    GrpcTransport two = listen(2, CLUSTER);
+    GrpcTransport two = listen(TransportOptions.of(TestPorts.address(), CLUSTER, 2));
     RecordingReceiver sender = new RecordingReceiver();
     RecordingReceiver before = new RecordingReceiver();
     two.start(before);
