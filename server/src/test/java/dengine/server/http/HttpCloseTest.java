@@ -1,17 +1,18 @@
 package dengine.server.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.server.config.HostPort;
+import java.io.ByteArrayOutputStream;
 import java.net.Socket;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Handler;
 import java.util.logging.Level;
-import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,25 +25,12 @@ class HttpCloseTest {
   private static final HostPort ANY_PORT = new HostPort("127.0.0.1", 0);
 
   private final Logger netty = Logger.getLogger("io.netty");
-  private final List<String> complaints = new CopyOnWriteArrayList<>();
-  private final Handler listener =
-      new Handler() {
-        @Override
-        public void publish(LogRecord line) {
-          if (line.getLevel().intValue() >= Level.WARNING.intValue()) {
-            complaints.add(line.getMessage());
-          }
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
-      };
+  private final ByteArrayOutputStream logged = new ByteArrayOutputStream();
+  private final Handler listener = new StreamHandler(logged, new SimpleFormatter());
 
   @BeforeEach
   void listen() {
+    listener.setLevel(Level.WARNING);
     netty.addHandler(listener);
   }
 
@@ -74,7 +62,7 @@ class HttpCloseTest {
 
       assertThat(caller.getInputStream().readAllBytes()).isEmpty();
     }
-    assertThat(complaints).isEmpty();
+    assertThat(warnings()).isEmpty();
   }
 
   /// After a signal, the shutdown hook and the main thread both close the server.
@@ -95,6 +83,11 @@ class HttpCloseTest {
       }
     }
 
-    assertThat(complaints).isEmpty();
+    assertThat(warnings()).isEmpty();
+  }
+
+  private String warnings() {
+    listener.flush();
+    return logged.toString(UTF_8);
   }
 }
