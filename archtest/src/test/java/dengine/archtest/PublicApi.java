@@ -11,6 +11,7 @@ import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -30,24 +31,26 @@ final class PublicApi {
 
   private PublicApi() {}
 
-  /// Of all types in some packages, those below them excluded.
-  static SortedSet<String> of(Collection<JavaClass> classes, Set<String> packages) {
-    PublicApi api = new PublicApi();
-    classes.stream()
+  /// The types of some packages that a program can name. Subpackages are not included.
+  static List<Class<?>> types(Collection<JavaClass> classes, Set<String> packages) {
+    return classes.stream()
         .filter(type -> packages.contains(type.getPackageName()))
-        .filter(PublicApi::isOpen)
-        .map(JavaClass::reflect)
-        .forEach(api::add);
+        .filter(PublicApi::isVisible)
+        .<Class<?>>map(JavaClass::reflect)
+        .toList();
+  }
+
+  /// What programs can use: the types and their members.
+  static SortedSet<String> members(List<Class<?>> types) {
+    PublicApi api = new PublicApi();
+    types.forEach(api::add);
     return api.lines;
   }
 
   /// What programs have to provide when they implement or extend a type: a method added here breaks
-  /// them. Sealed types and those without a constructor to call are nobody else's to implement.
-  static SortedSet<String> toImplement(Collection<JavaClass> classes, Set<String> packages) {
-    return classes.stream()
-        .filter(type -> packages.contains(type.getPackageName()))
-        .filter(PublicApi::isOpen)
-        .map(JavaClass::reflect)
+  /// them. Programs cannot implement sealed types.
+  static SortedSet<String> toImplement(List<Class<?>> types) {
+    return types.stream()
         .filter(type -> !type.isSealed() && !type.isAnnotation())
         .flatMap(
             type ->
@@ -57,11 +60,28 @@ final class PublicApi {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private static boolean isOpen(JavaClass type) {
+  /// What a `switch` without a `default` has to cover: the constants of each enum and the permitted
+  /// subtypes of each sealed type. A case added here breaks that `switch`.
+  static SortedSet<String> cases(List<Class<?>> types) {
+    return types.stream()
+        .flatMap(type -> casesOf(type).map(name -> "case " + type.getName() + " " + name))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static Stream<String> casesOf(Class<?> type) {
+    if (type.isEnum()) {
+      return Arrays.stream(type.getFields()).filter(Field::isEnumConstant).map(Field::getName);
+    }
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses()).map(Class::getName)
+        : Stream.empty();
+  }
+
+  private static boolean isVisible(JavaClass type) {
     return (type.getModifiers().contains(JavaModifier.PUBLIC)
             || type.getModifiers().contains(JavaModifier.PROTECTED))
         && !type.isAnonymousClass()
-        && type.getEnclosingClass().map(PublicApi::isOpen).orElse(true);
+        && type.getEnclosingClass().map(PublicApi::isVisible).orElse(true);
   }
 
   private void add(Class<?> type) {

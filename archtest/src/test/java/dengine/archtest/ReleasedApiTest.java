@@ -2,26 +2,24 @@ package dengine.archtest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 
 /// A program that was written against a release compiles and runs against every later one.
 ///
-/// `released/07d5394.txt` lists what such programs may use. Nothing in it may go; a better name
-/// stands beside the old one. The file changes when there is a new release, and only grows:
-/// `-Ddengine.write=true` writes `target/api.txt` to take new lines from.
+/// `released/COMMIT.txt` lists what such programs may use, and never changes. Each run writes the
+/// current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
 class ReleasedApiTest {
-  private static final Path RELEASED = Path.of("src/test/resources/released/07d5394.txt");
+  private static final List<String> RELEASES = List.of("07d5394", "b30602f");
 
   private static final Set<String> PACKAGES =
       Set.of(
@@ -35,47 +33,58 @@ class ReleasedApiTest {
           "dengine.embedded",
           "dengine.engine",
           "dengine.engine.spi",
+          "dengine.etcd",
           "dengine.kv",
           "dengine.kv.watch",
           "dengine.raft",
+          "dengine.recipes",
           "dengine.rocksdb",
           "dengine.server",
           "dengine.server.config",
+          "dengine.spring",
           "dengine.storage",
           "dengine.testkit.cluster",
           "dengine.testkit.conformance",
+          "dengine.testkit.junit",
           "dengine.testkit.linearizability",
-          "dengine.testkit.simulation");
+          "dengine.testkit.simulation",
+          "dengine.tls");
 
-  private static final JavaClasses PRODUCT =
-      new ClassFileImporter()
-          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-          .importPackages("dengine");
+  private static final List<Class<?>> TYPES =
+      PublicApi.types(
+          new ClassFileImporter()
+              .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+              .importPackages("dengine"),
+          PACKAGES);
 
-  @Test
-  void everythingThatProgramsUseIsStillThere() throws IOException {
-    SortedSet<String> present = PublicApi.of(PRODUCT, PACKAGES);
-    SortedSet<String> toImplement = PublicApi.toImplement(PRODUCT, PACKAGES);
-    if (Boolean.getBoolean("dengine.write")) {
-      Set<String> all = new TreeSet<>(present);
-      all.addAll(toImplement);
-      Files.write(Path.of("target/api.txt"), all);
-    }
-    List<String> released = Files.readAllLines(RELEASED);
-
-    assertThat(released).hasSizeGreaterThan(1000);
-    assertThat(present)
-        .as("what programs written against a release use")
-        .containsAll(released.stream().filter(line -> !line.startsWith("implement ")).toList());
+  @BeforeAll
+  static void writeCurrentApi() throws IOException {
+    Files.write(Path.of("target/api.txt"), Release.of(TYPES).lines());
   }
 
-  @Test
-  void whatProgramsImplementAsksForNothingNew() throws IOException {
-    Set<String> released = new HashSet<>(Files.readAllLines(RELEASED));
+  @ParameterizedTest
+  @FieldSource("RELEASES")
+  void everythingThatProgramsUseIsStillThere(String commit) {
+    Release release = Release.of(commit);
 
-    assertThat(PublicApi.toImplement(PRODUCT, PACKAGES))
-        .filteredOn(line -> released.contains("type " + line.split(" ", 3)[1] + " interface"))
-        .as("methods that programs written against a release do not have; give them a default")
-        .isSubsetOf(released);
+    assertThat(release.lines()).hasSizeGreaterThan(1000);
+    assertThat(release.removedFrom(TYPES)).as("removed API; deprecate it instead").isEmpty();
+  }
+
+  @ParameterizedTest
+  @FieldSource("RELEASES")
+  void releasedInterfacesHaveNoNewAbstractMethods(String commit) {
+    assertThat(Release.of(commit).newAbstractMethodsIn(TYPES))
+        .as("methods that existing implementations lack; give them a default")
+        .isEmpty();
+  }
+
+  /// Only the record of 0.1.0 lists no cases, because 0.2.0 had already added some to its types.
+  @ParameterizedTest
+  @FieldSource("RELEASES")
+  void releasedEnumsAndSealedTypesHaveNoNewCases(String commit) {
+    assertThat(Release.of(commit).newCasesIn(TYPES))
+        .as("cases that break a switch without a default; put them in a new type")
+        .isEmpty();
   }
 }
