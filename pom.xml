@@ -19,31 +19,38 @@
   </licenses>
 
   <modules>
-    <module>bom</module>
-    <module>raft</module>
-    <module>interleaving</module>
-    <module>ports</module>
-    <module>api</module>
-    <module>engine</module>
-    <module>storage</module>
-    <module>kv</module>
-    <module>rocksdb</module>
-    <module>proto</module>
-    <module>tls</module>
-    <module>grpc</module>
-    <module>embedded</module>
-    <module>etcd</module>
-    <module>client</module>
-    <module>spring</module>
-    <module>server</module>
-    <module>cli</module>
-    <module>testkit</module>
-    <module>chaos</module>
-    <module>bench</module>
-    <module>stress</module>
+    <!-- What applications compile against. -->
+    <module>sdk/api</module>
+    <module>sdk/proto</module>
+    <module>sdk/tls</module>
+    <module>sdk/client</module>
+    <module>sdk/bom</module>
+
+    <!-- Consensus and state; no sockets. -->
+    <module>core/raft</module>
+    <module>core/engine</module>
+    <module>core/storage</module>
+    <module>core/kv</module>
+    <module>core/rocksdb</module>
+
+    <!-- A running node and its protocols. -->
+    <module>node/grpc</module>
+    <module>node/embedded</module>
+    <module>node/etcd</module>
+    <module>node/server</module>
+    <module>node/cli</module>
+    <module>node/spring</module>
+
+    <!-- The test kit for users, and our own test tools. -->
+    <module>testing/fixtures</module>
+    <module>testing/testkit</module>
+    <module>testing/chaos</module>
+    <module>testing/fuzz</module>
+    <module>testing/stress</module>
+    <module>testing/bench</module>
+    <module>testing/archtest</module>
+
     <module>examples</module>
-    <module>fuzz</module>
-    <module>archtest</module>
   </modules>
 
   <properties>
@@ -86,6 +93,7 @@
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <lincheck.version>3.7</lincheck.version>
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -152,12 +160,7 @@
       </dependency>
       <dependency>
         <groupId>io.dengine</groupId>
-        <artifactId>dengine-interleaving</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.dengine</groupId>
-        <artifactId>dengine-ports</artifactId>
+        <artifactId>dengine-fixtures</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -345,6 +348,11 @@
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
         <version>${awaitility.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.lincheck</groupId>
+        <artifactId>lincheck</artifactId>
+        <version>${lincheck.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
@@ -641,11 +649,11 @@
       </properties>
     </profile>
 
-    <!-- The comparison with other Raft engines, which no other build should have to download. bench/peers/run builds it. -->
+    <!-- The comparison with other Raft engines, which no other build should have to download. testing/bench/peers/run builds it. -->
     <profile>
       <id>peers</id>
       <modules>
-        <module>bench/peers</module>
+        <module>testing/bench/peers</module>
       </modules>
     </profile>
 

@@ -46,7 +46,7 @@
     </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
-      <artifactId>dengine-ports</artifactId>
+      <artifactId>dengine-fixtures</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

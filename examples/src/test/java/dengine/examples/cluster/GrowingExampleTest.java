@@ -3,7 +3,7 @@ package dengine.examples.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.examples.Programs;
-import dengine.ports.TestPorts;
+import dengine.fixtures.TestPorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,7 +2,7 @@ package dengine.examples.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.ports.TestPorts;
+import dengine.fixtures.TestPorts;
 import dengine.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.net.URI;

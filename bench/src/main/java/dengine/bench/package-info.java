@@ -1,5 +1,0 @@
-/// Benchmarks of the engine. `bench/run` starts them.
-@NullMarked
-package dengine.bench;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The benchmarks, one class for each command of `bench/run`.
-@NullMarked
-package dengine.bench.suite;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,53 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.dengine</groupId>
+    <artifactId>dengine-parent</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>dengine-engine</artifactId>
+  <name>dengine-engine</name>
+  <description>The node: event loop, timers, applying, snapshots, and the interfaces that storage, transport and state machines implement.</description>
+
+  <properties>
+    <test.forks>2</test.forks>
+    <javadoc.internal>dengine.engine.apply:dengine.engine.event:dengine.engine.log:dengine.engine.loop:dengine.engine.quota:dengine.engine.recovery:dengine.engine.snapshot</javadoc.internal>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-raft</artifactId>
+    </dependency>
+    <!-- Tries the interleavings of the threads that meet in the node. -->
+    <dependency>
+      <groupId>org.jetbrains.lincheck</groupId>
+      <artifactId>lincheck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Lincheck rewrites the classes under test while they are loaded, and has no module descriptor. -->
+          <useModulePath>false</useModulePath>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>

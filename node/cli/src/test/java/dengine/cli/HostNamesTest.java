@@ -1,0 +1,149 @@
+package dengine.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Watch;
+import dengine.api.WatchEvent;
+import dengine.client.ClientLoop;
+import dengine.client.GrpcClient;
+import dengine.client.connection.NettyLoop;
+import dengine.fixtures.TestPorts;
+import dengine.server.StandaloneEngine;
+import dengine.server.config.HostPort;
+import dengine.server.config.ServerConfig;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A server whose name is unknown, has several addresses, or gets another one. No name service is
+/// asked: processes have a hosts file, and clients a loop that knows the names.
+@Timeout(120)
+final class HostNamesTest {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  /// Another address of the loopback network than the server's.
+  private static final String VACANT = "127.0.0.2";
+
+  @TempDir Path folder;
+  private StandaloneEngine server;
+  private int port;
+  private String named;
+
+  /// Has the server's port at [#VACANT] and does not listen, so connections are refused.
+  private final Socket vacancy = new Socket();
+
+  @BeforeEach
+  void start() throws IOException {
+    String address = TestPorts.address();
+    port = HostPort.parse(address).port();
+    named = "store.test:" + port;
+    server =
+        StandaloneEngine.start(
+            ServerConfig.builder()
+                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.listen_address", address)
+                .set("cluster.initial_cluster", "1=" + named)
+                .build());
+    vacancy.bind(new InetSocketAddress(VACANT, port));
+    server.engine().waitReady(LONG);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    vacancy.close();
+    server.close();
+  }
+
+  @Test
+  void statusShowsEachNodeOnceAndSaysWhichNameIsUnknown() throws Exception {
+    String endpoints = server.address() + ",retired.test:" + port;
+
+    try (CommandProcess status = withHosts("", "status", "-e", endpoints, "-t", "20s")) {
+      status.awaitEnd();
+
+      assertThat(status.awaitExit()).as("%s", status.seen()).isZero();
+      assertThat(status.seen())
+          .satisfiesExactly(
+              head -> assertThat(head).startsWith("NODE"),
+              row -> assertThat(row).matches("1 +" + server.address() + " +leader .*"),
+              row -> assertThat(row).contains("unreachable (no such host: retired.test)"));
+    }
+  }
+
+  /// Left to itself, Java would remember the first address for longer than the node tries to join.
+  @Test
+  void aServerSoonNoticesThatANameHasAnotherAddress() throws Exception {
+    String[] joins = {
+      "server",
+      "--node-id=2",
+      "--dir=" + folder.resolve("joins"),
+      "--listen=127.0.0.1:0",
+      "--set=cluster.join=" + named,
+      "--set=cluster.join_timeout=25s"
+    };
+    try (CommandProcess second = withHosts(VACANT + " store.test", joins)) {
+      second.awaitLine("event=not-joined-yet");
+
+      hosts("127.0.0.1 store.test");
+
+      second.awaitLine("event=members node=2");
+    }
+  }
+
+  /// With one count of attempts for all servers, each of two would always get the same address.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void besideADeadServerEveryKindOfCallFindsTheAddressOfTheOtherThatWorks(int working) {
+    try (GrpcClient client =
+        GrpcClient.builder(named + ",dead.test:" + port)
+            .deadline(LONG)
+            .loop(withTwoAddresses(working))
+            .connect()) {
+      assertThat(client.admin().members()).hasSize(1);
+      try (Watch watch = client.watch("key")) {
+        client.put("key", "value");
+
+        assertThat(watch.poll(LONG)).containsInstanceOf(WatchEvent.Change.class);
+      }
+    }
+  }
+
+  /// A loop for which the server's name has two addresses, and every other name leads nowhere.
+  private ClientLoop withTwoAddresses(int working) {
+    ClientLoop loop = new NettyLoop(LONG, null, "");
+    return (ClientLoop)
+        Proxy.newProxyInstance(
+            ClientLoop.class.getClassLoader(),
+            new Class<?>[] {ClientLoop.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals("dial")) {
+                boolean works = arguments[0].equals(named) && (int) arguments[1] % 2 == working;
+                arguments[0] = works ? server.address() : VACANT + ":" + port;
+              }
+              return method.invoke(loop, arguments);
+            });
+  }
+
+  private CommandProcess withHosts(String line, String... arguments) throws IOException {
+    return CommandProcess.start(folder, List.of("-Djdk.net.hosts.file=" + hosts(line)), arguments);
+  }
+
+  private Path hosts(String line) throws IOException {
+    Path draft = Files.writeString(folder.resolve("draft"), line + "\n");
+    return Files.move(draft, folder.resolve("hosts"), StandardCopyOption.ATOMIC_MOVE);
+  }
+}

@@ -1,0 +1,119 @@
+package dengine.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.Bytes;
+import dengine.api.LeaseStatus;
+import dengine.api.Leases;
+import dengine.api.QuotaExceededException;
+import dengine.fixtures.TestPorts;
+import dengine.kv.Limits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The limit of all data, with whole engines.
+@Timeout(120)
+final class QuotaTest {
+
+  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Limits SMALL = Limits.DEFAULT.withMaxDataBytes(8 << 20);
+  private static final Bytes LARGE = Bytes.of(new byte[1 << 20]);
+
+  @TempDir Path folder;
+  private final List<EmbeddedEngine> engines = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    engines.forEach(EmbeddedEngine::close);
+  }
+
+  @Test
+  void aFullStoreRefusesOnlyWhatNeedsMoreRoom() {
+    EmbeddedEngine engine =
+        EmbeddedEngine.start(EngineConfig.builder(folder).limits(SMALL).build());
+    engines.add(engine);
+    engine.waitReady(LONG);
+    int stored = fill(engine);
+    assertThat(stored).isBetween(4, 8);
+
+    engine.client().put(Bytes.of("0"), Bytes.of("smaller"));
+    assertThat(engine.client().get("0").orElseThrow().text()).isEqualTo("smaller");
+    engine.client().delete("1");
+
+    // The limit holds for what is applied, so the room is there when the delete has returned.
+    engine.client().put(Bytes.of("new"), LARGE);
+  }
+
+  /// Otherwise a client that never ends its leases would take all memory.
+  @Test
+  void aFullStoreBeginsNoLease() {
+    Limits tiny = Limits.DEFAULT.withMaxDataBytes(1 << 18);
+    EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.builder(folder).limits(tiny).build());
+    engines.add(engine);
+    engine.waitReady(LONG);
+    Leases leases = engine.client().leases();
+    LeaseStatus first = leases.grant(LONG);
+
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 2000; i++) {
+                var _ = leases.grant(LONG);
+              }
+            })
+        .isInstanceOf(QuotaExceededException.class);
+
+    leases.renew(first.id());
+    leases.revoke(first.id());
+  }
+
+  @Test
+  void aFollowerWithLessRoomThanTheLeaderCounts() throws Exception {
+    List<MemberAddress> members =
+        List.of(
+            MemberAddress.voter(1, TestPorts.address()),
+            MemberAddress.voter(2, TestPorts.address()),
+            MemberAddress.voter(3, TestPorts.address()));
+    for (int id = 1; id <= 3; id++) {
+      EngineConfig config =
+          EngineConfig.builder(folder.resolve("node-" + id))
+              .node(id, members)
+              .limits(id == 3 ? SMALL : Limits.DEFAULT)
+              .build();
+      engines.add(EmbeddedEngine.start(config));
+    }
+    int first = engines.getFirst().waitReady(LONG).id();
+    if (first == 3) {
+      engines.get(2).transferLeadership(1);
+    }
+    EmbeddedEngine leader = engines.get(first == 3 ? 0 : first - 1);
+    Awaitility.await().atMost(LONG).until(leader::isLeader);
+
+    assertThat(fill(leader)).isBetween(4, 12);
+    assertThatThrownBy(() -> leader.client().put(Bytes.of("more"), LARGE))
+        .isInstanceOf(QuotaExceededException.class)
+        .hasMessageContaining("node 3")
+        .hasMessageContaining("limits.max_data_size");
+  }
+
+  /// Writes large values until one is refused.
+  ///
+  /// @return how many were stored
+  private static int fill(EmbeddedEngine engine) {
+    for (int i = 0; i < 100; i++) {
+      try {
+        engine.client().put(Bytes.of(String.valueOf(i)), LARGE);
+      } catch (QuotaExceededException full) {
+        return i;
+      }
+    }
+    throw new AssertionError("nothing was refused");
+  }
+}

@@ -1,0 +1,106 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.dengine</groupId>
+    <artifactId>dengine-parent</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>dengine-grpc</artifactId>
+  <name>dengine-grpc</name>
+  <description>Peer transport and client-facing services over gRPC.</description>
+
+  <properties>
+    <test.forks>2</test.forks>
+    <module.name>dengine.grpc</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-engine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-kv</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-tls</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-services</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-util</artifactId>
+    </dependency>
+
+    <!-- Where the process has it, commands appear in its traces. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-sdk-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
+
+    <!-- Services and client are tested against each other. -->
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Signs the certificates of the tests. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Tries the interleavings of the threads that meet at the network. -->
+    <dependency>
+      <groupId>org.jetbrains.lincheck</groupId>
+      <artifactId>lincheck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Lincheck rewrites the classes under test while they are loaded, and has no module descriptor. -->
+          <useModulePath>false</useModulePath>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,139 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.dengine</groupId>
+    <artifactId>dengine-parent</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>dengine-testkit</artifactId>
+  <name>dengine-testkit</name>
+  <description>Simulator, in-process cluster, JUnit extension, conformance suites and history checkers.</description>
+
+  <properties>
+    <test.tuning>${test.tuning.computing}</test.tuning>
+    <test.forks>2</test.forks>
+    <module.name>dengine.testkit</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-grpc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-etcd</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-client</artifactId>
+    </dependency>
+    <!-- The whole node on the other store. -->
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-rocksdb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <!--
+        The simulated disk is written in storage, whose tests use it, and published here, twice from one source. The simulator uses it in
+        a package of its own, because a modular application has dengine.storage as a module, which hides classes elsewhere in that
+        package. Released programs know it by its old name.
+      -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <id>copy-simulated-disk</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="disk" value="${project.basedir}/../../core/storage/src/simulated/java/dengine/storage/SimulatedDisk.java"/>
+                <copy file="${disk}" todir="${project.build.directory}/simulated-disk/dengine/storage"/>
+                <copy file="${disk}" todir="${project.build.directory}/simulated-disk/dengine/testkit/storage">
+                  <filterchain>
+                    <tokenfilter>
+                      <replacestring from="package dengine.storage;" to="package dengine.testkit.storage; import dengine.storage.Disk;"/>
+                    </tokenfilter>
+                  </filterchain>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>simulated-disk</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>${project.build.directory}/simulated-disk</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <!-- Dependencies go on the class path: on the module path, two modules cannot have the package dengine.storage. -->
+          <legacyMode>true</legacyMode>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <!-- What testing/testkit/run puts on the class path. -->
+          <execution>
+            <id>runtime-class-path</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>

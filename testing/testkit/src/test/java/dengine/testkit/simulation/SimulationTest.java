@@ -1,0 +1,127 @@
+package dengine.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.testkit.simulation.scenario.EventScheduler;
+import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.simulation.workload.StoreWorkload;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Whole clusters of the real engine under every fault.
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class SimulationTest {
+
+  private static final int SEEDS = 40;
+  private static final Logger ENGINE = Logger.getLogger("dengine");
+
+  /// Nodes that die in every run have a lot to say.
+  @BeforeEach
+  void hush() {
+    ENGINE.setLevel(Level.OFF);
+  }
+
+  @AfterEach
+  void speak() {
+    ENGINE.setLevel(null);
+  }
+
+  @Test
+  void engineStaysRightUnderEveryFault() {
+    long elections = 0;
+    long answered = 0;
+    long looks = 0;
+    int undecided = 0;
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      Simulation.Outcome outcome = run(seed);
+      elections += outcome.elections();
+      answered += outcome.answered();
+      looks += outcome.looks();
+      undecided += outcome.decided() ? 0 : 1;
+    }
+    System.out.printf(
+        "simulated %d seeds: %d elections, %d answers, %d looks at a platter%n",
+        SEEDS, elections, answered, looks);
+    // A simulation in which nothing happens would pass too.
+    assertThat(elections).isGreaterThan(2L * SEEDS);
+    assertThat(answered).isGreaterThan(100L * SEEDS);
+    assertThat(looks).isGreaterThan(SEEDS);
+    assertThat(undecided).isLessThanOrEqualTo(SEEDS / 50);
+  }
+
+  private static Simulation.Outcome run(long seed) {
+    Simulation simulation = new Simulation(RunPlan.of(seed), StoreWorkload::new);
+    try {
+      return simulation.run();
+    } catch (RuntimeException | Error failure) {
+      throw new AssertionError(
+          "seed "
+              + seed
+              + " with "
+              + simulation.parameters()
+              + "; repeat: testing/testkit/run simulate --seeds 1 --from "
+              + seed
+              + " --trace",
+          failure);
+    }
+  }
+
+  @Test
+  void runsAreTheSameInEveryProcess() throws IOException, InterruptedException {
+    List<Long> here =
+        LongStream.rangeClosed(1, 10)
+            .mapToObj(seed -> new Simulation(RunPlan.of(seed), StoreWorkload::new).run().trace())
+            .toList();
+    assertThat(here).doesNotHaveDuplicates();
+
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String classPath = System.getProperty("java.class.path");
+    Process other =
+        new ProcessBuilder(
+                java,
+                "-Xmx300m",
+                "-cp",
+                classPath,
+                SimulationMain.class.getName(),
+                "--seeds",
+                "10",
+                "--trace")
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    String printed = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(other.waitFor()).isZero();
+
+    for (long trace : here) {
+      assertThat(printed).contains("trace=" + trace + ",");
+    }
+  }
+
+  @Test
+  void agendaRefusesASecondThread() throws InterruptedException {
+    EventScheduler scheduler = new EventScheduler();
+    Throwable[] thrown = new Throwable[1];
+    Thread stranger =
+        Thread.ofPlatform()
+            .start(
+                () -> {
+                  try {
+                    scheduler.in(1, () -> {});
+                  } catch (IllegalStateException e) {
+                    thrown[0] = e;
+                  }
+                });
+    stranger.join();
+
+    assertThat(thrown[0]).hasMessageContaining("second thread");
+  }
+}
