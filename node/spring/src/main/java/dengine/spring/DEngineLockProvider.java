@@ -69,15 +69,19 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
       return true;
     }
     Optional<Bytes> present = client.get(key).map(KeyValue::value);
-    if (present.isEmpty()) {
-      // What was there has expired since.
-      return client.putIfAbsent(key, holder, longest).succeeded();
+    if (present.isPresent()) {
+      Bytes value = present.get();
+      // The caller's own value comes from an earlier attempt whose outcome was unknown.
+      if (!value.equals(RELEASED) && !value.equals(holder)) {
+        return false;
+      }
+      if (client.replace(key, value, holder, longest).succeeded()) {
+        return true;
+      }
     }
-    // Free, or taken by an earlier attempt of this holder whose outcome was unknown.
-    return present
-        .filter(value -> value.equals(RELEASED) || value.equals(holder))
-        .map(value -> client.replace(key, value, holder, longest).succeeded())
-        .orElse(false);
+    // The key can expire between any two of these calls. If this attempt fails too, another caller
+    // has held the lock in the meantime.
+    return client.putIfAbsent(key, holder, longest).succeeded();
   }
 
   /// Makes an attempt once more if the outcome of the first is unknown. That is safe because nobody

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DEngineLockProviderTest {
 
@@ -76,6 +78,43 @@ class DEngineLockProviderTest {
     extended.unlock();
 
     assertThat(other.lock(lock("extended"))).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"putIfAbsent", "get"})
+  void aReleasedLockIsAcquiredAlthoughItsMarkerExpiresMeanwhile(String lastCallBeforeExpiry) {
+    String name = "expires after " + lastCallBeforeExpiry;
+    engine.client().put("/shedlock/" + name, "released");
+    AtomicBoolean expired = new AtomicBoolean();
+    Client client =
+        client(
+            (call, result) -> {
+              if (call.equals(lastCallBeforeExpiry) && expired.compareAndSet(false, true)) {
+                engine.client().delete("/shedlock/" + name);
+              }
+              return result;
+            });
+
+    Optional<SimpleLock> held = new DEngineLockProvider(client, "/shedlock/").lock(lock(name));
+
+    assertThat(expired).isTrue();
+    assertThat(held).isPresent();
+    assertThat(other.lock(lock(name))).isEmpty();
+  }
+
+  @Test
+  void aReleasedLockThatAnotherAcquiresMeanwhileIsNotAcquiredTwice() {
+    engine.client().put("/shedlock/overtaken", "released");
+    Client client =
+        client(
+            (call, result) -> {
+              if (call.equals("get")) {
+                assertThat(other.lock(lock("overtaken"))).isPresent();
+              }
+              return result;
+            });
+
+    assertThat(new DEngineLockProvider(client, "/shedlock/").lock(lock("overtaken"))).isEmpty();
   }
 
   @Test
