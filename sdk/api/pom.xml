@@ -17,6 +17,7 @@
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
+    <javadoc.internal>dengine.api.expiry</javadoc.internal>
     <test.on.older.java.phase>test</test.on.older.java.phase>
   </properties>
 </project>

@@ -4,6 +4,7 @@ module dengine.api {
   requires static org.jspecify;
 
   exports dengine.api;
+  exports dengine.api.expiry;
   exports dengine.api.spi;
   exports dengine.recipes;
 }

@@ -1,5 +1,6 @@
 package dengine.api;
 
+import dengine.api.expiry.Expiry;
 import java.time.Duration;
 
 /// How long a key may live: 1 millisecond to a hundred years.
@@ -15,9 +16,6 @@ public final class TimeToLive {
   /// client.replace(lock, me, newToken, TimeToLive.KEEP);
   /// ```
   public static final Duration KEEP = Duration.ofSeconds(Long.MIN_VALUE);
-
-  /// The milliseconds of [#KEEP].
-  private static final long KEEP_MILLIS = -1;
 
   /// Marks a negative duration as a lease: nobody gets such a one by accident.
   private static final int LEASE_NANOS = 374_169_253;
@@ -40,9 +38,11 @@ public final class TimeToLive {
 
   /// The time for a number from [#millis].
   public static Duration ofMillis(long millis) {
-    return millis == KEEP_MILLIS
-        ? KEEP
-        : millis < 0 ? of(KEEP_MILLIS - millis) : Duration.ofMillis(millis);
+    Expiry expiry = Expiry.decode(millis);
+    if (expiry instanceof Expiry.WithLease leased) {
+      return of(leased.lease());
+    }
+    return expiry instanceof Expiry.Keep ? KEEP : Duration.ofMillis(millis);
   }
 
   /// The time in whole milliseconds, rounded up; -1 for [#KEEP]; below that, -1 minus its id, for a
@@ -50,15 +50,21 @@ public final class TimeToLive {
   ///
   /// @throws InvalidRequestException if it is not positive, or longer than [#LONGEST]
   public static long millis(Duration ttl) {
+    return expiry(ttl).encode();
+  }
+
+  /// The only place that recognizes the special durations of [#KEEP] and [#of].
+  private static Expiry expiry(Duration ttl) {
     if (ttl.equals(KEEP)) {
-      return KEEP_MILLIS;
+      return Expiry.KEEP;
     }
-    if (ttl.isNegative() && ttl.toNanosPart() == LEASE_NANOS) {
-      return KEEP_MILLIS + ttl.toSeconds();
+    long lease = -ttl.toSeconds();
+    if (lease > 0 && ttl.toNanosPart() == LEASE_NANOS) {
+      return new Expiry.WithLease(lease);
     }
     if (ttl.isNegative() || ttl.isZero() || ttl.compareTo(LONGEST) > 0) {
       throw new InvalidRequestException("ttl", ttl, "more than 0, at most " + LONGEST);
     }
-    return ttl.plusNanos(999_999).toMillis();
+    return new Expiry.After(ttl.plusNanos(999_999).toMillis());
   }
 }
