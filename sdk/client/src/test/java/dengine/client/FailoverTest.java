@@ -8,6 +8,8 @@ import dengine.api.Bytes;
 import dengine.api.KeyValue;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
+import dengine.fixtures.network.LinkMode;
+import dengine.fixtures.network.TcpProxy;
 import dengine.proto.error.ErrorCode;
 import dengine.proto.error.ErrorMetadata;
 import dengine.proto.v1.Failure;
@@ -164,18 +166,17 @@ final class FailoverTest {
 
   @Test
   void readsLeaveASilentServerAndWritesToItEndUnknown() throws Exception {
-    try (SilentProxy proxy = new SilentProxy(cluster.node(1).port());
+    try (TcpProxy proxy = TcpProxy.to(cluster.node(1).port());
         GrpcClient through =
             GrpcClient.connect(
-                "127.0.0.1:"
-                    + proxy.port()
+                proxy.address()
                     + ","
                     + cluster.node(2).address()
                     + ","
                     + cluster.node(3).address())) {
       cluster.internalAddresses = true;
       through.put("k", "v");
-      proxy.cut();
+      proxy.mode(new LinkMode.Blackhole());
       CompletableFuture<Long> write = through.async().put("k", "w");
       CompletableFuture<Optional<KeyValue>> read = through.async().get(Bytes.of("k"));
       cluster.leader = 2;

@@ -1,5 +1,7 @@
 package dengine.chaos.network;
 
+import dengine.fixtures.network.LinkMode;
+import dengine.fixtures.network.TcpProxy;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
