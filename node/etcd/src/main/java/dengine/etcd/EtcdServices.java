@@ -3,11 +3,29 @@ package dengine.etcd;
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
+import dengine.etcd.auth.EtcdAuthService;
+import dengine.etcd.auth.EtcdStatusInterceptor;
+import dengine.etcd.auth.SlidingTokens;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.HistoryStart;
+import dengine.etcd.call.LongLivedStreams;
+import dengine.etcd.cluster.ClusterService;
+import dengine.etcd.cluster.LeaderForwarding;
+import dengine.etcd.cluster.MaintenanceService;
+import dengine.etcd.json.JsonGateway;
+import dengine.etcd.json.JsonRoutes;
+import dengine.etcd.kv.KvService;
+import dengine.etcd.lease.LeaseRights;
+import dengine.etcd.lease.LeaseService;
+import dengine.etcd.lock.BlockingCalls;
+import dengine.etcd.lock.ElectionService;
+import dengine.etcd.lock.LockService;
+import dengine.etcd.watch.WatchService;
 import dengine.grpc.admin.AdminCalls;
-import dengine.grpc.auth.MethodRight;
-import dengine.grpc.auth.MethodRight.Level;
-import dengine.grpc.auth.SignIns;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
+import dengine.grpc.auth.MethodPermission;
+import dengine.grpc.auth.MethodPermission.Level;
+import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
@@ -57,7 +75,7 @@ public final class EtcdServices implements AutoCloseable {
   static {
     for (ServiceDescriptor service : JsonRoutes.SERVICES) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
-        MethodRight.add(level(service, method), method);
+        MethodPermission.add(level(service, method), method);
       }
     }
   }
@@ -79,7 +97,7 @@ public final class EtcdServices implements AutoCloseable {
   }
 
   private final AdminCalls calls;
-  private final LastingCalls lasting;
+  private final LongLivedStreams lasting;
   private final List<ScheduledFuture<?>> timers;
 
   /// @param ownPort `host:port` of a port for etcd's clients alone; empty if all members serve
@@ -90,14 +108,14 @@ public final class EtcdServices implements AutoCloseable {
       ServiceOptions options,
       Optional<String> ownPort) {
     BooleanSupplier hasLeader = () -> engine.node().role().leader() != 0;
-    this.lasting = new LastingCalls(hasLeader);
+    this.lasting = new LongLivedStreams(hasLeader);
     EmbeddedClient client = engine.client().viaLeader();
     ServiceActivity.Counter counter = new ServiceActivity.Counter();
     EtcdContext context =
         new EtcdContext(
             engine.node(),
             engine.store(),
-            new CallDeadlines(client, options, counter),
+            new CallerClients(client, options, counter),
             new UnaryResponder(transport.executor(), transport.requestMemory()),
             transport.requestMemory(),
             new HistoryStart(engine.store().history(), client.async()));
@@ -126,7 +144,7 @@ public final class EtcdServices implements AutoCloseable {
 
   private static List<ScheduledFuture<?>> timers(
       EngineConfig config,
-      LastingCalls lasting,
+      LongLivedStreams lasting,
       WatchService watches,
       ScheduledExecutorService timer) {
     List<ScheduledFuture<?>> all = new ArrayList<>();
@@ -160,7 +178,7 @@ public final class EtcdServices implements AutoCloseable {
             ? LeaderForwarding.around(members, context.node(), transport, client::rules)
             : members,
         new MaintenanceService(context, calls),
-        new EtcdAuthService(context, calls, client, new SignIns(System::nanoTime)),
+        new EtcdAuthService(context, calls, client, new PasswordAuthenticator(System::nanoTime)),
         new LockService(context, blocking, leases),
         new ElectionService(context, blocking, leases));
   }

@@ -5,7 +5,7 @@ import dengine.api.AsyncClient;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.Leader;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.UnaryResponder;
 import dengine.proto.cluster.ClusterConfChangeRequest;
 import dengine.proto.cluster.ClusterConfUpdateResponse;
@@ -24,13 +24,13 @@ import java.util.concurrent.CompletableFuture;
 /// learners too.
 public final class ClusterManagementService extends ClusterManagementServiceImplBase {
 
-  private final CallDeadlines deadlines;
+  private final CallerClients deadlines;
   private final UnaryResponder responder;
   private final AdminCalls calls;
   private final JoinRequests joinRequests;
 
   public ClusterManagementService(
-      CallDeadlines deadlines,
+      CallerClients deadlines,
       UnaryResponder responder,
       AdminCalls calls,
       JoinRequests joinRequests) {

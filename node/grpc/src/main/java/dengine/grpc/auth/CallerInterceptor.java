@@ -103,7 +103,7 @@ public final class CallerInterceptor implements ServerInterceptor {
 
   /// Nodes and operators ask for these before there is a leader, and learn no data by them.
   private static boolean isForFindingTheCluster(ServerCall<?, ?> call) {
-    return MethodRight.of(call.getMethodDescriptor().getFullMethodName())
+    return MethodPermission.of(call.getMethodDescriptor().getFullMethodName())
         .filter(right -> right.peers() && !right.isForAdministrators())
         .isPresent();
   }
@@ -113,8 +113,8 @@ public final class CallerInterceptor implements ServerInterceptor {
     AccessRules now = engine.rules();
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     String method = call.getMethodDescriptor().getFullMethodName();
-    Optional<MethodRight> right = MethodRight.of(method);
-    if (right.filter(MethodRight::isForAdministrators).isPresent()) {
+    Optional<MethodPermission> right = MethodPermission.of(method);
+    if (right.filter(MethodPermission::isForAdministrators).isPresent()) {
       if (engine.isNewLeader()) {
         return end(
             call, Status.UNAVAILABLE.withDescription("the node has just been elected; try again"));
@@ -135,7 +135,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             .filter(one -> one.permits(now, caller) || (one.peers() && trust.isPeer(session)))
             .isPresent();
     if (!permitted) {
-      String purpose = right.map(MethodRight::purpose).orElse("call " + method);
+      String purpose = right.map(MethodPermission::purpose).orElse("call " + method);
       return end(call, now.refusal(caller, purpose));
     }
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);

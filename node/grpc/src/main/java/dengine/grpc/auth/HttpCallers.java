@@ -20,10 +20,10 @@ public final class HttpCallers {
   private static final String BEARER = "Bearer ";
 
   private final Supplier<AccessRules> rules;
-  private final SignIns signIns;
+  private final PasswordAuthenticator signIns;
 
   /// @param signIns those of the node, so that guesses over HTTP and gRPC count together
-  public HttpCallers(Supplier<AccessRules> rules, SignIns signIns) {
+  public HttpCallers(Supplier<AccessRules> rules, PasswordAuthenticator signIns) {
     this.rules = rules;
     this.signIns = signIns;
   }

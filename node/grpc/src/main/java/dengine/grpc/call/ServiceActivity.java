@@ -43,7 +43,7 @@ public record ServiceActivity(long requests, long writes, long writeNanos, int w
     private final LongAdder writeNanos = new LongAdder();
 
     /// Wraps a client so that its requests are counted.
-    AsyncClient counting(AsyncClient client) {
+    public AsyncClient counting(AsyncClient client) {
       return new Counted(client);
     }
 

@@ -1,6 +1,5 @@
 package dengine.grpc.call;
 
-import dengine.grpc.peer.RequestMemory;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -5,7 +5,6 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.RateLimitedException;
 import dengine.api.Values;
-import dengine.grpc.peer.RequestMemory;
 import java.net.SocketAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -4,23 +4,17 @@ import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Transport;
 import dengine.grpc.auth.ConnectionTrust;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.direct.DirectMethods;
+import dengine.grpc.server.GrpcServer;
 import dengine.raft.Message;
 import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
-import io.grpc.Server;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
-import io.grpc.netty.InternalNettyServerCredentials;
-import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.NettyServerBuilder;
-import io.grpc.protobuf.services.HealthStatusManager;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -62,34 +56,19 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   /// How long a client may keep memory without progress while others need it.
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /// Beyond this HTTP/2 ends the connection with all calls on it, so it lies far above what
-  /// [MetadataLimitInterceptor] permits.
-  private static final int LARGEST_METADATA = 1 << 20;
-
   private final TransportOptions options;
   private final PeerSecurity security;
   private final int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
   private final EventLoopGroup loops;
   private final RequestMemory requestMemory;
-  private final InboundPacer pacer;
-  private final ServiceRegistry services = new ServiceRegistry();
-  private final DirectMethods direct = new DirectMethods();
-  private final PlainNegotiator plain;
-
-  /// Service name to whether the service needs a leader.
-  private final Map<String, Boolean> needsLeader = new ConcurrentHashMap<>();
-
-  private final HealthStatusManager health = new HealthStatusManager();
   private final PeerLog log = new PeerLog(LOGGER);
   private final PeerLog.MissingAddresses missingAddresses =
       new PeerLog.MissingAddresses(log, System::nanoTime);
   private final PeerService peerService;
-  private final Server server;
+  private final GrpcServer server;
   private final Map<Integer, String> fallbacks = new ConcurrentHashMap<>();
   private final PeerLinks peerLinks = new PeerLinks(this::link);
   private volatile boolean sharesThread;
-  private volatile boolean up;
-  private volatile boolean serving;
   private final DialledChannels dialled = new DialledChannels();
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -104,16 +83,13 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     this.requestMemory = requestMemory;
     this.options = options;
     this.security = security;
-    this.peerService =
-        new PeerService(options, security, log, this::arrived, address -> pacer().exempt(address));
-    this.plain = new PlainNegotiator(peerService, options, closed::get);
+    this.peerService = new PeerService(options, security, log, this::arrived, this::exempt);
     this.loops =
         new NioEventLoopGroup(
             threads, new DefaultThreadFactory("dengine-" + options.nodeId() + "-net", true));
-    this.pacer = new InboundPacer(requestMemory, loops, patience);
-    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
     try {
-      this.server = listen();
+      this.server = newServer(patience);
+      bind();
     } catch (IOException | RuntimeException e) {
       Future<?> _ = stopLoops();
       security.close();
@@ -138,38 +114,25 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     return new GrpcTransport(options, security, new RequestMemory(), PATIENCE);
   }
 
-  private Server listen() throws IOException {
-    InetSocketAddress address = NodeAddress.parse(options.listen()).resolved();
+  private GrpcServer newServer(Duration patience) throws IOException {
+    return new GrpcServer(
+        new GrpcServer.Options(
+            NodeAddress.parse(options.listen()).resolved(),
+            security.certificates(),
+            options.maxMessageBytes(),
+            options.maxCallsPerConnection(),
+            patience),
+        new GrpcServer.PeerProtocol(
+            peerService.definition(),
+            FramedStream.PREFACE,
+            origin -> new FramedCall(peerService, origin, options.maxMessageBytes())),
+        loops,
+        requestMemory);
+  }
+
+  private void bind() throws IOException {
     try {
-      InternalProtocolNegotiator.ProtocolNegotiator negotiator =
-          security
-              .certificates()
-              .<InternalProtocolNegotiator.ProtocolNegotiator>map(
-                  certificates -> new PlainOrTls(certificates, plain))
-              .orElse(plain);
-      return NettyServerBuilder.forAddress(
-              address, InternalNettyServerCredentials.create(direct.negotiator(negotiator)))
-          .channelFactory(() -> new InboundPacer.PacedServerChannel(pacer))
-          .bossEventLoopGroup(loops)
-          .workerEventLoopGroup(loops)
-          .directExecutor()
-          .handshakeTimeout(5, TimeUnit.SECONDS)
-          .keepAliveTime(10, TimeUnit.SECONDS)
-          .keepAliveTimeout(5, TimeUnit.SECONDS)
-          .permitKeepAliveTime(1, TimeUnit.SECONDS)
-          .permitKeepAliveWithoutCalls(true)
-          .maxConcurrentCallsPerConnection(options.maxCallsPerConnection())
-          .maxRstFramesPerWindow(CancellationLimit.MOST_RESETS, 1)
-          .maxInboundMessageSize(options.maxMessageBytes())
-          .maxInboundMetadataSize(LARGEST_METADATA)
-          .intercept(new MetadataLimitInterceptor())
-          .fallbackHandlerRegistry(services)
-          .addService(peerService.definition())
-          .addService(health.getHealthService())
-          .addService(ProtoReflectionServiceV1.newInstance())
-          .addService(olderReflection())
-          .build()
-          .start();
+      server.start();
     } catch (IOException e) {
       BindException failure =
           new BindException(
@@ -181,12 +144,6 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
       failure.initCause(e);
       throw failure;
     }
-  }
-
-  /// Tools of some years ago ask for reflection in its first version only.
-  @SuppressWarnings("deprecation")
-  private static BindableService olderReflection() {
-    return io.grpc.protobuf.services.ProtoReflectionService.newInstance();
   }
 
   private static String rootMessage(Throwable failure) {
@@ -204,7 +161,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
 
   /// Whether connections with large requests are held back at present, because memory is scarce.
   public boolean isPacing() {
-    return pacer.isPacing();
+    return server.isPacing();
   }
 
   /// The node's certificates; empty if it speaks in the clear only.
@@ -234,7 +191,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
 
   /// The port on which this node listens.
   public int port() {
-    return server.getPort();
+    return server.port();
   }
 
   /// The identity of this node.
@@ -306,34 +263,25 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   ///
   /// @param leaderNeeded whether the service is useless while no leader is known
   public void register(BindableService service, boolean leaderNeeded) {
-    register(service.bindService(), leaderNeeded);
+    server.register(service.bindService(), leaderNeeded);
   }
 
   /// Adds a service that needs a leader, and serves its unary methods as [DirectMethods].
   public void registerDirect(BindableService service) {
-    ServerServiceDefinition definition = service.bindService();
-    register(definition, true);
-    direct.add(definition);
+    server.registerDirect(service.bindService());
   }
 
   /// Serves connections that speak HTTP/1.1, in the clear or by TLS.
   ///
   /// @param handler of one connection; gets whole requests
   public void serveHttp(Supplier<ChannelHandler> handler) {
-    plain.serveHttp(handler);
-  }
-
-  private void register(ServerServiceDefinition definition, boolean leaderNeeded) {
-    String name = definition.getServiceDescriptor().getName();
-    services.register(definition);
-    needsLeader.put(name, leaderNeeded);
-    health.setStatus(name, status(leaderNeeded));
+    server.serveHttp(handler);
   }
 
   /// Sets whether calls of unknown services get "the node is starting; try again" instead of "not
   /// implemented".
   public void expectServices(boolean more) {
-    services.expectMore(more);
+    server.expectServices(more);
   }
 
   /// Sets what the health service answers. The server as a whole, and services that need a leader,
@@ -342,15 +290,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   /// @param nowUp whether the node runs and is not about to stop
   /// @param nowServing whether it knows a leader
   public void setHealth(boolean nowUp, boolean nowServing) {
-    up = nowUp;
-    serving = nowServing;
-    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status(true));
-    needsLeader.forEach((name, needed) -> health.setStatus(name, status(needed)));
-  }
-
-  private ServingStatus status(boolean leaderNeeded) {
-    boolean well = leaderNeeded ? up && serving : up;
-    return well ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+    server.setHealth(nowUp, nowServing);
   }
 
   /// Connects to another member for a call or two. The caller closes the channel. Looks the name
@@ -423,12 +363,11 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
 
   /// Closes the connection of a client with this remote address.
   public void disconnect(SocketAddress client) {
-    pacer.close(client);
+    server.disconnect(client);
   }
 
-  /// For the peer service, which is made first; connections arrive only later.
-  private InboundPacer pacer() {
-    return pacer;
+  private void exempt(SocketAddress peer) {
+    server.exempt(peer);
   }
 
   /// A peer that connects to this node is reachable: no need to wait for the next scheduled
@@ -465,22 +404,17 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    server.prepareShutdown();
     security.close();
-    health.enterTerminalState();
     peerLinks.close();
     peerService.close(); // first, so that peers are told why
-    server.shutdown();
     try {
-      if (!server.awaitTermination(CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
-        server.shutdownNow();
-        server.awaitTermination(CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS);
-      }
+      server.shutdown(CLOSE_GRACE_MILLIS);
       dialled.close(); // only now, so that calls that were passed on have had their time
       dialled.awaitClosed(CLOSE_GRACE_MILLIS);
       peerLinks.awaitClosed(CLOSE_GRACE_MILLIS);
       stopLoops().await(2 * CLOSE_GRACE_MILLIS);
     } catch (InterruptedException e) {
-      server.shutdownNow();
       dialled.close();
       Future<?> _ = stopLoops();
       Thread.currentThread().interrupt();

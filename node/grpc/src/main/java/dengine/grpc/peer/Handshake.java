@@ -27,7 +27,7 @@ record Handshake(long cluster, int from, int to, int version) {
   static final int BYTES = Long.BYTES + 3 * Integer.BYTES;
 
   /// Passes messages through as bytes.
-  static final MethodDescriptor.Marshaller<byte[]> RAW_BYTES = new RawBytes();
+  private static final MethodDescriptor.Marshaller<byte[]> RAW_BYTES = new RawBytes();
 
   /// The call that carries packets from one node to another, and echoes back.
   static final MethodDescriptor<byte[], byte[]> LINK =

@@ -7,25 +7,25 @@ import dengine.engine.NodeStatus;
 import dengine.engine.spi.MetaStore;
 import dengine.grpc.admin.AdminCalls;
 import dengine.grpc.admin.AdminService;
+import dengine.grpc.admin.AuthService;
 import dengine.grpc.admin.ClusterManagementService;
 import dengine.grpc.admin.JoinRequests;
 import dengine.grpc.admin.LifecycleService;
 import dengine.grpc.auth.AuditedCall;
-import dengine.grpc.auth.AuthService;
+import dengine.grpc.auth.CallerClients;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.auth.ConnectionTrust;
 import dengine.grpc.auth.HttpCallers;
-import dengine.grpc.auth.SignIns;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.EarlyHeadersInterceptor;
 import dengine.grpc.call.ParseErrorInterceptor;
 import dengine.grpc.call.PartLimitMarshaller;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.RequestMemory;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
 import io.grpc.BindableService;
@@ -112,7 +112,7 @@ public final class ClientServices implements AutoCloseable {
       Consumer<SocketAddress> disconnect,
       Supplier<List<String>> warnings,
       ConnectionTrust trust) {
-    CallDeadlines deadlines = new CallDeadlines(client, options, requests);
+    CallerClients deadlines = new CallerClients(client, options, requests);
     UnaryResponder responder = new UnaryResponder(network, memory);
     this.calls = new AdminCalls(admin, options);
     this.watches = new KeyWatches(maxCallsPerConnection, network, disconnect);
@@ -138,7 +138,7 @@ public final class ClientServices implements AutoCloseable {
     members.add(
         new AdminService(calls, status, this::activity, lifecycleService::drained, warnings));
     members.add(lifecycleService);
-    SignIns signIns = new SignIns(System::nanoTime);
+    PasswordAuthenticator signIns = new PasswordAuthenticator(System::nanoTime);
     this.httpCallers =
         new HttpCallers(
             () -> client instanceof CallerAware engine ? engine.rules() : AccessRules.NONE,

@@ -17,7 +17,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.grpc.admin.AdminCalls;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
@@ -49,14 +49,14 @@ import org.jspecify.annotations.Nullable;
 /// operation and return; they never block.
 final class RaftClientService extends RaftClientServiceImplBase {
 
-  private final CallDeadlines deadlines;
+  private final CallerClients deadlines;
   private final ServiceOptions options;
   private final UnaryResponder responder;
   private final AdminCalls calls;
   private final KeyWatches watches;
 
   RaftClientService(
-      CallDeadlines deadlines,
+      CallerClients deadlines,
       ServiceOptions options,
       UnaryResponder responder,
       AdminCalls calls,

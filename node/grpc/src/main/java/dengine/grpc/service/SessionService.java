@@ -2,9 +2,9 @@ package dengine.grpc.service;
 
 import dengine.api.Leader;
 import dengine.engine.spi.MetaStore;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.peer.RequestMemory;
 import dengine.kv.access.AccessRules;
 import dengine.proto.v1.SessionGrpc.SessionImplBase;
 import dengine.proto.v1.SessionRequest;
@@ -31,7 +31,7 @@ final class SessionService extends SessionImplBase {
 
   private static final long REASSURANCE_MILLIS = 500;
 
-  private final CallDeadlines deadlines;
+  private final CallerClients deadlines;
   private final SessionCommands commands;
   private final MetaStore.Identity identity;
   private final ServiceOptions options;
@@ -45,7 +45,7 @@ final class SessionService extends SessionImplBase {
 
   /// @param pacing whether connections with large requests are held back at present
   SessionService(
-      CallDeadlines deadlines,
+      CallerClients deadlines,
       SessionCommands commands,
       MetaStore.Identity identity,
       ServiceOptions options,
@@ -81,7 +81,7 @@ final class SessionService extends SessionImplBase {
     if (!(caller instanceof ServerCallStreamObserver<SessionResponse> call)) {
       throw new IllegalStateException("not a server's stream: " + caller);
     }
-    CallDeadlines own = deadlines.ofThisCaller();
+    CallerClients own = deadlines.ofThisCaller();
     SessionStream session =
         new SessionStream(call, own, commands, options, network, memory, open::remove);
     open.add(session);

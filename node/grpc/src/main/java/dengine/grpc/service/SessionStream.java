@@ -1,13 +1,13 @@
 package dengine.grpc.service;
 
 import dengine.api.ClusterUnavailableException;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ResultSize;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnreadAnswers;
 import dengine.grpc.call.WireError;
-import dengine.grpc.peer.RequestMemory;
 import dengine.grpc.service.SessionCommands.Started;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.Command;
@@ -75,7 +75,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   private volatile boolean runDue;
 
   private final ServerCallStreamObserver<SessionResponse> call;
-  private final CallDeadlines deadlines;
+  private final CallerClients deadlines;
   private final SessionCommands commands;
   private final ServiceOptions options;
   private final Consumer<SessionStream> ended;
@@ -109,7 +109,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
   SessionStream(
       ServerCallStreamObserver<SessionResponse> call,
-      CallDeadlines deadlines,
+      CallerClients deadlines,
       SessionCommands commands,
       ServiceOptions options,
       Executor network,

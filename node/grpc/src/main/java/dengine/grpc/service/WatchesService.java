@@ -9,7 +9,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.engine.spi.MetaStore;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.ProtoValues;
 import dengine.proto.v1.WatchKeysRequest;
 import dengine.proto.v1.WatchKeysResponse;
@@ -26,11 +26,11 @@ import java.util.concurrent.CompletableFuture;
 /// The service `dengine.v1.Watches`: the watches of `GrpcClient`.
 final class WatchesService extends WatchesImplBase {
 
-  private final CallDeadlines deadlines;
+  private final CallerClients deadlines;
   private final KeyWatches watches;
   private final WatchKeysResponses format;
 
-  WatchesService(CallDeadlines deadlines, KeyWatches watches, MetaStore.Identity identity) {
+  WatchesService(CallerClients deadlines, KeyWatches watches, MetaStore.Identity identity) {
     this.deadlines = deadlines;
     this.watches = watches;
     this.format = new WatchKeysResponses(identity, deadlines);
@@ -74,7 +74,7 @@ final class WatchesService extends WatchesImplBase {
 
   /// @param identity sent in the first message
   /// @param deadlines its client knows whether there is a leader
-  private record WatchKeysResponses(MetaStore.Identity identity, CallDeadlines deadlines)
+  private record WatchKeysResponses(MetaStore.Identity identity, CallerClients deadlines)
       implements KeyWatches.EventFormat<WatchKeysResponse> {
 
     @Override

@@ -72,7 +72,8 @@ final class AuditLogTest {
 
   @Test
   void aWrongTokenOverHttpLeavesALine() {
-    HttpCallers callers = new HttpCallers(() -> AccessRules.NONE, new SignIns(System::nanoTime));
+    HttpCallers callers =
+        new HttpCallers(() -> AccessRules.NONE, new PasswordAuthenticator(System::nanoTime));
 
     callers.caller(Optional.of("Bearer guessed"), "here", AccessRules.NONE);
 

@@ -10,7 +10,6 @@ import dengine.api.KeyValue;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.Values;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.RequestMemory;
 import dengine.grpc.peer.TransportOptions;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestMemory;
 import dengine.raft.Message;
 import dengine.tls.NodeTls;
 import io.grpc.CallOptions;

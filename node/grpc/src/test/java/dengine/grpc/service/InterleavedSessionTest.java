@@ -3,11 +3,11 @@ package dengine.grpc.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.fixtures.interleaving.ModelThreads;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeStore;
-import dengine.grpc.peer.RequestMemory;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.FindLeader;
 import dengine.proto.v1.Members;
@@ -117,7 +117,7 @@ public class InterleavedSessionTest {
   private static SessionStream session(ModelCall call, FakeStore store, Executor network) {
     return new SessionStream(
         call,
-        new CallDeadlines(store.client(), ServiceOptions.DEFAULT, new ServiceActivity.Counter()),
+        new CallerClients(store.client(), ServiceOptions.DEFAULT, new ServiceActivity.Counter()),
         new SessionCommands(ServiceOptions.DEFAULT),
         ServiceOptions.DEFAULT,
         network,

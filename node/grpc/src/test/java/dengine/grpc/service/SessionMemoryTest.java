@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
-import dengine.grpc.call.CallDeadlines;
+import dengine.grpc.auth.CallerClients;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeStore;
-import dengine.grpc.peer.RequestMemory;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Get;
 import dengine.proto.v1.Put;
@@ -29,7 +29,7 @@ final class SessionMemoryTest {
   private final SessionStream session =
       new SessionStream(
           call,
-          new CallDeadlines(store.client(), ServiceOptions.DEFAULT, new ServiceActivity.Counter()),
+          new CallerClients(store.client(), ServiceOptions.DEFAULT, new ServiceActivity.Counter()),
           new SessionCommands(ServiceOptions.DEFAULT),
           ServiceOptions.DEFAULT,
           Runnable::run,

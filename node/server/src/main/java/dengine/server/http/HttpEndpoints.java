@@ -1,7 +1,7 @@
 package dengine.server.http;
 
-import dengine.grpc.call.ConnectionLimit;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.server.ConnectionLimit;
 import dengine.server.config.HostPort;
 import dengine.tls.NodeCertificates;
 import dengine.tls.TlsDetector;

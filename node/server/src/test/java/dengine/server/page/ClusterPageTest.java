@@ -9,7 +9,7 @@ import dengine.api.Client;
 import dengine.api.Permission;
 import dengine.api.Role;
 import dengine.grpc.auth.HttpCallers;
-import dengine.grpc.auth.SignIns;
+import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import dengine.server.http.HttpAnswer;
@@ -148,7 +148,8 @@ final class ClusterPageTest {
     auth.grant("root", "admin");
     auth.enable();
     HttpCallers callers =
-        new HttpCallers(server.engine().client()::rules, new SignIns(System::nanoTime));
+        new HttpCallers(
+            server.engine().client()::rules, new PasswordAuthenticator(System::nanoTime));
     String basic =
         Base64.getEncoder().encodeToString("root:password".getBytes(StandardCharsets.UTF_8));
     HttpQuery query =

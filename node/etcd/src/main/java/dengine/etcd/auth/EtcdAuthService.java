@@ -1,0 +1,506 @@
+package dengine.etcd.auth;
+
+import static dengine.etcd.call.EtcdErrors.precondition;
+
+import com.google.protobuf.ByteString;
+import dengine.api.Auth;
+import dengine.api.KeyRange;
+import dengine.api.Permission;
+import dengine.api.PermissionDeniedException;
+import dengine.api.Role;
+import dengine.api.User;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.call.OperatorCalls;
+import dengine.etcd.kv.KvMessages;
+import dengine.grpc.admin.AdminCalls;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.auth.PasswordAuthenticator;
+import dengine.grpc.call.ProtoValues;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.access.CallerAware;
+import dengine.kv.access.Token;
+import dengine.proto.etcd.AuthDisableRequest;
+import dengine.proto.etcd.AuthDisableResponse;
+import dengine.proto.etcd.AuthEnableRequest;
+import dengine.proto.etcd.AuthEnableResponse;
+import dengine.proto.etcd.AuthGrpc;
+import dengine.proto.etcd.AuthRoleAddRequest;
+import dengine.proto.etcd.AuthRoleAddResponse;
+import dengine.proto.etcd.AuthRoleDeleteRequest;
+import dengine.proto.etcd.AuthRoleDeleteResponse;
+import dengine.proto.etcd.AuthRoleGetRequest;
+import dengine.proto.etcd.AuthRoleGetResponse;
+import dengine.proto.etcd.AuthRoleGrantPermissionRequest;
+import dengine.proto.etcd.AuthRoleGrantPermissionResponse;
+import dengine.proto.etcd.AuthRoleListRequest;
+import dengine.proto.etcd.AuthRoleListResponse;
+import dengine.proto.etcd.AuthRoleRevokePermissionRequest;
+import dengine.proto.etcd.AuthRoleRevokePermissionResponse;
+import dengine.proto.etcd.AuthStatusRequest;
+import dengine.proto.etcd.AuthStatusResponse;
+import dengine.proto.etcd.AuthUserAddRequest;
+import dengine.proto.etcd.AuthUserAddResponse;
+import dengine.proto.etcd.AuthUserChangePasswordRequest;
+import dengine.proto.etcd.AuthUserChangePasswordResponse;
+import dengine.proto.etcd.AuthUserDeleteRequest;
+import dengine.proto.etcd.AuthUserDeleteResponse;
+import dengine.proto.etcd.AuthUserGetRequest;
+import dengine.proto.etcd.AuthUserGetResponse;
+import dengine.proto.etcd.AuthUserGrantRoleRequest;
+import dengine.proto.etcd.AuthUserGrantRoleResponse;
+import dengine.proto.etcd.AuthUserListRequest;
+import dengine.proto.etcd.AuthUserListResponse;
+import dengine.proto.etcd.AuthUserRevokeRoleRequest;
+import dengine.proto.etcd.AuthUserRevokeRoleResponse;
+import dengine.proto.etcd.AuthenticateRequest;
+import dengine.proto.etcd.AuthenticateResponse;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// Users and roles, as etcd's clients manage them. They are the node's own; what etcd calls the
+/// role `root` is our [Role#ADMIN].
+public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
+
+  private static final String ROOT = "root";
+
+  private final EtcdContext context;
+  private final OperatorCalls calls;
+  private final CallerAware engine;
+  private final PasswordAuthenticator signIns;
+
+  public EtcdAuthService(
+      EtcdContext context, AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns) {
+    this.context = context;
+    this.calls = new OperatorCalls(calls);
+    this.engine = engine;
+    this.signIns = signIns;
+  }
+
+  private static StatusRuntimeException invalid(String text) {
+    return EtcdErrors.error(Status.INVALID_ARGUMENT, "etcdserver: " + text);
+  }
+
+  private static String ours(String role) {
+    return role.equals(ROOT) ? Role.ADMIN : role;
+  }
+
+  private static String theirs(String role) {
+    return role.equals(Role.ADMIN) ? ROOT : role;
+  }
+
+  private <R> void change(StreamObserver<R> caller, Consumer<Auth> change, R response) {
+    Caller who = CallerInterceptor.ofThisCall();
+    calls.change(
+        caller,
+        _ -> {
+          change.accept(engine.authAs(who));
+          return response;
+        },
+        done -> done);
+  }
+
+  private <R> void read(StreamObserver<R> caller, Function<Auth, R> read) {
+    Caller who = CallerInterceptor.ofThisCall();
+    calls.read(caller, _ -> read.apply(engine.authAs(who)), done -> done);
+  }
+
+  /// Reads what administrators may see, and the users whom it concerns.
+  private <R> void readOwn(
+      StreamObserver<R> caller, Predicate<User> concerns, Function<Auth, R> read) {
+    Caller who = CallerInterceptor.ofThisCall();
+    read(
+        caller,
+        auth -> {
+          boolean isOwn =
+              auth.users().stream().filter(one -> one.name().equals(who.user())).anyMatch(concerns);
+          if (!isOwn && !engine.rules().isAdministrator(who)) {
+            throw EtcdErrors.permissionDenied();
+          }
+          return read.apply(auth);
+        });
+  }
+
+  /// While users have to sign in, the user `root` and its role stay.
+  private static void keepRoot(Auth auth, String... names) {
+    if (Stream.of(names).allMatch(ROOT::equals) && auth.isEnabled()) {
+      throw invalid("invalid auth management");
+    }
+  }
+
+  private static User user(Auth auth, String name) {
+    if (name.isEmpty()) {
+      throw invalid("user name is empty");
+    }
+    return auth.users().stream()
+        .filter(one -> one.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> precondition("user name not found"));
+  }
+
+  private static Role role(Auth auth, String name) {
+    if (name.isEmpty()) {
+      throw invalid("role name is empty");
+    }
+    // Not by our name: in etcd `admin` is a role like any other, and grants nothing by itself.
+    if (name.equals(ROOT)) {
+      return new Role(Role.ADMIN, List.of(Permission.prefix(Permission.Access.READ_WRITE, "")));
+    }
+    return auth.roles().stream()
+        .filter(one -> one.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> precondition("role name not found"));
+  }
+
+  @Override
+  public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> caller) {
+    read(
+        caller,
+        auth ->
+            AuthStatusResponse.newBuilder()
+                .setHeader(context.header())
+                .setEnabled(auth.isEnabled())
+                .build());
+  }
+
+  @Override
+  public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          Optional<User> root =
+              auth.users().stream().filter(one -> one.name().equals(ROOT)).findFirst();
+          if (root.isEmpty()) {
+            throw precondition("root user does not exist");
+          }
+          if (!root.get().roles().contains(Role.ADMIN)) {
+            throw precondition("root user does not have root role");
+          }
+          auth.enable();
+        },
+        AuthEnableResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  @Override
+  public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> caller) {
+    change(
+        caller,
+        Auth::disable,
+        AuthDisableResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  @Override
+  public void authenticate(
+      AuthenticateRequest request, StreamObserver<AuthenticateResponse> caller) {
+    String origin = RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall());
+    calls.read(
+        caller,
+        _ -> {
+          // A linearizable read: the password may just have been changed at another node.
+          if (!engine.authAs(Caller.NOBODY).isEnabled()) {
+            throw precondition("authentication is not enabled");
+          }
+          AccessRules rules = engine.rules();
+          try {
+            char[] password = request.getPassword().toCharArray();
+            Caller who = signIns.signIn(request.getName(), password, origin, rules);
+            return Token.issue(who, rules, Instant.now());
+          } catch (PermissionDeniedException wrong) {
+            throw invalid("authentication failed, invalid user ID or password");
+          }
+        },
+        token ->
+            AuthenticateResponse.newBuilder().setHeader(context.header()).setToken(token).build());
+  }
+
+  @Override
+  public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          if (request.getName().isEmpty()) {
+            throw invalid("user name is empty");
+          }
+          if (auth.users().stream().anyMatch(one -> one.name().equals(request.getName()))) {
+            throw precondition("user name already exists");
+          }
+          refuseHash(request.getHashedPassword());
+          auth.addUser(
+              request.getName(),
+              request.getOptions().getNoPassword()
+                  ? Optional.empty()
+                  : Optional.of(request.getPassword().toCharArray()));
+        },
+        AuthUserAddResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  private static void refuseHash(String hash) {
+    if (!hash.isEmpty()) {
+      throw invalid("d-engine hashes passwords in another way: send the password itself");
+    }
+  }
+
+  @Override
+  public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> caller) {
+    readOwn(
+        caller,
+        user -> user.name().equals(request.getName()),
+        auth ->
+            AuthUserGetResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllRoles(
+                    user(auth, request.getName()).roles().stream()
+                        .map(EtcdAuthService::theirs)
+                        .sorted()
+                        .toList())
+                .build());
+  }
+
+  @Override
+  public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> caller) {
+    read(
+        caller,
+        auth ->
+            AuthUserListResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllUsers(auth.users().stream().map(User::name).toList())
+                .build());
+  }
+
+  @Override
+  public void userDelete(
+      AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          keepRoot(auth, request.getName());
+          auth.removeUser(user(auth, request.getName()).name());
+        },
+        AuthUserDeleteResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  @Override
+  public void userChangePassword(
+      AuthUserChangePasswordRequest request,
+      StreamObserver<AuthUserChangePasswordResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          refuseHash(request.getHashedPassword());
+          auth.setPassword(
+              user(auth, request.getName()).name(),
+              Optional.of(request.getPassword().toCharArray()));
+        },
+        AuthUserChangePasswordResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  @Override
+  public void userGrantRole(
+      AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> caller) {
+    change(
+        caller,
+        auth ->
+            auth.grant(user(auth, request.getUser()).name(), role(auth, request.getRole()).name()),
+        AuthUserGrantRoleResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  @Override
+  public void userRevokeRole(
+      AuthUserRevokeRoleRequest request, StreamObserver<AuthUserRevokeRoleResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          keepRoot(auth, request.getName(), request.getRole());
+          User user = user(auth, request.getName());
+          if (!user.roles().contains(ours(request.getRole()))) {
+            throw precondition("role is not granted to the user");
+          }
+          auth.revoke(user.name(), ours(request.getRole()));
+        },
+        AuthUserRevokeRoleResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  @Override
+  public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          if (request.getName().isEmpty()) {
+            throw invalid("role name is empty");
+          }
+          if (auth.roles().stream().anyMatch(one -> one.name().equals(request.getName()))) {
+            throw precondition("role name already exists");
+          }
+          auth.putRole(new Role(request.getName(), permissionsOfNew(request.getName())));
+        },
+        AuthRoleAddResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  /// Users who are granted `root` get our [Role#ADMIN], which always exists. The role of that name
+  /// is there because etcd's users make it first, and expect to find and to remove it.
+  private static List<Permission> permissionsOfNew(String role) {
+    return role.equals(ROOT)
+        ? List.of(Permission.prefix(Permission.Access.READ_WRITE, ""))
+        : List.of();
+  }
+
+  @Override
+  public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> caller) {
+    readOwn(
+        caller,
+        user -> user.roles().contains(ours(request.getRole())),
+        auth ->
+            AuthRoleGetResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllPerm(
+                    role(auth, request.getRole()).permissions().stream()
+                        .sorted(Comparator.comparing(Permission::keys))
+                        .map(EtcdAuthService::permission)
+                        // As etcd writes "all keys" for this role alone.
+                        .map(
+                            one ->
+                                request.getRole().equals(ROOT)
+                                    ? one.toBuilder().clearKey().build()
+                                    : one)
+                        .toList())
+                .build());
+  }
+
+  private static dengine.proto.etcd.Permission permission(Permission one) {
+    dengine.proto.etcd.Permission.Builder message =
+        dengine.proto.etcd.Permission.newBuilder()
+            .setPermType(
+                switch (one.access()) {
+                  case READ -> dengine.proto.etcd.Permission.Type.READ;
+                  case WRITE -> dengine.proto.etcd.Permission.Type.WRITE;
+                  case READ_WRITE -> dengine.proto.etcd.Permission.Type.READWRITE;
+                })
+            .setKey(
+                one.keys().length() == 0 ? KvMessages.ZERO : ProtoValues.byteString(one.keys()));
+    if (!one.range().isOneKey()) {
+      message.setRangeEnd(one.range().to().map(ProtoValues::byteString).orElse(KvMessages.ZERO));
+    }
+    return message.build();
+  }
+
+  @Override
+  public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> caller) {
+    read(
+        caller,
+        auth -> {
+          List<String> names = new ArrayList<>(auth.roles().stream().map(Role::name).toList());
+          if (auth.users().stream().anyMatch(user -> user.roles().contains(Role.ADMIN))) {
+            names.add(ROOT);
+          }
+          return AuthRoleListResponse.newBuilder()
+              .setHeader(context.header())
+              .addAllRoles(names.stream().distinct().sorted().toList())
+              .build();
+        });
+  }
+
+  @Override
+  public void roleDelete(
+      AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          keepRoot(auth, request.getRole());
+          Role role = role(auth, request.getRole());
+          if (role.name().equals(Role.ADMIN)) {
+            removeRoot(auth);
+          } else {
+            auth.removeRole(role.name());
+          }
+        },
+        AuthRoleDeleteResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  private static void removeRoot(Auth auth) {
+    List<User> holders =
+        auth.users().stream().filter(user -> user.roles().contains(Role.ADMIN)).toList();
+    holders.forEach(user -> auth.revoke(user.name(), Role.ADMIN));
+    if (auth.roles().stream().anyMatch(role -> role.name().equals(ROOT))) {
+      auth.removeRole(ROOT);
+    } else if (holders.isEmpty()) {
+      throw precondition("role name not found");
+    }
+  }
+
+  /// The keys that a permission names; empty if there is none between its key and its end.
+  private static Optional<KeyRange> keys(ByteString key, ByteString end) {
+    if (end.equals(KvMessages.ZERO) && (key.isEmpty() || key.equals(KvMessages.ZERO))) {
+      return Optional.of(KeyRange.all());
+    }
+    return key.isEmpty()
+        ? Optional.empty()
+        : Optional.of(KvMessages.range(key, end)).filter(range -> range.contains(range.from()));
+  }
+
+  @Override
+  public void roleGrantPermission(
+      AuthRoleGrantPermissionRequest request,
+      StreamObserver<AuthRoleGrantPermissionResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          if (request.getName().equals(ROOT)) {
+            return; // has them all
+          }
+          Permission.Access access =
+              switch (request.getPerm().getPermType()) {
+                case READ -> Permission.Access.READ;
+                case WRITE -> Permission.Access.WRITE;
+                case READWRITE -> Permission.Access.READ_WRITE;
+                case UNRECOGNIZED -> throw invalid("permission not given");
+              };
+          KeyRange keys =
+              keys(request.getPerm().getKey(), request.getPerm().getRangeEnd())
+                  .orElseThrow(() -> invalid("invalid auth management"));
+          Role role = role(auth, request.getName());
+          List<Permission> all = new ArrayList<>(without(role, keys));
+          all.add(new Permission(access, keys));
+          auth.putRole(new Role(role.name(), all));
+        },
+        AuthRoleGrantPermissionResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  private static List<Permission> without(Role role, KeyRange keys) {
+    return role.permissions().stream().filter(one -> !one.range().equals(keys)).toList();
+  }
+
+  @Override
+  public void roleRevokePermission(
+      AuthRoleRevokePermissionRequest request,
+      StreamObserver<AuthRoleRevokePermissionResponse> caller) {
+    change(
+        caller,
+        auth -> {
+          if (request.getRole().equals(ROOT)) {
+            return; // keeps them all
+          }
+          Role role = role(auth, request.getRole());
+          List<Permission> left =
+              keys(request.getKey(), request.getRangeEnd())
+                  .map(gone -> without(role, gone))
+                  .orElse(role.permissions());
+          if (left.size() == role.permissions().size()) {
+            throw precondition("permission is not granted to the role");
+          }
+          auth.putRole(new Role(role.name(), left));
+        },
+        AuthRoleRevokePermissionResponse.newBuilder().setHeader(context.header()).build());
+  }
+}

@@ -1,0 +1,52 @@
+package dengine.etcd.auth;
+
+import dengine.etcd.call.EtcdErrors;
+import io.grpc.BindableService;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.Status;
+
+/// Gives refusals that come from our own layers, such as a missing sign-in, the texts by which
+/// etcd's clients know them: with an invalid token they sign in again by themselves.
+public final class EtcdStatusInterceptor implements ServerInterceptor {
+
+  private static final String PREFIX = "etcdserver: ";
+
+  private EtcdStatusInterceptor() {}
+
+  public static BindableService around(BindableService service) {
+    return () -> ServerInterceptors.intercept(service.bindService(), new EtcdStatusInterceptor());
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    SignInRefusal refusal = SignInRefusal.of(headers);
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            super.close(etcds(status, refusal), trailers);
+          }
+        },
+        headers);
+  }
+
+  private static Status etcds(Status status, SignInRefusal refusal) {
+    String text = status.getDescription();
+    if (status.isOk() || text == null || text.startsWith(PREFIX)) {
+      return status;
+    }
+    return switch (status.getCode()) {
+      case UNAUTHENTICATED -> refusal.status();
+      case PERMISSION_DENIED ->
+          Status.PERMISSION_DENIED.withDescription(EtcdErrors.PERMISSION_DENIED);
+      case UNKNOWN -> status; // of locks and elections
+      default -> status.withDescription(PREFIX + text);
+    };
+  }
+}

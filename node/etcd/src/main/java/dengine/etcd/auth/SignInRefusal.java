@@ -1,0 +1,35 @@
+package dengine.etcd.auth;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+
+/// What etcd says to a caller who is no user. Its clients compare the texts.
+public enum SignInRefusal {
+  INVALID_TOKEN(Status.Code.UNAUTHENTICATED, "Unauthenticated", "invalid auth token"),
+  NO_TOKEN(Status.Code.INVALID_ARGUMENT, "InvalidArgument", "user name is empty");
+
+  private final Status.Code code;
+  private final String codeInGo;
+  private final String text;
+
+  SignInRefusal(Status.Code code, String codeInGo, String text) {
+    this.code = code;
+    this.codeInGo = codeInGo;
+    this.text = "etcdserver: " + text;
+  }
+
+  /// The one for a call with these headers.
+  public static SignInRefusal of(Metadata headers) {
+    return headers.containsKey(SlidingTokens.TOKEN) ? INVALID_TOKEN : NO_TOKEN;
+  }
+
+  /// As the end of a call.
+  public Status status() {
+    return code.toStatus().withDescription(text);
+  }
+
+  /// As the answer to a request for a watch.
+  public String cancelReason() {
+    return "rpc error: code = " + codeInGo + " desc = " + text;
+  }
+}

@@ -1,0 +1,81 @@
+package dengine.etcd.auth;
+
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Token;
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.function.Supplier;
+
+/// Keeps a token valid at this node while it is in use, as etcd does: some of its clients sign in
+/// once, and never again. A newer token of the same user takes its place in each call. Any thread.
+public final class SlidingTokens implements ServerInterceptor {
+
+  public static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// Where some clients put the token, with [#BEARER] or without.
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final String BEARER = "Bearer ";
+  private static final Duration RENEWAL = Duration.ofMinutes(1);
+  private static final int MOST = 10_000;
+
+  private record Successor(String token, Instant issued) {}
+
+  private final Supplier<AccessRules> rules;
+  private final InstantSource clock;
+
+  /// By the token that the client has; the one that was renewed longest ago comes first.
+  private final SequencedMap<String, Successor> successors = new LinkedHashMap<>();
+
+  public SlidingTokens(Supplier<AccessRules> rules, InstantSource clock) {
+    this.rules = rules;
+    this.clock = clock;
+  }
+
+  public BindableService around(BindableService service) {
+    return () -> ServerInterceptors.intercept(service.bindService(), this);
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    String shown = headers.get(headers.containsKey(TOKEN) ? TOKEN : AUTHORIZATION);
+    if (shown != null) {
+      boolean bearer = shown.regionMatches(true, 0, BEARER, 0, BEARER.length());
+      headers.discardAll(TOKEN);
+      headers.put(TOKEN, successor(bearer ? shown.substring(BEARER.length()).strip() : shown));
+    }
+    return next.startCall(call, headers);
+  }
+
+  /// The token to check instead of this one; the same if it is not valid.
+  synchronized String successor(String token) {
+    Instant now = clock.instant();
+    Successor known = successors.get(token);
+    if (known != null && now.isBefore(known.issued.plus(RENEWAL))) {
+      return known.token;
+    }
+    AccessRules present = rules.get();
+    var caller = Token.verify(known == null ? token : known.token, present, now);
+    if (caller.isEmpty()) {
+      return token;
+    }
+    Successor next = new Successor(Token.issue(caller.get(), present, now), now);
+    successors.putLast(token, next);
+    if (successors.size() > MOST) {
+      successors.pollFirstEntry();
+    }
+    return next.token;
+  }
+}

@@ -1,0 +1,160 @@
+package dengine.etcd.call;
+
+import dengine.api.ClosedException;
+import dengine.api.ClusterUnavailableException;
+import dengine.api.CompactedException;
+import dengine.api.DEngineException;
+import dengine.api.EngineStoppedException;
+import dengine.api.InvalidRequestException;
+import dengine.api.MembershipChangeRefusedException;
+import dengine.api.NotFoundException;
+import dengine.api.NotLeaderException;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.PermissionDeniedException;
+import dengine.api.QuotaExceededException;
+import dengine.api.RateLimitedException;
+import dengine.api.SnapshotFailedException;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.concurrent.CompletionException;
+
+/// Failures with etcd's codes and texts, which its clients compare.
+public final class EtcdErrors {
+
+  public static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
+  public static final String PERMISSION_DENIED = "etcdserver: permission denied";
+
+  private EtcdErrors() {}
+
+  public static StatusRuntimeException emptyKey() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: key is not provided");
+  }
+
+  public static StatusRuntimeException keyNotFound() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: key not found");
+  }
+
+  public static StatusRuntimeException valueProvided() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: value is provided");
+  }
+
+  public static StatusRuntimeException leaseProvided() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: lease is provided");
+  }
+
+  public static StatusRuntimeException tooManyOperations() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: too many operations in txn request");
+  }
+
+  public static StatusRuntimeException duplicateKey() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: duplicate key given in txn request");
+  }
+
+  public static StatusRuntimeException invalidSortOption() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: invalid sort option");
+  }
+
+  public static StatusRuntimeException futureRevision() {
+    return error(Status.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision");
+  }
+
+  public static StatusRuntimeException compacted() {
+    return error(Status.OUT_OF_RANGE, COMPACTED);
+  }
+
+  public static StatusRuntimeException leaseNotFound() {
+    return error(Status.NOT_FOUND, "etcdserver: requested lease not found");
+  }
+
+  public static StatusRuntimeException leaseExists() {
+    return error(Status.FAILED_PRECONDITION, "etcdserver: lease already exists");
+  }
+
+  public static StatusRuntimeException leaseTooLong() {
+    return error(Status.OUT_OF_RANGE, "etcdserver: too large lease TTL");
+  }
+
+  public static StatusRuntimeException memberNotFound() {
+    return error(Status.NOT_FOUND, "etcdserver: member not found");
+  }
+
+  public static StatusRuntimeException badUrls() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid");
+  }
+
+  public static StatusRuntimeException tooLarge() {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: request is too large");
+  }
+
+  public static StatusRuntimeException permissionDenied() {
+    return error(Status.PERMISSION_DENIED, PERMISSION_DENIED);
+  }
+
+  public static StatusRuntimeException precondition(String text) {
+    return error(Status.FAILED_PRECONDITION, "etcdserver: " + text);
+  }
+
+  /// Whether the engine has refused a request for the value of this field.
+  public static boolean isAbout(Throwable failure, String field) {
+    return cause(failure) instanceof InvalidRequestException invalid
+        && String.valueOf(invalid.getMessage()).startsWith(field + " = ");
+  }
+
+  /// A failure with one of etcd's texts.
+  public static StatusRuntimeException error(Status code, String text) {
+    return code.withDescription(text).asRuntimeException();
+  }
+
+  /// The failure of a call as etcd would report it.
+  public static StatusRuntimeException of(Throwable failure) {
+    Throwable cause = cause(failure);
+    return switch (cause) {
+      case StatusRuntimeException known -> known;
+      case DEngineException known -> of(known);
+      default -> {
+        System.getLogger(EtcdErrors.class.getName())
+            .log(System.Logger.Level.ERROR, "a call failed with an unexpected exception", cause);
+        yield error(Status.INTERNAL, "internal error, see the server's log");
+      }
+    };
+  }
+
+  private static StatusRuntimeException of(DEngineException failure) {
+    String message = "etcdserver: " + failure.getMessage();
+    return switch (failure) {
+      case NotFoundException missing -> missing.isLease() ? leaseNotFound() : keyNotFound();
+      case PermissionDeniedException denied ->
+          denied.isSignInNeeded()
+              ? error(Status.INVALID_ARGUMENT, "etcdserver: user name is empty")
+              : error(Status.PERMISSION_DENIED, PERMISSION_DENIED);
+      case InvalidRequestException _ ->
+          isAbout(failure, "request bytes") || isAbout(failure, "value bytes")
+              ? tooLarge()
+              : error(Status.INVALID_ARGUMENT, message);
+      case QuotaExceededException _ ->
+          error(Status.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
+      case RateLimitedException _ ->
+          error(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+      case CompactedException _ -> compacted();
+      case MembershipChangeRefusedException _, SnapshotFailedException _ ->
+          error(Status.FAILED_PRECONDITION, message);
+      case NotLeaderException _ -> error(Status.UNAVAILABLE, "etcdserver: leader changed");
+      // No timeout, and no other attempt helps: the caller has to learn what does.
+      case ClusterUnavailableException _ when message.contains("not all members") ->
+          error(Status.UNAVAILABLE, message);
+      // It took place, but there is no memory for its answer: not a code that invites a retry.
+      case OutcomeUnknownException _ when message.contains("heap") ->
+          error(Status.UNKNOWN, message);
+      case ClusterUnavailableException _, OutcomeUnknownException _ ->
+          error(Status.UNAVAILABLE, "etcdserver: request timed out");
+      case ClosedException _, EngineStoppedException _ ->
+          error(Status.UNAVAILABLE, "etcdserver: server stopped");
+    };
+  }
+
+  private static Throwable cause(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+}

@@ -1,0 +1,290 @@
+package dengine.etcd.cluster;
+
+import dengine.api.Admin;
+import dengine.api.Bytes;
+import dengine.api.Client;
+import dengine.api.ClusterMember;
+import dengine.api.ClusterMembership;
+import dengine.api.MembershipChangeRefusedException;
+import dengine.api.NewMember;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.call.OperatorCalls;
+import dengine.grpc.admin.AdminCalls;
+import dengine.proto.etcd.ClusterGrpc;
+import dengine.proto.etcd.Member;
+import dengine.proto.etcd.MemberAddRequest;
+import dengine.proto.etcd.MemberAddResponse;
+import dengine.proto.etcd.MemberListRequest;
+import dengine.proto.etcd.MemberListResponse;
+import dengine.proto.etcd.MemberPromoteRequest;
+import dengine.proto.etcd.MemberPromoteResponse;
+import dengine.proto.etcd.MemberRemoveRequest;
+import dengine.proto.etcd.MemberRemoveResponse;
+import dengine.proto.etcd.MemberUpdateRequest;
+import dengine.proto.etcd.MemberUpdateResponse;
+import io.grpc.Attributes;
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.stub.StreamObserver;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The members of the cluster, as etcd's clients see them.
+public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+
+  /// How the caller has reached this node.
+  ///
+  /// @param scheme of URLs: clients go on with these
+  /// @param host the address of this machine to which it has connected
+  private record Route(String scheme, String host) {
+
+    static Route of(Attributes connection) {
+      return new Route(
+          connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null ? "http://" : "https://",
+          connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress local
+              ? literal(local.getAddress())
+              : "localhost");
+    }
+
+    private static String literal(InetAddress address) {
+      String text = address.getHostAddress();
+      return address instanceof Inet6Address ? "[" + text.replaceFirst("%.*", "") + "]" : text;
+    }
+
+    /// The URL of an address of this node, which may stand for every interface.
+    String ownUrl(String address) {
+      Matcher every = EVERY_INTERFACE.matcher(address);
+      return scheme + (every.matches() ? host + every.group(1) : address);
+    }
+  }
+
+  private static final Pattern EVERY_INTERFACE =
+      Pattern.compile("(?:0\\.0\\.0\\.0|\\[[0:]+])?(:\\d+)");
+
+  private static final Context.Key<Route> ROUTE =
+      Context.keyWithDefault("route", Route.of(Attributes.EMPTY));
+
+  /// Ids that are made of an index begin here, above those that operators choose.
+  private static final int FIRST_DERIVED_ID = 1000;
+
+  private static final int DERIVED_IDS = 2_000_000_000;
+
+  private final EtcdContext context;
+  private final OperatorCalls calls;
+  private final Client engine;
+  private final String address;
+  private final boolean onePort;
+
+  /// @param address at which this node listens
+  /// @param onePort whether members serve clients where they serve each other. If not, where the
+  ///     others serve clients is unknown
+  public ClusterService(
+      EtcdContext context, AdminCalls calls, Client engine, String address, boolean onePort) {
+    this.context = context;
+    this.calls = new OperatorCalls(calls);
+    this.engine = engine;
+    this.address = address;
+    this.onePort = onePort;
+  }
+
+  /// The service, which gives each caller URLs that it can use.
+  public BindableService withRoutes() {
+    ServerInterceptor routes =
+        new ServerInterceptor() {
+          @Override
+          public <Q, R> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            Context known = Context.current().withValue(ROUTE, Route.of(call.getAttributes()));
+            return Contexts.interceptCall(known, call, headers, next);
+          }
+        };
+    return () -> ServerInterceptors.intercept(this, routes);
+  }
+
+  private List<Member> members(Admin admin, Route route) {
+    return admin.members().stream().map(member -> member(member, route)).toList();
+  }
+
+  private Member member(ClusterMember member, Route route) {
+    boolean learns = member.standing() == ClusterMember.Standing.LEARNER;
+    boolean hasAddress = !member.address().isEmpty();
+    Member.Builder message = Member.newBuilder().setID(member.id()).setIsLearner(learns);
+    if (hasAddress) {
+      message.addPeerURLs(route.scheme + member.address());
+    }
+    if (member.id() == context.node().id()) {
+      message.addClientURLs(route.ownUrl(onePort && hasAddress ? member.address() : address));
+    } else if (learns && member.incarnation() == 0) {
+      // It has never connected. By the empty name operators see that, and clients do not go there.
+      return message.build();
+    } else if (onePort && hasAddress) {
+      message.addClientURLs(route.scheme + member.address());
+    }
+    return message.setName("node-" + member.id()).build();
+  }
+
+  /// An id that no member has, and none has had that was added here. Removed ids are not stored,
+  /// but the index of the configuration grows with each change; at 0 nothing was removed yet.
+  private static int newId(ClusterMembership now) {
+    int id =
+        now.index() == 0
+            ? 1 + now.members().stream().mapToInt(ClusterMember::id).max().orElse(0)
+            : FIRST_DERIVED_ID + (int) (now.index() % DERIVED_IDS);
+    while (now.member(id).isPresent()) {
+      id++;
+    }
+    return id;
+  }
+
+  @Override
+  public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> caller) {
+    Route route = ROUTE.get();
+    calls.read(
+        caller,
+        admin -> {
+          if (request.getLinearizable()) {
+            var _ = engine.get(Bytes.of((byte) 0)); // waits for all that is committed
+          }
+          return members(admin, route);
+        },
+        members ->
+            MemberListResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllMembers(members)
+                .build());
+  }
+
+  @Override
+  public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> caller) {
+    Route route = ROUTE.get();
+    calls.change(
+        caller,
+        admin -> {
+          String address = unused(admin, 0, address(request.getPeerURLsList()));
+          int id = newId(admin.listMembers());
+          var _ =
+              admin.add(
+                  request.getIsLearner()
+                      ? NewMember.readOnly(id, address)
+                      : NewMember.voter(id, address));
+          List<Member> members = members(admin, route);
+          Member added =
+              members.stream().filter(member -> member.getID() == id).findFirst().orElseThrow();
+          return MemberAddResponse.newBuilder()
+              .setHeader(context.header())
+              .setMember(added)
+              .addAllMembers(members)
+              .build();
+        },
+        done -> done);
+  }
+
+  private static String address(List<String> urls) {
+    try {
+      URI url = URI.create(urls.getFirst());
+      if (url.getHost() != null
+          && url.getPort() > 0
+          && url.getPath().isEmpty()
+          && List.of("http", "https").contains(url.getScheme())) {
+        return url.getHost() + ":" + url.getPort();
+      }
+    } catch (RuntimeException invalid) {
+      // Reported below.
+    }
+    throw EtcdErrors.badUrls();
+  }
+
+  private static String unused(Admin admin, int id, String address) {
+    if (admin.members().stream().anyMatch(one -> one.id() != id && one.address().equals(address))) {
+      throw EtcdErrors.precondition("Peer URLs already exists");
+    }
+    return address;
+  }
+
+  private static void promote(Admin admin, int id) {
+    if (admin.members().stream()
+        .anyMatch(one -> one.id() == id && one.standing() != ClusterMember.Standing.LEARNER)) {
+      throw EtcdErrors.precondition("can only promote a learner member");
+    }
+    try {
+      var _ = admin.promote(List.of(id));
+    } catch (MembershipChangeRefusedException notYet) {
+      // Clients try again when they read this.
+      throw EtcdErrors.precondition(
+          "can only promote a learner member which is in sync with leader");
+    }
+  }
+
+  private static int existing(Admin admin, long id) {
+    return admin.members().stream()
+        .filter(member -> member.id() == id)
+        .findFirst()
+        .orElseThrow(EtcdErrors::memberNotFound)
+        .id();
+  }
+
+  @Override
+  public void memberRemove(
+      MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> caller) {
+    Route route = ROUTE.get();
+    calls.change(
+        caller,
+        admin -> {
+          var _ = admin.remove(List.of(existing(admin, request.getID())));
+          return members(admin, route);
+        },
+        members ->
+            MemberRemoveResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllMembers(members)
+                .build());
+  }
+
+  @Override
+  public void memberUpdate(
+      MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> caller) {
+    Route route = ROUTE.get();
+    calls.change(
+        caller,
+        admin -> {
+          int id = existing(admin, request.getID());
+          var _ = admin.readdress(id, unused(admin, id, address(request.getPeerURLsList())));
+          return members(admin, route);
+        },
+        members ->
+            MemberUpdateResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllMembers(members)
+                .build());
+  }
+
+  @Override
+  public void memberPromote(
+      MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> caller) {
+    Route route = ROUTE.get();
+    calls.change(
+        caller,
+        admin -> {
+          promote(admin, existing(admin, request.getID()));
+          return members(admin, route);
+        },
+        members ->
+            MemberPromoteResponse.newBuilder()
+                .setHeader(context.header())
+                .addAllMembers(members)
+                .build());
+  }
+}

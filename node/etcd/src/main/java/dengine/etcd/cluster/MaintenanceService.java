@@ -1,0 +1,223 @@
+package dengine.etcd.cluster;
+
+import dengine.api.ClusterMember;
+import dengine.api.KeyRange;
+import dengine.engine.NodeStatus;
+import dengine.engine.spi.Capacity;
+import dengine.engine.spi.SnapshotStore;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.call.OperatorCalls;
+import dengine.etcd.kv.KvMessages;
+import dengine.etcd.kv.RangePages;
+import dengine.grpc.admin.AdminCalls;
+import dengine.proto.etcd.AlarmMember;
+import dengine.proto.etcd.AlarmRequest;
+import dengine.proto.etcd.AlarmResponse;
+import dengine.proto.etcd.AlarmType;
+import dengine.proto.etcd.DefragmentRequest;
+import dengine.proto.etcd.DefragmentResponse;
+import dengine.proto.etcd.HashKVRequest;
+import dengine.proto.etcd.HashKVResponse;
+import dengine.proto.etcd.HashRequest;
+import dengine.proto.etcd.HashResponse;
+import dengine.proto.etcd.MaintenanceGrpc;
+import dengine.proto.etcd.MoveLeaderRequest;
+import dengine.proto.etcd.MoveLeaderResponse;
+import dengine.proto.etcd.SnapshotRequest;
+import dengine.proto.etcd.SnapshotResponse;
+import dengine.proto.etcd.StatusRequest;
+import dengine.proto.etcd.StatusResponse;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32C;
+
+/// What operators ask an etcd node for.
+public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+
+  /// Clients decide by it what they may ask for.
+  public static final String VERSION = "3.5.0";
+
+  /// Kubernetes asks for the progress of watches from this release on.
+  public static final String RELEASE = "3.5.13";
+
+  private final EtcdContext context;
+  private final OperatorCalls calls;
+
+  public MaintenanceService(EtcdContext context, AdminCalls calls) {
+    this.context = context;
+    this.calls = new OperatorCalls(calls);
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
+    calls.read(caller, _ -> context.node().status(), this::status);
+  }
+
+  private StatusResponse status(NodeStatus status) {
+    Capacity capacity = status.capacity();
+    StatusResponse.Builder response =
+        StatusResponse.newBuilder()
+            .setHeader(context.header())
+            .setVersion(RELEASE)
+            .setStorageVersion(VERSION)
+            .setDbSize(capacity.usedBytes())
+            .setDbSizeInUse(capacity.usedBytes())
+            .setLeader(status.leader())
+            .setRaftIndex(status.commitIndex())
+            .setRaftTerm(status.term())
+            .setRaftAppliedIndex(status.appliedIndex())
+            .setIsLearner(!status.configuration().membership().isVoter(status.id()));
+    if (capacity.limitBytes() < Long.MAX_VALUE) {
+      response.setDbSizeQuota(capacity.limitBytes());
+    }
+    if (status.leader() == 0) {
+      response.addErrors("etcdserver: no leader");
+    }
+    return response.build();
+  }
+
+  /// The one alarm that there can be is the node's own, and it ends when there is room again.
+  @Override
+  public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> caller) {
+    if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
+      caller.onError(
+          EtcdErrors.error(Status.UNIMPLEMENTED, "etcdserver: only a node raises an alarm"));
+      return;
+    }
+    Capacity capacity = context.node().capacity();
+    AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(context.header());
+    if (request.getAction() == AlarmRequest.AlarmAction.GET
+        && capacity.usedBytes() >= capacity.limitBytes()) {
+      response.addAlarms(
+          AlarmMember.newBuilder().setMemberID(context.node().id()).setAlarm(AlarmType.NOSPACE));
+    }
+    caller.onNext(response.build());
+    caller.onCompleted();
+  }
+
+  /// There is nothing to do: the store compacts itself.
+  @Override
+  public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> caller) {
+    System.getLogger(MaintenanceService.class.getName())
+        .log(
+            System.Logger.Level.INFO,
+            "event=defragment-skipped reason=\"the store frees space by itself\"");
+    caller.onNext(DefragmentResponse.newBuilder().setHeader(context.header()).build());
+    caller.onCompleted();
+  }
+
+  @Override
+  public void hash(HashRequest request, StreamObserver<HashResponse> caller) {
+    calls.read(
+        caller,
+        _ -> hash(),
+        hash -> HashResponse.newBuilder().setHeader(context.header()).setHash(hash).build());
+  }
+
+  private int hash() {
+    return Long.hashCode(context.store().stateHash());
+  }
+
+  @Override
+  public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> caller) {
+    calls.read(caller, _ -> hashAt(request.getRevision()), done -> done);
+  }
+
+  /// Of the records at a revision, not of those before: nodes remember more or less of them.
+  private HashKVResponse hashAt(long wanted) {
+    var _ = context.history().begin().join();
+    long now = context.store().revision();
+    if (wanted > now) {
+      throw EtcdErrors.futureRevision();
+    }
+    long revision = wanted > 0 ? wanted : now;
+    CRC32C hash = new CRC32C();
+    RangePages.visit(
+        context.store(),
+        KeyRange.all(),
+        revision,
+        entry -> hash.update(KvMessages.record(entry).toByteArray()));
+    return HashKVResponse.newBuilder()
+        .setHeader(context.header(now))
+        .setHash((int) hash.getValue())
+        .setHashRevision(revision)
+        .setCompactRevision(Math.min(revision, context.store().history().floor()))
+        .build();
+  }
+
+  /// Sends a file of etcd's own store, as its tools expect.
+  @Override
+  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> caller) {
+    AtomicLong left = new AtomicLong();
+    calls
+        .own()
+        .save(
+            caller,
+            piece ->
+                SnapshotResponse.newBuilder()
+                    .setBlob(piece)
+                    .setVersion(VERSION)
+                    .setRemainingBytes(left.addAndGet(-piece.size()))
+                    .build(),
+            (admin, out) -> {
+              var _ = admin.createSnapshot();
+              Path file = storeFile();
+              try {
+                left.set(Files.size(file));
+                Files.copy(file, out);
+              } finally {
+                Files.deleteIfExists(file);
+              }
+              return digest ->
+                  SnapshotResponse.newBuilder().setBlob(digest).setVersion(VERSION).build();
+            });
+  }
+
+  private Path storeFile() {
+    Path file = null;
+    try {
+      file = Files.createTempFile("dengine-etcd-", ".db");
+      try (SnapshotStore.Reading state = context.node().openSnapshot()) {
+        EtcdStoreFile.write(state, file);
+      }
+      return file;
+    } catch (IOException failure) {
+      if (file != null) {
+        boolean _ = file.toFile().delete();
+      }
+      throw EtcdErrors.error(
+          Status.RESOURCE_EXHAUSTED,
+          "etcdserver: the directory for temporary files (java.io.tmpdir) must have room for twice"
+              + " the data: "
+              + failure);
+    }
+  }
+
+  @Override
+  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> caller) {
+    calls.change(
+        caller,
+        admin -> {
+          if (!context.node().isLeading()) {
+            throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: not leader");
+          }
+          boolean isVoter =
+              admin.members().stream()
+                  .anyMatch(
+                      member ->
+                          member.id() == request.getTargetID()
+                              && member.standing() != ClusterMember.Standing.LEARNER);
+          if (!isVoter) {
+            throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: bad leader transferee");
+          }
+          admin.transferLeadership((int) request.getTargetID());
+          return MoveLeaderResponse.newBuilder().setHeader(context.header()).build();
+        },
+        done -> done);
+  }
+}

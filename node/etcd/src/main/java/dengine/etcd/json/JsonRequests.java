@@ -1,0 +1,82 @@
+package dengine.etcd.json;
+
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonStreamParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.call.LongLivedStreams;
+import dengine.etcd.json.JsonRoutes.Route;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Makes the headers and messages of a gRPC call from a request over HTTP/1.1.
+final class JsonRequests {
+
+  /// Most JSON values of a request. Each is two bytes of text and a hundred as an object, and they
+  /// are parsed before it is known who asks.
+  private static final int MOST_VALUES = 32 << 10;
+
+  private static final String BEARER = "Bearer ";
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+  private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
+
+  private JsonRequests() {}
+
+  static Metadata headers(FullHttpRequest request) {
+    Metadata headers = new Metadata();
+    String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    if (token != null) {
+      headers.put(TOKEN, token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
+    }
+    for (Metadata.Key<String> key : List.of(TOKEN, LongLivedStreams.REQUIRE_LEADER)) {
+      String value = request.headers().get("grpc-metadata-" + key.name());
+      if (value != null) {
+        headers.put(key, value);
+      }
+    }
+    return headers;
+  }
+
+  /// The messages in the body: one, or for a stream any number behind each other.
+  ///
+  /// @throws io.grpc.StatusRuntimeException if the request is refused
+  static List<Message> messages(FullHttpRequest request, Route route) {
+    // Any page may have a browser post to this machine, even with the certificate of its user.
+    if (request.headers().contains("sec-fetch-site", "cross-site", true)) {
+      throw EtcdErrors.permissionDenied();
+    }
+    String text = request.content().toString(StandardCharsets.UTF_8);
+    if (text.isBlank()) {
+      return List.of(route.request());
+    }
+    if (text.chars().filter(sign -> ",;[{".indexOf(sign) >= 0).count() > MOST_VALUES) {
+      throw EtcdErrors.tooLarge();
+    }
+    try {
+      if (route.method().getMethodDescriptor().getType().clientSendsOneMessage()) {
+        return List.of(parse(text, route));
+      }
+      List<Message> messages = new ArrayList<>();
+      for (JsonStreamParser values = new JsonStreamParser(text); values.hasNext(); ) {
+        messages.add(parse(values.next().toString(), route));
+      }
+      return messages;
+    } catch (InvalidProtocolBufferException | JsonParseException invalid) {
+      throw EtcdErrors.error(Status.INVALID_ARGUMENT, "no valid JSON: " + invalid.getMessage());
+    }
+  }
+
+  private static Message parse(String json, Route route) throws InvalidProtocolBufferException {
+    Message.Builder builder = route.request().newBuilderForType();
+    PARSER.merge(json, builder);
+    return builder.build();
+  }
+}

@@ -1,0 +1,92 @@
+package dengine.etcd.kv;
+
+import com.google.protobuf.ByteString;
+import dengine.api.Bytes;
+import dengine.api.Entry;
+import dengine.api.KeyRange;
+import dengine.api.RangeQuery;
+import dengine.api.RangeResult;
+import dengine.api.ReadPolicy;
+import dengine.etcd.call.EtcdErrors;
+import dengine.grpc.call.ProtoValues;
+import dengine.proto.etcd.KeyValue;
+import dengine.proto.etcd.RangeRequest;
+import dengine.proto.etcd.RangeResponse;
+import dengine.proto.etcd.ResponseHeader;
+
+/// Ranges of keys, and what was found in them, in etcd's protocol.
+public final class KvMessages {
+
+  /// As the end of a range it means that there is none; as its beginning, the least key.
+  public static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  private KvMessages() {}
+
+  public static KeyRange range(ByteString key, ByteString end) {
+    if (key.isEmpty()) {
+      throw EtcdErrors.emptyKey();
+    }
+    if (end.isEmpty()) {
+      return KeyRange.only(ProtoValues.bytes(key));
+    }
+    Bytes from = ProtoValues.bytes(key);
+    return end.equals(ZERO) ? KeyRange.from(from) : KeyRange.of(from, ProtoValues.bytes(end));
+  }
+
+  static RangeQuery query(RangeRequest request) {
+    RangeQuery.Order order =
+        switch (request.getSortTarget()) {
+          case KEY -> RangeQuery.Order.KEY;
+          case VERSION -> RangeQuery.Order.VERSION;
+          case CREATE -> RangeQuery.Order.CREATE_REVISION;
+          case MOD -> RangeQuery.Order.MOD_REVISION;
+          case VALUE -> RangeQuery.Order.VALUE;
+          case UNRECOGNIZED -> throw EtcdErrors.invalidSortOption();
+        };
+    boolean descending =
+        switch (request.getSortOrder()) {
+          case NONE, ASCEND -> false;
+          case DESCEND -> true;
+          case UNRECOGNIZED -> throw EtcdErrors.invalidSortOption();
+        };
+    RangeQuery.Content content =
+        request.getCountOnly()
+            ? RangeQuery.Content.COUNT
+            : request.getKeysOnly() ? RangeQuery.Content.KEYS : RangeQuery.Content.ENTRIES;
+    return new RangeQuery(
+        range(request.getKey(), request.getRangeEnd()),
+        Math.clamp(request.getLimit(), 0, Integer.MAX_VALUE),
+        Math.max(0, request.getRevision()),
+        content,
+        order,
+        descending,
+        new RangeQuery.Revisions(
+            request.getMinModRevision(),
+            request.getMaxModRevision(),
+            request.getMinCreateRevision(),
+            request.getMaxCreateRevision()),
+        request.getSerializable() ? ReadPolicy.EVENTUAL : ReadPolicy.LINEARIZABLE);
+  }
+
+  static RangeResponse response(ResponseHeader header, RangeResult result) {
+    RangeResponse.Builder response =
+        RangeResponse.newBuilder()
+            .setHeader(header)
+            .setCount(result.count())
+            .setMore(result.more());
+    result.entries().forEach(entry -> response.addKvs(record(entry)));
+    return response.build();
+  }
+
+  public static KeyValue record(Entry entry) {
+    dengine.api.KeyValue record = entry.keyValue();
+    return KeyValue.newBuilder()
+        .setKey(ProtoValues.byteString(record.key()))
+        .setValue(ProtoValues.byteString(record.value()))
+        .setCreateRevision(record.createRevision())
+        .setModRevision(record.modRevision())
+        .setVersion(record.version())
+        .setLease(entry.lease())
+        .build();
+  }
+}

@@ -1,0 +1,218 @@
+package dengine.etcd.kv;
+
+import dengine.api.AsyncClient;
+import dengine.api.InvalidRequestException;
+import dengine.api.RangeQuery;
+import dengine.api.RangeResult;
+import dengine.api.Transaction;
+import dengine.api.TransactionResult;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.lease.LeaseRights;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.ProtoValues;
+import dengine.grpc.call.ResultSize;
+import dengine.kv.Limits;
+import dengine.kv.access.Caller;
+import dengine.proto.etcd.CompactionRequest;
+import dengine.proto.etcd.CompactionResponse;
+import dengine.proto.etcd.DeleteRangeRequest;
+import dengine.proto.etcd.DeleteRangeResponse;
+import dengine.proto.etcd.KVGrpc;
+import dengine.proto.etcd.PutRequest;
+import dengine.proto.etcd.PutResponse;
+import dengine.proto.etcd.RangeRequest;
+import dengine.proto.etcd.RangeResponse;
+import dengine.proto.etcd.RangeStreamResponse;
+import dengine.proto.etcd.RequestOp;
+import dengine.proto.etcd.ResponseHeader;
+import dengine.proto.etcd.TxnRequest;
+import dengine.proto.etcd.TxnResponse;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Keys and values, as etcd's clients ask for them.
+public final class KvService extends KVGrpc.KVImplBase {
+
+  private final EtcdContext context;
+  private final LeaseRights leases;
+
+  public KvService(EtcdContext context, LeaseRights leases) {
+    this.leases = leases;
+    this.context = context;
+  }
+
+  @Override
+  public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () -> read(client, request),
+        result -> KvMessages.response(context.header(result.revision()), result));
+  }
+
+  private CompletableFuture<RangeResult> read(AsyncClient client, RangeRequest request) {
+    RangeQuery query = KvMessages.query(request);
+    return client
+        .query(query)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    EtcdErrors.isAbout(failure, "revision")
+                        ? EtcdErrors.futureRevision()
+                        : failure));
+  }
+
+  @Override
+  public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    if (RangeStream.hasPages(request)) {
+      // Counting checks the rights, and finds the revision at which all pages are read.
+      RangeRequest count = request.toBuilder().setCountOnly(true).build();
+      new RangeStream(context, caller, request).start(() -> read(client, count));
+      return;
+    }
+    context.answer(
+        caller,
+        () -> read(client, request),
+        result ->
+            RangeStreamResponse.newBuilder()
+                .setRangeResponse(KvMessages.response(context.header(result.revision()), result))
+                .build());
+  }
+
+  @Override
+  public void put(PutRequest request, StreamObserver<PutResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
+    AsyncClient client = context.clients().forCall();
+    if (request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease()) {
+      context.answer(
+          caller,
+          () -> {
+            leases.check(who, request.getLease());
+            return client.commit(new Transaction(List.of(), TxnMessages.put(request), List.of()));
+          },
+          result -> TxnMessages.put(context.header(result.revision()), request, result));
+      return;
+    }
+    context.answer(
+        caller,
+        () -> {
+          leases.check(who, request.getLease());
+          return put(client, request);
+        },
+        revision -> PutResponse.newBuilder().setHeader(context.header(revision)).build());
+  }
+
+  private static CompletableFuture<Long> put(AsyncClient client, PutRequest request) {
+    if (request.getKey().isEmpty()) {
+      throw EtcdErrors.emptyKey();
+    }
+    var key = ProtoValues.bytes(request.getKey());
+    var value = ProtoValues.bytes(request.getValue());
+    return TxnMessages.timeToLive(request.getLease())
+        .map(lease -> client.put(key, value, lease))
+        .orElseGet(() -> client.put(key, value));
+  }
+
+  @Override
+  public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    TxnRequest alone =
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request))
+            .build();
+    context.answer(
+        caller,
+        () -> transact(client, alone, HistoricalReads.NONE),
+        done -> {
+          TxnResponse whole = response(alone, done);
+          return whole.getResponses(0).getResponseDeleteRange().toBuilder()
+              .setHeader(whole.getHeader())
+              .build();
+        });
+  }
+
+  @Override
+  public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () -> {
+          leases.check(who, request);
+          return HistoricalReads.read(request, range -> read(client, range))
+              .thenCompose(past -> transact(client, request, past));
+        },
+        done -> response(request, done));
+  }
+
+  /// A transaction that has taken place. Its response is made only if there is room for it.
+  private record Done(TransactionResult result, HistoricalReads past) implements ResultSize.Known {
+    @Override
+    public long bytes() {
+      return ResultSize.of(result) + past.bytes();
+    }
+  }
+
+  private TxnResponse response(TxnRequest request, Done done) {
+    ResponseHeader header = context.header(done.result.revision());
+    return TxnMessages.response(header, request, done.result, done.past);
+  }
+
+  private CompletableFuture<Done> transact(
+      AsyncClient client, TxnRequest request, HistoricalReads past) {
+    return commit(client, TxnMessages.transaction(request, past))
+        .thenApply(
+            result -> {
+              past.check(request, result);
+              return new Done(result, past);
+            });
+  }
+
+  private static CompletableFuture<TransactionResult> commit(
+      AsyncClient client, Transaction transaction) {
+    return client
+        .commit(transaction)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    failure instanceof InvalidRequestException invalid
+                            && Limits.isWrittenTwice(invalid)
+                        ? EtcdErrors.duplicateKey()
+                        : failure));
+  }
+
+  @Override
+  public void compact(CompactionRequest request, StreamObserver<CompactionResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () -> {
+          if (request.getRevision() > context.store().revision()) {
+            return compactAhead(client, request.getRevision());
+          }
+          long floor = context.store().history().floor();
+          if (request.getRevision() <= floor && floor != Long.MAX_VALUE) {
+            throw EtcdErrors.compacted();
+          }
+          return client.compact(request.getRevision());
+        },
+        revision -> CompactionResponse.newBuilder().setHeader(context.header(revision)).build());
+  }
+
+  /// Another node may have answered with a revision that this one has yet to apply.
+  private CompletableFuture<Long> compactAhead(AsyncClient client, long revision) {
+    return context
+        .history()
+        .newestRevision()
+        .thenCompose(
+            newest -> {
+              if (revision > newest) {
+                throw EtcdErrors.futureRevision();
+              }
+              return client.compact(revision);
+            });
+  }
+}

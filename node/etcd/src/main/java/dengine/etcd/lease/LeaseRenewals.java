@@ -1,0 +1,139 @@
+package dengine.etcd.lease;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.api.LeaseRequest;
+import dengine.api.LeaseStatus;
+import dengine.api.NotLeaderException;
+import dengine.api.OutcomeUnknownException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/// Merges the renewals that arrive while others are under way: hundreds of thousands of leases
+/// become some entries of the log per second. Any thread.
+///
+/// Renewing twice does no harm, so what may have been lost with a leader is sent again.
+final class LeaseRenewals {
+
+  /// How long attempts go on, as in etcd.
+  private static final Duration DEADLINE = Duration.ofSeconds(7);
+
+  /// Then another attempt begins beside the last one: a leader that is cut off sends no refusal.
+  private static final long PATIENCE_MILLIS = 1000;
+
+  /// Not the common pool: an application that keeps it busy would let leases end.
+  private static final Executor AFTER_A_PAUSE =
+      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
+
+  private record Waiting(long id, CompletableFuture<Long> seconds) {}
+
+  private final Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine;
+  private final LongSupplier nanoTime;
+
+  // Guarded by `this`.
+  private List<Waiting> waiting = new ArrayList<>();
+  private boolean busy;
+
+  LeaseRenewals(Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine) {
+    this(engine, System::nanoTime);
+  }
+
+  LeaseRenewals(
+      Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine, LongSupplier nanoTime) {
+    this.engine = engine;
+    this.nanoTime = nanoTime;
+  }
+
+  /// Renews a lease.
+  ///
+  /// @return the seconds that it lasts from now on; 0 if it has ended
+  CompletableFuture<Long> renew(long id) {
+    if (id < 1) {
+      return CompletableFuture.completedFuture(0L);
+    }
+    CompletableFuture<Long> seconds = new CompletableFuture<>();
+    synchronized (this) {
+      waiting.add(new Waiting(id, seconds));
+    }
+    next();
+    return seconds;
+  }
+
+  private void next() {
+    List<Waiting> batch;
+    synchronized (this) {
+      if (busy || waiting.isEmpty()) {
+        return;
+      }
+      busy = true;
+      int size = Math.min(waiting.size(), LeaseRequest.MOST_RENEWED);
+      batch = List.copyOf(waiting.subList(0, size));
+      waiting = new ArrayList<>(waiting.subList(size, waiting.size()));
+    }
+    CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
+    attempt(batch.stream().map(Waiting::id).toList(), nanoTime.getAsLong(), answer);
+    var _ =
+        answer.whenComplete(
+            (leases, failure) -> {
+              for (int i = 0; i < batch.size(); i++) {
+                if (failure == null) {
+                  batch.get(i).seconds.complete(leases.get(i).remaining().toSeconds());
+                } else {
+                  batch.get(i).seconds.completeExceptionally(failure);
+                }
+              }
+              synchronized (this) {
+                busy = false;
+              }
+              next();
+            });
+  }
+
+  /// The first attempt that succeeds gives the answer, even if it is slow.
+  private void attempt(List<Long> ids, long begun, CompletableFuture<List<LeaseStatus>> answer) {
+    if (answer.isDone()) {
+      return;
+    }
+    CompletableFuture<List<LeaseStatus>> attempt;
+    try {
+      attempt = engine.apply(new LeaseRequest.Renew(ids));
+    } catch (RuntimeException failure) {
+      attempt = CompletableFuture.failedFuture(failure);
+    }
+    var _ = attempt.thenAccept(answer::complete);
+    var _ =
+        attempt
+            .copy()
+            .orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+            .whenComplete(
+                (_, failure) -> {
+                  if (failure != null) {
+                    failed(ids, begun, answer, failure);
+                  }
+                });
+  }
+
+  private void failed(
+      List<Long> ids, long begun, CompletableFuture<List<LeaseStatus>> answer, Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    boolean silent = cause instanceof TimeoutException;
+    boolean mayPass =
+        silent
+            || cause instanceof OutcomeUnknownException
+            || cause instanceof NotLeaderException
+            || cause instanceof ClusterUnavailableException;
+    if (mayPass && nanoTime.getAsLong() - begun < DEADLINE.toNanos()) {
+      AFTER_A_PAUSE.execute(() -> attempt(ids, begun, answer));
+    } else {
+      answer.completeExceptionally(
+          silent ? new OutcomeUnknownException("no leader has answered in time") : failure);
+    }
+  }
+}

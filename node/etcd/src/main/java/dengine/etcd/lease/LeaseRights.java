@@ -1,0 +1,44 @@
+package dengine.etcd.lease;
+
+import dengine.kv.KeyValueStore;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.proto.etcd.TxnRequest;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/// As in etcd, only those who may write all keys of a lease may renew it or add a key. A key of
+/// somebody else would keep its owner from renewing and ending it.
+public record LeaseRights(KeyValueStore store, Supplier<AccessRules> rules) {
+
+  /// @throws dengine.api.PermissionDeniedException if the caller may not use the lease
+  public void check(Caller who, long lease) {
+    AccessRules now = rules.get();
+    if (lease == 0 || now.isAdministrator(who)) {
+      return;
+    }
+    if (!now.knows(who)
+        || !store.lease(lease).stream()
+            .flatMap(found -> found.keys().stream())
+            .allMatch(key -> now.mayWrite(who, key))) {
+      throw now.refusal(who, "use this lease");
+    }
+  }
+
+  /// The same for all leases of a transaction.
+  public void check(Caller who, TxnRequest request) {
+    if (!rules.get().isAdministrator(who)) {
+      leases(request).distinct().forEach(lease -> check(who, lease));
+    }
+  }
+
+  private static LongStream leases(TxnRequest request) {
+    return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
+        .flatMapToLong(
+            one ->
+                one.hasRequestTxn()
+                    ? leases(one.getRequestTxn())
+                    : LongStream.of(one.getRequestPut().getLease()));
+  }
+}

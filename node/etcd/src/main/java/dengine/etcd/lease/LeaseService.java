@@ -1,0 +1,165 @@
+package dengine.etcd.lease;
+
+import dengine.api.AsyncClient;
+import dengine.api.InvalidRequestException;
+import dengine.api.LeaseRequest;
+import dengine.api.LeaseStatus;
+import dengine.api.PermissionDeniedException;
+import dengine.api.TimeToLive;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.ProtoValues;
+import dengine.kv.access.Caller;
+import dengine.proto.etcd.LeaseGrantRequest;
+import dengine.proto.etcd.LeaseGrantResponse;
+import dengine.proto.etcd.LeaseGrpc;
+import dengine.proto.etcd.LeaseKeepAliveRequest;
+import dengine.proto.etcd.LeaseKeepAliveResponse;
+import dengine.proto.etcd.LeaseLeasesRequest;
+import dengine.proto.etcd.LeaseLeasesResponse;
+import dengine.proto.etcd.LeaseRevokeRequest;
+import dengine.proto.etcd.LeaseRevokeResponse;
+import dengine.proto.etcd.LeaseTimeToLiveRequest;
+import dengine.proto.etcd.LeaseTimeToLiveResponse;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Leases, as etcd's clients ask for them.
+public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+
+  /// As in etcd, so that a short election costs nobody a lease.
+  private static final long SHORTEST_SECONDS = 2;
+
+  private final EtcdContext context;
+  private final LeaseRenewals renewals;
+  private final LeaseRights rights;
+
+  public LeaseService(EtcdContext context, LeaseRights rights, AsyncClient engine) {
+    this.context = context;
+    this.rights = rights;
+    // One entry has the renewals of many users, so their rights are checked before.
+    this.renewals = new LeaseRenewals(engine::lease);
+  }
+
+  @Override
+  public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () -> grant(client, request),
+        lease ->
+            LeaseGrantResponse.newBuilder()
+                .setHeader(context.header())
+                .setID(lease.id())
+                .setTTL(lease.timeToLive().toSeconds())
+                .build());
+  }
+
+  private static CompletableFuture<LeaseStatus> grant(
+      AsyncClient client, LeaseGrantRequest request) {
+    if (request.getTTL() > TimeToLive.LONGEST.toSeconds()) {
+      throw EtcdErrors.leaseTooLong();
+    }
+    long seconds = Math.max(SHORTEST_SECONDS, request.getTTL());
+    return client
+        .lease(new LeaseRequest.Grant(Math.max(0, request.getID()), Duration.ofSeconds(seconds)))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    // All else about the request has been checked.
+                    failure instanceof InvalidRequestException && request.getID() > 0
+                        ? EtcdErrors.leaseExists()
+                        : failure))
+        .thenApply(List::getFirst);
+  }
+
+  @Override
+  public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () -> client.lease(new LeaseRequest.Revoke(known(request.getID()))),
+        _ -> LeaseRevokeResponse.newBuilder().setHeader(context.header()).build());
+  }
+
+  private static long known(long id) {
+    if (id < 1) {
+      throw EtcdErrors.leaseNotFound();
+    }
+    return id;
+  }
+
+  @Override
+  public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+      StreamObserver<LeaseKeepAliveResponse> caller) {
+    if (!(caller instanceof ServerCallStreamObserver<LeaseKeepAliveResponse> call)) {
+      throw new IllegalArgumentException("not a server's call: " + caller);
+    }
+    Caller who = CallerInterceptor.ofThisCall();
+    return new KeepAliveStream(context, id -> renew(who, id), call);
+  }
+
+  private CompletableFuture<Long> renew(Caller who, long id) {
+    try {
+      rights.check(who, id);
+    } catch (PermissionDeniedException denied) {
+      return CompletableFuture.failedFuture(denied);
+    }
+    return renewals.renew(id);
+  }
+
+  @Override
+  public void leaseTimeToLive(
+      LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () ->
+            request.getID() < 1
+                ? CompletableFuture.completedFuture(List.<LeaseStatus>of())
+                : client.lease(new LeaseRequest.Inspect(request.getID(), request.getKeys())),
+        found -> timeToLive(request, found));
+  }
+
+  private LeaseTimeToLiveResponse timeToLive(
+      LeaseTimeToLiveRequest request, List<LeaseStatus> found) {
+    LeaseTimeToLiveResponse.Builder response =
+        LeaseTimeToLiveResponse.newBuilder().setHeader(context.header()).setID(request.getID());
+    if (found.isEmpty()) {
+      return response.setTTL(-1).build();
+    }
+    LeaseStatus lease = found.getFirst();
+    // Some time has always passed, even if no entry has moved the clock of the cluster.
+    response
+        .setTTL((lease.remaining().toMillis() - 1) / 1000)
+        .setGrantedTTL(lease.timeToLive().toSeconds());
+    if (request.getKeys()) {
+      lease.keys().forEach(key -> response.addKeys(ProtoValues.byteString(key)));
+    }
+    return response.build();
+  }
+
+  @Override
+  public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> caller) {
+    AsyncClient client = context.clients().forCall();
+    context.answer(
+        caller,
+        () -> client.lease(new LeaseRequest.ListAll()),
+        leases -> {
+          LeaseLeasesResponse.Builder response =
+              LeaseLeasesResponse.newBuilder().setHeader(context.header());
+          // As in etcd, those that end first come first.
+          for (LeaseStatus lease :
+              leases.stream().sorted(Comparator.comparing(LeaseStatus::remaining)).toList()) {
+            response.addLeases(
+                dengine.proto.etcd.LeaseStatus.newBuilder().setID(lease.id()).build());
+          }
+          return response.build();
+        });
+  }
+}

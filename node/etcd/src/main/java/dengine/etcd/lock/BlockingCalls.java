@@ -1,0 +1,81 @@
+package dengine.etcd.lock;
+
+import dengine.api.Client;
+import dengine.etcd.call.EtcdErrors;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.kv.access.Caller;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/// Calls that wait for others, such as for a lock: each has a virtual thread of its own, which ends
+/// when the caller goes away.
+public final class BlockingCalls {
+
+  /// Most calls that wait.
+  private static final int MOST = 10_000;
+
+  private final Semaphore permits = new Semaphore(MOST);
+  private final Function<Caller, Client> clients;
+
+  /// @param clients with the rights of a caller
+  public BlockingCalls(Function<Caller, Client> clients) {
+    this.clients = clients;
+  }
+
+  <R> void run(StreamObserver<R> caller, Function<Client, R> operation) {
+    stream(
+        caller,
+        (client, call) -> {
+          R response = operation.apply(client);
+          if (!call.isCancelled()) {
+            call.onNext(response);
+          }
+        });
+  }
+
+  /// The same for a call with any number of responses.
+  <R> void stream(
+      StreamObserver<R> caller, BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
+    if (!(caller instanceof ServerCallStreamObserver<R> call)) {
+      throw new IllegalArgumentException("not a server's call: " + caller);
+    }
+    if (!permits.tryAcquire()) {
+      caller.onError(
+          EtcdErrors.error(io.grpc.Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests"));
+      return;
+    }
+    Client client = clients.apply(CallerInterceptor.ofThisCall());
+    Thread thread =
+        Thread.ofVirtual()
+            .unstarted(
+                () -> {
+                  try {
+                    operation.accept(client, call);
+                    if (!call.isCancelled()) {
+                      call.onCompleted();
+                    }
+                  } catch (RuntimeException failure) {
+                    if (!call.isCancelled()) {
+                      call.onError(EtcdErrors.of(failure));
+                    }
+                  } finally {
+                    permits.release();
+                  }
+                });
+    call.setOnCancelHandler(thread::interrupt);
+    call.setOnCloseHandler(thread::interrupt);
+    call.setOnReadyHandler(() -> LockSupport.unpark(thread));
+    thread.start();
+  }
+
+  /// Waits until the caller has read what was sent, or has gone. For the thread of the call.
+  static void awaitReady(ServerCallStreamObserver<?> call) {
+    while (!call.isReady() && !Thread.currentThread().isInterrupted()) {
+      LockSupport.park(call);
+    }
+  }
+}

@@ -1,0 +1,181 @@
+package dengine.etcd.lock;
+
+import dengine.api.Bytes;
+import dengine.api.Client;
+import dengine.api.CompactedException;
+import dengine.api.Condition;
+import dengine.api.Condition.Comparison;
+import dengine.api.Entry;
+import dengine.api.KeyRange;
+import dengine.api.Operation;
+import dengine.api.RangeQuery;
+import dengine.api.RangeQuery.Order;
+import dengine.api.RangeResult;
+import dengine.api.TimeToLive;
+import dengine.api.Transaction;
+import dengine.api.Watch;
+import dengine.api.WatchEvent;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.kv.KvMessages;
+import dengine.etcd.lease.LeaseRights;
+import dengine.etcd.lock.WaitingKeys.Place;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.ProtoValues;
+import dengine.kv.access.Caller;
+import dengine.proto.etcd.CampaignRequest;
+import dengine.proto.etcd.CampaignResponse;
+import dengine.proto.etcd.ElectionGrpc;
+import dengine.proto.etcd.LeaderKey;
+import dengine.proto.etcd.LeaderRequest;
+import dengine.proto.etcd.LeaderResponse;
+import dengine.proto.etcd.ProclaimRequest;
+import dengine.proto.etcd.ProclaimResponse;
+import dengine.proto.etcd.ResignRequest;
+import dengine.proto.etcd.ResignResponse;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+
+/// Elections of etcd's clients.
+public final class ElectionService extends ElectionGrpc.ElectionImplBase {
+
+  private final EtcdContext context;
+  private final BlockingCalls calls;
+  private final LeaseRights leases;
+
+  public ElectionService(EtcdContext context, BlockingCalls calls, LeaseRights leases) {
+    this.leases = leases;
+    this.context = context;
+    this.calls = calls;
+  }
+
+  private static StatusRuntimeException notLeader() {
+    return EtcdErrors.error(Status.UNKNOWN, "election: not leader");
+  }
+
+  @Override
+  public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
+    calls.run(
+        caller,
+        client -> {
+          leases.check(who, request.getLease());
+          WaitingKeys keys = new WaitingKeys(client);
+          Bytes name = ProtoValues.bytes(request.getName());
+          Place place = keys.enter(name, request.getLease(), ProtoValues.bytes(request.getValue()));
+          keys.awaitTurn(name, place);
+          return CampaignResponse.newBuilder()
+              .setHeader(context.header())
+              .setLeader(
+                  LeaderKey.newBuilder()
+                      .setName(request.getName())
+                      .setKey(ProtoValues.byteString(place.key()))
+                      .setRev(place.created())
+                      .setLease(place.lease()))
+              .build();
+        });
+  }
+
+  @Override
+  public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> caller) {
+    calls.run(
+        caller,
+        client -> {
+          LeaderKey leader = request.getLeader();
+          Bytes key = ProtoValues.bytes(leader.getKey());
+          Operation proclaim =
+              Operation.put(key, ProtoValues.bytes(request.getValue()), TimeToLive.KEEP);
+          if (!client.commit(Transaction.when(isHeld(leader)).then(proclaim)).succeeded()) {
+            throw notLeader();
+          }
+          return ProclaimResponse.newBuilder().setHeader(context.header()).build();
+        });
+  }
+
+  private static Condition isHeld(LeaderKey leader) {
+    if (leader.getKey().isEmpty()) {
+      throw EtcdErrors.error(Status.UNKNOWN, "\"leader\" field must be provided");
+    }
+    return Condition.createRevision(
+        ProtoValues.bytes(leader.getKey()), Comparison.EQUAL, leader.getRev());
+  }
+
+  @Override
+  public void resign(ResignRequest request, StreamObserver<ResignResponse> caller) {
+    calls.run(
+        caller,
+        client -> {
+          LeaderKey leader = request.getLeader();
+          var _ =
+              client.commit(
+                  Transaction.when(isHeld(leader))
+                      .then(Operation.delete(ProtoValues.bytes(leader.getKey()))));
+          return ResignResponse.newBuilder().setHeader(context.header()).build();
+        });
+  }
+
+  private static KeyRange candidates(LeaderRequest request) {
+    return KeyRange.prefix(WaitingKeys.below(ProtoValues.bytes(request.getName()), ""));
+  }
+
+  private static RangeQuery oldest(LeaderRequest request) {
+    return RangeQuery.of(candidates(request)).orderBy(Order.CREATE_REVISION).limit(1);
+  }
+
+  private LeaderResponse response(Entry leader) {
+    return LeaderResponse.newBuilder()
+        .setHeader(context.header())
+        .setKv(KvMessages.record(leader))
+        .build();
+  }
+
+  @Override
+  public void leader(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
+    calls.run(
+        caller,
+        client ->
+            client.query(oldest(request)).entries().stream()
+                .findFirst()
+                .map(this::response)
+                .orElseThrow(() -> EtcdErrors.error(Status.UNKNOWN, "election: no leader")));
+  }
+
+  @Override
+  public void observe(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
+    calls.stream(caller, (client, stream) -> follow(client, request, stream));
+  }
+
+  /// Reads the leader at the revision of each change, so that no proclamation is left out.
+  private void follow(
+      Client client, LeaderRequest request, ServerCallStreamObserver<LeaderResponse> stream) {
+    var _ = context.history().begin().join();
+    try (Watch watch = client.watchPrefix(candidates(request).from())) {
+      RangeResult found = client.query(oldest(request));
+      long first = found.revision();
+      long told = 0;
+      while (!stream.isCancelled()) {
+        for (Entry leader : found.entries()) {
+          if (leader.keyValue().modRevision() != told) {
+            told = leader.keyValue().modRevision();
+            BlockingCalls.awaitReady(stream);
+            stream.onNext(response(leader));
+          }
+        }
+        WatchEvent event = watch.next();
+        if (event instanceof WatchEvent.Canceled) {
+          throw EtcdErrors.error(Status.UNAVAILABLE, "etcdserver: watch canceled");
+        }
+        if (event instanceof WatchEvent.Change && event.revision() > first) {
+          try {
+            found = client.query(oldest(request).at(event.revision()));
+          } catch (CompactedException forgotten) {
+            found = client.query(oldest(request));
+            first = found.revision();
+          }
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,331 @@
+package dengine.etcd.watch;
+
+import dengine.api.Bytes;
+import dengine.api.CompactedException;
+import dengine.api.KeyRange;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.kv.KvMessages;
+import dengine.etcd.watch.WatchHub.EtcdWatch;
+import dengine.etcd.watch.WatchHub.WatchKey;
+import dengine.grpc.call.ProtoValues;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.proto.etcd.Event;
+import dengine.proto.etcd.WatchCreateRequest;
+import dengine.proto.etcd.WatchRequest;
+import dengine.proto.etcd.WatchResponse;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The watches of one client's stream. Requests arrive on the threads of the network and are
+/// handled by the hub's task, as everything else here.
+final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Receiver {
+
+  /// Most requests of one stream that wait for the hub; further ones are not read.
+  private static final int MOST_WAITING = 32;
+
+  /// Larger responses are sent in parts, to clients that ask for that.
+  private static final int FRAGMENT_BYTES = 1 << 20;
+
+  /// In responses that are not about a certain watch.
+  static final long NO_WATCH = -1;
+
+  private static final AtomicLong STREAMS = new AtomicLong();
+
+  private final long number = STREAMS.incrementAndGet();
+  private final EtcdContext context;
+  private final WatchHub hub;
+  private final ServerCallStreamObserver<WatchResponse> caller;
+  private final Function<KeyRange, String> denial;
+  private final WatchStreamLimit.Place place;
+  private final Consumer<EtcdWatchStream> whenClosed;
+
+  private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
+
+  /// Bytes of events that the client has yet to read. Any thread.
+  private final AtomicLong unread = new AtomicLong();
+
+  // These belong to the hub's task.
+  private final Map<Long, EtcdWatch> watches = new HashMap<>();
+  private long nextId;
+  private boolean progressWanted;
+  private boolean halfClosed;
+  private boolean over;
+
+  /// Bytes of the last response, if there was no room for it.
+  private long postponed;
+
+  /// @param denial why the client may not read all keys of a range, as of now; empty if it may
+  EtcdWatchStream(
+      EtcdContext context,
+      WatchHub hub,
+      ServerCallStreamObserver<WatchResponse> caller,
+      Function<KeyRange, String> denial,
+      WatchStreamLimit.Place place,
+      Consumer<EtcdWatchStream> whenClosed) {
+    this.context = context;
+    this.hub = hub;
+    this.caller = caller;
+    this.denial = denial;
+    this.place = place;
+    this.whenClosed = whenClosed;
+    caller.setOnReadyHandler(
+        () -> {
+          forgetUnread();
+          hub.wake();
+        });
+    caller.setOnCancelHandler(this::ended);
+    caller.setOnCloseHandler(this::ended);
+    caller.disableAutoRequest();
+    caller.request(MOST_WAITING);
+  }
+
+  @Override
+  public void onNext(WatchRequest request) {
+    hub.run(() -> handle(request));
+  }
+
+  private void handle(WatchRequest request) {
+    if (over) {
+      return;
+    }
+    caller.request(1);
+    switch (request.getRequestUnionCase()) {
+      case CREATE_REQUEST -> create(request.getCreateRequest());
+      case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
+      case PROGRESS_REQUEST -> {
+        progressWanted = true;
+        reportProgress();
+      }
+      case REQUESTUNION_NOT_SET -> {}
+    }
+  }
+
+  /// As in etcd, a compacted watch gets an answer too, and an unknown one gets none.
+  private void cancel(long id) {
+    EtcdWatch watch = watches.remove(id);
+    if (watch != null) {
+      hub.remove(watch);
+    }
+    if (hub.forgetCompacted(new WatchKey(number, id)) || watch != null) {
+      caller.onNext(response(id, hub.revision()).setCanceled(true).build());
+      reportProgress();
+    }
+  }
+
+  private WatchResponse.Builder response(long id, long revision) {
+    return WatchResponse.newBuilder().setHeader(context.header(revision)).setWatchId(id);
+  }
+
+  private void create(WatchCreateRequest request) {
+    KeyRange keys = range(request);
+    String refusal =
+        request.getStartRevision() < 0 ? EtcdErrors.COMPACTED : refusal(request.getWatchId(), keys);
+    if (!refusal.isEmpty()) {
+      caller.onNext(
+          response(NO_WATCH, hub.revision())
+              .setCreated(true)
+              .setCanceled(true)
+              .setCancelReason(refusal)
+              .build());
+      return;
+    }
+    long id = request.getWatchId();
+    if (id == 0) {
+      while (watches.containsKey(nextId)) {
+        nextId++;
+      }
+      id = nextId++;
+    }
+    EtcdWatch watch = new EtcdWatch(this, id, keys, request);
+    watches.put(id, watch);
+    caller.onNext(response(id, hub.revision()).setCreated(true).build());
+    try {
+      hub.add(watch, request.getStartRevision());
+    } catch (CompactedException gone) {
+      compacted(watch, gone.oldestRevision());
+    }
+  }
+
+  /// Why a watch cannot be; empty if it can.
+  private String refusal(long id, KeyRange keys) {
+    String denied = denial.apply(keys);
+    if (!denied.isEmpty()) {
+      return denied;
+    }
+    if (!keys.isBeforeEnd(keys.from())) {
+      return "mvcc: watcher range is empty";
+    }
+    if (id != 0 && watches.containsKey(id)) {
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    }
+    return hub.hasRoomFor(keys)
+        ? ""
+        : "etcdserver: too many watches, permitted: as many as fit a sixteenth of the heap";
+  }
+
+  /// As elsewhere, but an empty key begins with the least one here.
+  private static KeyRange range(WatchCreateRequest request) {
+    if (!request.getKey().isEmpty()) {
+      return KvMessages.range(request.getKey(), request.getRangeEnd());
+    }
+    if (request.getRangeEnd().isEmpty()) {
+      return KeyRange.of(Bytes.of((byte) 0), Bytes.of((byte) 0, (byte) 0));
+    }
+    Bytes end = ProtoValues.bytes(request.getRangeEnd());
+    return end.length() == 1 && end.at(0) == 0 ? KeyRange.all() : KeyRange.of(Bytes.EMPTY, end);
+  }
+
+  @Override
+  public boolean isReady() {
+    return caller.isReady() && context.memory().hasRoomBeside(0, postponed);
+  }
+
+  @Override
+  public boolean send(EtcdWatch watch, long revision, List<Event> events) {
+    long bytes = 0;
+    for (Event event : events) {
+      bytes += event.getSerializedSize();
+    }
+    postponed = bytes;
+    if (!isReady()) {
+      return false;
+    }
+    postponed = 0;
+    watch.hadEvents = true;
+    write(watch, revision, events);
+    if (!caller.isReady()) {
+      context.memory().countUnread(origin, bytes);
+      unread.addAndGet(bytes);
+      if (caller.isReady()) {
+        forgetUnread(); // its handler may have run just before
+      }
+    }
+    return true;
+  }
+
+  private void forgetUnread() {
+    long bytes = unread.getAndSet(0);
+    if (bytes > 0) {
+      context.memory().countUnread(origin, -bytes);
+    }
+  }
+
+  private void write(EtcdWatch watch, long revision, List<Event> events) {
+    if (!watch.inFragments) {
+      caller.onNext(response(watch.id, revision).addAllEvents(events).build());
+      return;
+    }
+    List<Event> part = new ArrayList<>();
+    int bytes = 0;
+    for (Event event : events) {
+      if (!part.isEmpty() && bytes + event.getSerializedSize() > FRAGMENT_BYTES) {
+        caller.onNext(response(watch.id, revision).addAllEvents(part).setFragment(true).build());
+        part.clear();
+        bytes = 0;
+      }
+      part.add(event);
+      bytes += event.getSerializedSize();
+    }
+    caller.onNext(response(watch.id, revision).addAllEvents(part).build());
+  }
+
+  @Override
+  public void compacted(EtcdWatch watch, long oldest) {
+    watches.remove(watch.id);
+    hub.rememberCompacted(new WatchKey(number, watch.id));
+    caller.onNext(
+        response(watch.id, hub.revision())
+            .setCanceled(true)
+            .setCompactRevision(Math.max(1, oldest))
+            .build());
+    noteIfSpent();
+  }
+
+  @Override
+  public void reportProgress() {
+    if (progressWanted && !over && watches.values().stream().allMatch(hub::isSynced)) {
+      progressWanted = false;
+      caller.onNext(response(NO_WATCH, hub.revision()).build());
+    }
+  }
+
+  /// Tells the watches that want it how far they are, unless events have done so since last time.
+  void notifyProgress() {
+    for (EtcdWatch watch : watches.values()) {
+      if (watch.withProgress && !watch.hadEvents && hub.isSynced(watch) && caller.isReady()) {
+        caller.onNext(response(watch.id, hub.revision()).build());
+      }
+      watch.hadEvents = false;
+    }
+  }
+
+  /// Ends the watches that the client may no longer have.
+  void checkRights() {
+    for (EtcdWatch watch : List.copyOf(watches.values())) {
+      if (!denial.apply(watch.keys).isEmpty()) {
+        watches.remove(watch.id);
+        hub.remove(watch);
+        caller.onNext(
+            response(watch.id, hub.revision())
+                .setCanceled(true)
+                .setCancelReason(EtcdErrors.PERMISSION_DENIED)
+                .build());
+        noteIfSpent();
+      }
+    }
+  }
+
+  private void noteIfSpent() {
+    if (halfClosed && watches.isEmpty()) {
+      place.spend(() -> hub.run(this::complete));
+    }
+  }
+
+  private void complete() {
+    if (!over) {
+      close();
+      caller.onCompleted();
+    }
+  }
+
+  /// The call is over. Any thread; the client may open the next stream before the hub's task runs.
+  private void ended() {
+    place.release();
+    hub.run(this::close);
+  }
+
+  private void close() {
+    if (!over) {
+      over = true;
+      watches.values().forEach(hub::remove);
+      watches.clear();
+      forgetUnread();
+      whenClosed.accept(this);
+    }
+  }
+
+  @Override
+  public void onError(Throwable gone) {
+    ended();
+  }
+
+  /// As in etcd, watches go on until the call is cancelled.
+  @Override
+  public void onCompleted() {
+    hub.run(
+        () -> {
+          halfClosed = true;
+          noteIfSpent();
+        });
+  }
+}

@@ -1,0 +1,144 @@
+package dengine.etcd.watch;
+
+import dengine.api.KeyRange;
+import dengine.embedded.EmbeddedClient;
+import dengine.etcd.auth.SignInRefusal;
+import dengine.etcd.call.EtcdContext;
+import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.watch.WatchStreamLimit.Place;
+import dengine.grpc.auth.AuditLog;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.proto.etcd.WatchGrpc;
+import dengine.proto.etcd.WatchRequest;
+import dengine.proto.etcd.WatchResponse;
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.net.SocketAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/// Watches of etcd's clients.
+public final class WatchService extends WatchGrpc.WatchImplBase {
+
+  /// What the caller hears if it is no user.
+  private static final Context.Key<SignInRefusal> REFUSAL =
+      Context.keyWithDefault("refusal", SignInRefusal.NO_TOKEN);
+
+  private final EtcdContext context;
+  private final WatchHub hub;
+  private final Supplier<AccessRules> rules;
+  private final WatchStreamLimit limit;
+  private final Set<EtcdWatchStream> streams = ConcurrentHashMap.newKeySet();
+
+  /// @param engine knows who may read what
+  /// @param maxCallsPerConnection as the transport was configured
+  public WatchService(EtcdContext context, EmbeddedClient engine, int maxCallsPerConnection) {
+    this.context = context;
+    this.rules = engine::rules;
+    this.hub = new WatchHub(context.store(), context.node()::execute);
+    this.limit = new WatchStreamLimit(maxCallsPerConnection);
+  }
+
+  /// The service, which tells callers with an invalid token from those without one.
+  public BindableService withRefusals() {
+    ServerInterceptor refusals =
+        new ServerInterceptor() {
+          @Override
+          public <Q, R> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            Context known = Context.current().withValue(REFUSAL, SignInRefusal.of(headers));
+            return Contexts.interceptCall(known, call, headers, next);
+          }
+        };
+    return () -> ServerInterceptors.intercept(this, refusals);
+  }
+
+  @Override
+  public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> caller) {
+    if (!(caller instanceof ServerCallStreamObserver<WatchResponse> call)) {
+      throw new IllegalArgumentException("not a server's call: " + caller);
+    }
+    Caller who = CallerInterceptor.ofThisCall();
+    SignInRefusal refusal = REFUSAL.get();
+    SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
+    Place place = limit.take(origin).orElse(null);
+    if (place == null) {
+      RefusedWatchStream none = new RefusedWatchStream(call, refusal, () -> true);
+      none.fail(limit.refusal());
+      return none;
+    }
+    if (isStranger(who, rules.get())) {
+      AuditLog.refused(
+          "",
+          RemoteAddressInterceptor.host(origin),
+          WatchGrpc.getWatchMethod().getFullMethodName());
+      return refuse(call, refusal, place);
+    }
+    EtcdWatchStream stream =
+        new EtcdWatchStream(
+            context, hub, call, keys -> denial(who, refusal, keys), place, streams::remove);
+    streams.add(stream);
+    return context.history().after(stream, call);
+  }
+
+  private static boolean isStranger(Caller who, AccessRules now) {
+    return now.isEnabled() && !now.knows(who);
+  }
+
+  private RefusedWatchStream refuse(
+      ServerCallStreamObserver<WatchResponse> call, SignInRefusal refusal, Place place) {
+    RefusedWatchStream stream =
+        new RefusedWatchStream(call, refusal, () -> rules.get().isEnabled());
+    call.setOnCancelHandler(place::release);
+    call.setOnCloseHandler(place::release);
+    place.spend(stream::end);
+    return stream;
+  }
+
+  /// Why a caller may not watch these keys, as of now; empty if it may.
+  private String denial(Caller who, SignInRefusal refusal, KeyRange keys) {
+    AccessRules now = rules.get();
+    if (now.mayReadAll(who, keys)) {
+      return "";
+    }
+    return isStranger(who, now)
+        ? refusal.cancelReason()
+        : "rpc error: code = PermissionDenied desc = " + EtcdErrors.PERMISSION_DENIED;
+  }
+
+  /// Rights have changed.
+  public void checkRights() {
+    hub.run(() -> streams.forEach(EtcdWatchStream::checkRights));
+  }
+
+  /// Prepares the other nodes for these watches.
+  public void spreadHistory() {
+    if (!streams.isEmpty()) {
+      context.history().spread();
+    }
+  }
+
+  /// Tells clients that ask for it that their watches are alive.
+  public void notifyProgress() {
+    if (!streams.isEmpty()) {
+      hub.run(() -> streams.forEach(EtcdWatchStream::notifyProgress));
+    }
+  }
+
+  /// For watches that wait for memory which other calls have held.
+  public void tryAgain() {
+    hub.wakeForChanges();
+  }
+}

@@ -1,0 +1,181 @@
+package dengine.etcd.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Bytes;
+import dengine.embedded.EmbeddedEngine;
+import dengine.etcd.EtcdServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What programs without gRPC, such as Patroni, rely on.
+@Timeout(60)
+final class JsonGatewayTest {
+
+  @TempDir Path directory;
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private EmbeddedEngine engine;
+  private EtcdServer server;
+
+  @BeforeEach
+  void start() {
+    engine = EmbeddedEngine.start(directory);
+    server = EtcdServer.start(engine, "127.0.0.1:0");
+    var _ = engine.waitReady(Duration.ofSeconds(20));
+  }
+
+  @AfterEach
+  void stop() {
+    http.close();
+    server.close();
+    engine.close();
+  }
+
+  private HttpRequest.Builder to(String path) {
+    return HttpRequest.newBuilder(URI.create("http://" + server.address() + path));
+  }
+
+  private HttpResponse<String> post(String path, String body)
+      throws IOException, InterruptedException {
+    return http.send(to(path).POST(BodyPublishers.ofString(body)).build(), BodyHandlers.ofString());
+  }
+
+  @Test
+  void requestsAndResponsesAreJson() throws Exception {
+    assertThat(post("/v3/kv/put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}").statusCode())
+        .isEqualTo(200);
+    String found = post("/v3/kv/range", "{\"key\":\"Zm9v\"}").body();
+    assertThat(found)
+        .contains("\"kvs\":[{\"key\":\"Zm9v\"", "\"version\":\"1\"", "\"value\":\"YmFy\"");
+    assertThat(http.send(to("/version").build(), BodyHandlers.ofString()).body())
+        .contains("\"etcdserver\":\"3.");
+  }
+
+  @Test
+  void whatIsWrongIsSaid() throws Exception {
+    HttpResponse<String> noKey = post("/v3/kv/range", "{}");
+    assertThat(noKey.statusCode()).isEqualTo(400);
+    assertThat(noKey.body())
+        .contains("\"error\":\"etcdserver: key is not provided\"", "\"code\":3");
+    assertThat(post("/v3/kv/range", "{\"key\":").statusCode()).isEqualTo(400);
+    assertThat(post("/v3/nothing", "{}").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void requestsSentTogetherAreAnsweredInTheirOrder() throws Exception {
+    int number = 20;
+    StringBuilder requests = new StringBuilder();
+    for (int i = 0; i < number; i++) {
+      String body = "{\"key\":\"Zm9v\",\"value\":\"YmFy\",\"prev_kv\":true}";
+      requests
+          .append("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: ")
+          .append(body.length())
+          .append(i == number - 1 ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n")
+          .append(body);
+    }
+    URI target = URI.create("http://" + server.address());
+    try (Socket socket = new Socket(target.getHost(), target.getPort())) {
+      socket.getOutputStream().write(requests.toString().getBytes(StandardCharsets.US_ASCII));
+      String answers =
+          new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+
+      // Each has the version that the one before it wrote.
+      List<String> versions =
+          Pattern.compile("\"version\":\"([0-9]+)\"")
+              .matcher(answers)
+              .results()
+              .map(found -> found.group(1))
+              .toList();
+      assertThat(versions)
+          .isEqualTo(IntStream.range(1, number).mapToObj(Integer::toString).toList());
+    }
+  }
+
+  @Test
+  void watchesAreStreamsOfLines() throws Exception {
+    HttpResponse<InputStream> watch =
+        http.send(
+            to("/v3/watch")
+                .POST(BodyPublishers.ofString("{\"create_request\":{\"key\":\"Zm9v\"}}"))
+                .build(),
+            BodyHandlers.ofInputStream());
+    try (Scanner lines = new Scanner(watch.body(), StandardCharsets.UTF_8)) {
+      assertThat(lines.nextLine()).contains("\"created\":true");
+      assertThat(post("/v3/kv/put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}").statusCode())
+          .isEqualTo(200);
+      assertThat(lines.nextLine())
+          .contains("{\"result\":", "\"events\":[{\"kv\":{\"key\":\"Zm9v\"");
+    }
+  }
+
+  @Test
+  void everyRequestOfAStreamIsAnswered() throws Exception {
+    assertThat(post("/v3/lease/keepalive", "{\"ID\":1}\n{\"ID\":2}\n").body().lines()).hasSize(2);
+  }
+
+  @Test
+  void aRequestOfCountlessValuesIsNotParsed() throws Exception {
+    assertThat(post("/v3/kv/txn", "{\"other\":[" + "{},".repeat(50_000) + "{}]}").body())
+        .contains("request is too large");
+  }
+
+  @Test
+  void aPageOfAnotherSiteCannotWrite() throws Exception {
+    HttpRequest put =
+        to("/v3/kv/put")
+            .header("Sec-Fetch-Site", "cross-site")
+            .POST(BodyPublishers.ofString("{\"key\":\"Zm9v\"}"))
+            .build();
+
+    assertThat(http.send(put, BodyHandlers.ofString()).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void aWatchThatIsFarBehindMissesNothing() throws Exception {
+    assertThat(post("/v3/kv/put", "{\"key\":\"Zm9v\"}").statusCode()).isEqualTo(200);
+    long from = engine.client().put("foo", "second");
+    Bytes value = Bytes.of("v".repeat(40_000));
+    IntStream.range(0, 200)
+        .mapToObj(_ -> engine.client().async().put(Bytes.of("foo"), value))
+        .toList()
+        .forEach(CompletableFuture::join);
+    String create = "{\"create_request\":{\"key\":\"Zm9v\",\"start_revision\":" + from + "}}";
+
+    HttpResponse<Stream<String>> watch =
+        http.send(
+            to("/v3/watch").POST(BodyPublishers.ofString(create)).build(), BodyHandlers.ofLines());
+
+    Pattern version = Pattern.compile("\"version\":\"([0-9]+)\"");
+    try (Stream<String> lines = watch.body()) {
+      assertThat(
+              lines
+                  .flatMap(line -> version.matcher(line).results())
+                  .map(found -> Integer.valueOf(found.group(1)))
+                  .takeWhile(seen -> seen < 202))
+          .isEqualTo(IntStream.range(2, 202).boxed().toList());
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dengine.etcd.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.LeaseStatus;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.RateLimitedException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+final class LeaseRenewalsTest {
+
+  private final BlockingQueue<CompletableFuture<List<LeaseStatus>>> attempts =
+      new LinkedBlockingQueue<>();
+  private final AtomicLong now = new AtomicLong();
+  private final LeaseRenewals renewals =
+      new LeaseRenewals(
+          _ -> {
+            CompletableFuture<List<LeaseStatus>> attempt = new CompletableFuture<>();
+            attempts.add(attempt);
+            return attempt;
+          },
+          now::get);
+
+  @Test
+  void aRenewalIsSentAgainUntilItsDeadline() throws Exception {
+    CompletableFuture<Long> renewal = renewals.renew(1);
+    attempts.take().completeExceptionally(new OutcomeUnknownException("first"));
+    var second = attempts.take();
+
+    now.set(Duration.ofSeconds(7).toNanos());
+    second.completeExceptionally(new OutcomeUnknownException("second"));
+
+    assertThatThrownBy(renewal::get).hasCauseInstanceOf(OutcomeUnknownException.class);
+  }
+
+  @Test
+  void aSlowAttemptCountsAfterTheNextHasBegun() throws Exception {
+    CompletableFuture<Long> renewal = renewals.renew(1);
+    var slow = attempts.take();
+    var _ = attempts.take();
+
+    Duration minute = Duration.ofMinutes(1);
+    slow.complete(List.of(new LeaseStatus(1, minute, minute, List.of())));
+
+    assertThat(renewal.get()).isEqualTo(60);
+  }
+
+  @Test
+  void anOverloadedNodeIsNotAskedAgain() throws Exception {
+    CompletableFuture<Long> renewal = renewals.renew(1);
+
+    attempts.take().completeExceptionally(new RateLimitedException("full", Duration.ZERO));
+
+    assertThat(renewal).isCompletedExceptionally();
+  }
+}

@@ -1,0 +1,325 @@
+package dengine.etcd.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dengine.api.Auth;
+import dengine.api.KeyRange;
+import dengine.api.Permission;
+import dengine.api.Permission.Access;
+import dengine.api.Role;
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
+import dengine.etcd.EtcdServices;
+import dengine.etcd.auth.SlidingTokens;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.TransportOptions;
+import dengine.kv.VersionHistory;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.access.Token;
+import dengine.kv.watch.WatchLimits;
+import dengine.proto.etcd.KVGrpc;
+import dengine.proto.etcd.PutRequest;
+import dengine.proto.etcd.RangeRequest;
+import dengine.proto.etcd.RangeResponse;
+import dengine.proto.etcd.ResponseHeader;
+import dengine.proto.etcd.WatchCancelRequest;
+import dengine.proto.etcd.WatchCreateRequest;
+import dengine.proto.etcd.WatchGrpc;
+import dengine.proto.etcd.WatchProgressRequest;
+import dengine.proto.etcd.WatchRequest;
+import dengine.proto.etcd.WatchResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Who gets a stream of watches, and what keeps a watch going. A connection has room for 8 calls.
+@Timeout(60)
+final class WatchStreamsTest {
+
+  private static final int CALLS = 8;
+  private static final int STREAMS = 6;
+  private static final String NO_USER =
+      "rpc error: code = InvalidArgument desc = etcdserver: user name is empty";
+
+  @TempDir Path directory;
+
+  private EmbeddedEngine engine;
+  private GrpcTransport port;
+  private EtcdServices services;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void start() throws IOException {
+    engine =
+        EmbeddedEngine.start(
+            EngineConfig.of(directory)
+                .withHistory(VersionHistory.Bounds.DEFAULT)
+                .withWatch(WatchLimits.DEFAULT.withProgressInterval(Duration.ofMillis(100))));
+    Duration time = Duration.ofSeconds(1);
+    port =
+        GrpcTransport.listen(
+            new TransportOptions(
+                "127.0.0.1:0", 1, 1, 1 << 20, 4 << 20, CALLS, time, time, time, time));
+    services = EtcdServices.on(port, engine, ServiceOptions.DEFAULT);
+    channel = NettyChannelBuilder.forTarget(port.address()).usePlaintext().build();
+    var _ = engine.waitReady(Duration.ofSeconds(20));
+  }
+
+  @AfterEach
+  void stop() {
+    channel.shutdownNow();
+    services.close();
+    port.close();
+    engine.close();
+  }
+
+  private record Stream(BlockingClientCall<WatchRequest, WatchResponse> call) {
+
+    void send(WatchRequest.Builder request) throws Exception {
+      var _ = call.write(request.build(), 10, TimeUnit.SECONDS);
+    }
+
+    WatchResponse create(WatchCreateRequest.Builder request) throws Exception {
+      send(WatchRequest.newBuilder().setCreateRequest(request));
+      return next();
+    }
+
+    void askForProgress() throws Exception {
+      send(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.newBuilder()));
+    }
+
+    /// Null if the stream has ended well.
+    WatchResponse next() throws Exception {
+      return call.read(10, TimeUnit.SECONDS);
+    }
+  }
+
+  private Stream open() {
+    return new Stream(WatchGrpc.newBlockingV2Stub(channel).watch());
+  }
+
+  private Stream open(String token) {
+    Metadata headers = new Metadata();
+    headers.put(SlidingTokens.TOKEN, token);
+    return new Stream(
+        WatchGrpc.newBlockingV2Stub(channel)
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+            .watch());
+  }
+
+  private static WatchCreateRequest.Builder of(String key) {
+    return WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+  }
+
+  private void requireUsers() {
+    Auth auth = engine.admin().auth();
+    auth.addUser("root", Optional.empty());
+    auth.grant("root", Role.ADMIN);
+    auth.enable();
+  }
+
+  private static WatchResponse refusal(String reason) {
+    return WatchResponse.newBuilder()
+        .setHeader(ResponseHeader.getDefaultInstance())
+        .setWatchId(-1)
+        .setCreated(true)
+        .setCanceled(true)
+        .setCancelReason(reason)
+        .build();
+  }
+
+  /// Its pages are read past the rules, so all depends on the check at its beginning.
+  @Test
+  void aStreamOfARangeTakesTheRightToAllOfIt() {
+    engine.client().put("b", "secret");
+    Auth auth = engine.admin().auth();
+    auth.addUser("ada", Optional.empty());
+    auth.putRole(new Role("some", List.of(new Permission(Access.READ, KeyRange.of("a", "c")))));
+    auth.grant("ada", "some");
+    requireUsers();
+    AccessRules rules = engine.client().rules();
+    Caller ada = new Caller("ada", rules.account("ada").orElseThrow().generation());
+    String token = Token.issue(ada, rules, Instant.now());
+
+    assertThat(firstPageUpTo("c", token).getKvsCount()).isEqualTo(1);
+    assertThatThrownBy(() -> firstPageUpTo("d", token)).hasMessageContaining("permission denied");
+    assertThatThrownBy(() -> firstPageUpTo("c", "old.1")).hasMessageContaining("invalid auth");
+  }
+
+  private RangeResponse firstPageUpTo(String end, String token) {
+    Metadata headers = new Metadata();
+    headers.put(SlidingTokens.TOKEN, token);
+    return KVGrpc.newBlockingStub(channel)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .rangeStream(
+            RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("a"))
+                .setRangeEnd(ByteString.copyFromUtf8(end))
+                .build())
+        .next()
+        .getRangeResponse();
+  }
+
+  @Test
+  void aStrangerHearsWhyEachWatchIsRefusedAndNothingElse() throws Exception {
+    requireUsers();
+    Stream expired = open("old.1");
+    WatchResponse invalid =
+        refusal("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
+
+    assertThat(expired.create(of("a"))).isEqualTo(invalid);
+    engine.client().put("a", "secret");
+    expired.askForProgress();
+
+    assertThat(expired.create(of("a").setStartRevision(1))).isEqualTo(invalid);
+    assertThat(open().create(of("a"))).isEqualTo(refusal(NO_USER));
+  }
+
+  @Test
+  void aStrangerWhoKeepsAskingLosesTheStream() throws Exception {
+    requireUsers();
+    Stream stranger = open();
+
+    for (int i = 0; i < 16; i++) {
+      assertThat(stranger.create(of("a")).getCanceled()).isTrue();
+    }
+
+    assertThatThrownBy(() -> stranger.create(of("a")))
+        .hasMessage("INVALID_ARGUMENT: etcdserver: user name is empty");
+  }
+
+  @Test
+  void aStreamFollowsWhetherUsersHaveToSignIn() throws Exception {
+    Stream early = open();
+    assertThat(early.create(of("a")).getCanceled()).isFalse();
+    requireUsers();
+    assertThat(early.next().getCanceled()).isTrue();
+
+    assertThat(early.create(of("a")).getCancelReason()).isEqualTo(NO_USER);
+    Stream late = open();
+    assertThat(late.create(of("a"))).isEqualTo(refusal(NO_USER));
+    engine.admin().auth().disable();
+
+    assertThatThrownBy(() -> late.create(of("a"))).hasMessageStartingWith("UNAVAILABLE");
+  }
+
+  @Test
+  void watchesLeaveAConnectionRoomForOtherCalls() throws Exception {
+    Stream first = open();
+    first.create(of("a"));
+    first.call.halfClose();
+    for (int i = 1; i < STREAMS; i++) {
+      assertThat(open().create(of("a")).getCreated()).isTrue();
+    }
+
+    assertThatThrownBy(() -> open().create(of("a")))
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "permitted: 6", "another connection");
+
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+    var _ = KVGrpc.newBlockingStub(channel).put(put);
+    assertThat(first.next().getEventsCount()).isEqualTo(1);
+  }
+
+  @Test
+  void aCancelledStreamGivesItsPlaceBack() throws Exception {
+    for (int i = 0; i < 2 * CALLS; i++) {
+      Stream stream = open();
+      assertThat(stream.create(of("a")).getCreated()).isTrue();
+      stream.call.cancel("done", null);
+    }
+  }
+
+  /// jetcd leaves one behind with each watch that is refused.
+  @Test
+  void streamsThatCanHaveNoWatchMakeRoomForNewOnes() throws Exception {
+    Stream abandoned = open();
+    assertThat(abandoned.create(of("a").setStartRevision(-1)).getCanceled()).isTrue();
+    abandoned.call.halfClose();
+    requireUsers();
+
+    for (int i = 0; i < 2 * CALLS; i++) {
+      assertThat(open().create(of("a"))).isEqualTo(refusal(NO_USER));
+    }
+
+    assertThat(abandoned.next()).isNull();
+  }
+
+  @Test
+  void aCompactedWatchIsCancelledLikeAnyOther() throws Exception {
+    long first = engine.client().put("a", "1");
+    engine.client().put("b", "1");
+    var _ = engine.client().async().compact(engine.client().put("b", "2")).join();
+    Stream stream = open();
+    long id = stream.create(of("a").setStartRevision(first + 1)).getWatchId();
+    assertThat(stream.next().getCompactRevision()).isPositive();
+
+    var cancel = WatchCancelRequest.newBuilder().setWatchId(id);
+    stream.send(WatchRequest.newBuilder().setCancelRequest(cancel));
+    stream.send(WatchRequest.newBuilder().setCancelRequest(cancel));
+    stream.askForProgress();
+
+    assertThat(stream.next())
+        .returns(id, WatchResponse::getWatchId)
+        .returns(true, WatchResponse::getCanceled)
+        .returns(0L, WatchResponse::getCompactRevision);
+    assertThat(stream.next().getWatchId()).as("one answer only").isEqualTo(-1);
+  }
+
+  @Test
+  void progressIsNotifiedAsOftenAsConfigured() throws Exception {
+    long revision = engine.client().put("other", "1");
+    Stream stream = open();
+
+    long id = stream.create(of("a").setProgressNotify(true)).getWatchId();
+
+    WatchResponse progress = stream.next();
+    assertThat(progress.getWatchId()).isEqualTo(id);
+    assertThat(progress.getHeader().getRevision()).isGreaterThanOrEqualTo(revision);
+  }
+
+  @Test
+  void aKeyThatHasNotChangedIsWatchedFromBeforeTheHistory() throws Exception {
+    long changed = engine.client().put("changed", "1");
+    long deleted = engine.client().put("quiet/deleted", "1");
+    long quiet = engine.client().put("quiet", "1");
+    engine.client().put("changed", "2");
+    engine.client().delete("quiet/deleted");
+    var _ = engine.admin().createSnapshot();
+    stop();
+    start();
+    Stream stream = open();
+
+    long id = stream.create(of("quiet").setStartRevision(quiet + 1)).getWatchId();
+    engine.client().put("quiet", "2");
+
+    assertThat(stream.next())
+        .returns(id, WatchResponse::getWatchId)
+        .returns(1, WatchResponse::getEventsCount);
+    for (WatchCreateRequest.Builder withGap :
+        List.of(
+            of("quiet").setStartRevision(quiet),
+            of("changed").setStartRevision(changed + 1),
+            of("quiet/deleted").setStartRevision(deleted + 1))) {
+      stream.create(withGap);
+      assertThat(stream.next().getCompactRevision()).as("%s", withGap).isPositive();
+    }
+  }
+}

@@ -1,0 +1,74 @@
+package dengine.grpc.admin;
+
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.auth.PasswordAuthenticator;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.access.CallerAware;
+import dengine.kv.access.Token;
+import dengine.proto.v1.AuthGrpc.AuthImplBase;
+import dengine.proto.v1.ChangeUsersRequest;
+import dengine.proto.v1.ChangeUsersResponse;
+import dengine.proto.v1.ListUsersRequest;
+import dengine.proto.v1.ListUsersResponse;
+import dengine.proto.v1.SignInRequest;
+import dengine.proto.v1.SignInResponse;
+import io.grpc.stub.StreamObserver;
+import java.time.Instant;
+
+/// The service `dengine.v1.Auth`: signs users in, and lets administrators change them.
+public final class AuthService extends AuthImplBase {
+
+  private final AdminCalls calls;
+  private final CallerAware engine;
+  private final PasswordAuthenticator signIns;
+
+  /// @param signIns those of the node, however users reach it
+  public AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns) {
+    this.calls = calls;
+    this.engine = engine;
+    this.signIns = signIns;
+  }
+
+  @Override
+  public void signIn(SignInRequest request, StreamObserver<SignInResponse> caller) {
+    String origin = RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall());
+    calls.read(
+        caller,
+        _ -> signIn(request, origin),
+        token ->
+            SignInResponse.newBuilder()
+                .setToken(token)
+                .setValidMs(Token.VALIDITY.toMillis())
+                .build());
+  }
+
+  private String signIn(SignInRequest request, String origin) {
+    AccessRules rules = engine.rules();
+    if (!rules.isEnabled()) {
+      return "";
+    }
+    Caller who =
+        signIns.signIn(request.getUser(), request.getPassword().toCharArray(), origin, rules);
+    return Token.issue(who, rules, Instant.now());
+  }
+
+  @Override
+  public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
+    calls.read(caller, _ -> engine.authAs(who), AuthMessages::list);
+  }
+
+  @Override
+  public void changeUsers(ChangeUsersRequest request, StreamObserver<ChangeUsersResponse> caller) {
+    Caller who = CallerInterceptor.ofThisCall();
+    calls.change(
+        caller,
+        _ -> {
+          AuthMessages.change(engine.authAs(who), request);
+          return ChangeUsersResponse.getDefaultInstance();
+        },
+        done -> done);
+  }
+}

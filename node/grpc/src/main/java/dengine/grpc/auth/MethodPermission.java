@@ -1,0 +1,104 @@
+package dengine.grpc.auth;
+
+import dengine.api.Role;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.proto.client.RaftClientServiceGrpc;
+import dengine.proto.cluster.ClusterManagementServiceGrpc;
+import dengine.proto.v1.AdminGrpc;
+import dengine.proto.v1.AuthGrpc;
+import dengine.proto.v1.LifecycleGrpc;
+import dengine.proto.v1.SessionGrpc;
+import dengine.proto.v1.WatchesGrpc;
+import io.grpc.MethodDescriptor;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Who may call a method while users have to sign in. What a user may do with keys is decided where
+/// they are read and written.
+///
+/// @param level the least that a user needs
+/// @param peers whether nodes of the cluster may call it as well, who are no users
+public record MethodPermission(Level level, boolean peers) {
+
+  /// What a caller has to be.
+  public enum Level {
+    ANYBODY,
+    USER,
+    ADMINISTRATOR
+  }
+
+  private static final Map<String, MethodPermission> ALL = new ConcurrentHashMap<>();
+
+  static {
+    put(Level.ANYBODY, false, AuthGrpc.getSignInMethod());
+    put(
+        Level.USER,
+        false,
+        SessionGrpc.getOpenMethod(),
+        WatchesGrpc.getWatchMethod(),
+        LifecycleGrpc.getWatchStateMethod(),
+        AdminGrpc.getListMembersMethod(),
+        AdminGrpc.getWatchMembersMethod(),
+        RaftClientServiceGrpc.getHandleClientWriteMethod(),
+        RaftClientServiceGrpc.getHandleClientReadMethod(),
+        RaftClientServiceGrpc.getHandleClientScanMethod(),
+        RaftClientServiceGrpc.getWatchMethod(),
+        RaftClientServiceGrpc.getWatchMembershipMethod());
+    // A node that joins asks for these.
+    put(
+        Level.USER,
+        true,
+        AdminGrpc.getStatusMethod(),
+        ClusterManagementServiceGrpc.getGetClusterMetadataMethod(),
+        ClusterManagementServiceGrpc.getDiscoverLeaderMethod());
+    put(Level.ADMINISTRATOR, true, ClusterManagementServiceGrpc.getJoinClusterMethod());
+    put(
+        Level.ADMINISTRATOR,
+        false,
+        ClusterManagementServiceGrpc.getUpdateClusterConfMethod(),
+        AdminGrpc.getChangeMembersMethod(),
+        AdminGrpc.getTransferLeadershipMethod(),
+        AdminGrpc.getDrainMethod(),
+        AdminGrpc.getCreateSnapshotMethod(),
+        AdminGrpc.getSaveSnapshotMethod(),
+        AuthGrpc.getListUsersMethod(),
+        AuthGrpc.getChangeUsersMethod());
+  }
+
+  private static void put(Level level, boolean peers, MethodDescriptor<?, ?>... methods) {
+    for (MethodDescriptor<?, ?> method : methods) {
+      ALL.put(method.getFullMethodName(), new MethodPermission(level, peers));
+    }
+  }
+
+  /// Adds the methods of another protocol.
+  public static void add(Level level, MethodDescriptor<?, ?>... methods) {
+    put(level, false, methods);
+  }
+
+  /// The right of a method; empty for one that nobody has thought of, which a test finds.
+  public static Optional<MethodPermission> of(String fullMethodName) {
+    return Optional.ofNullable(ALL.get(fullMethodName));
+  }
+
+  /// What its callers want, for the message to those who may not.
+  String purpose() {
+    return isForAdministrators()
+        ? "administer the cluster: that takes the role " + Role.ADMIN
+        : "use the cluster";
+  }
+
+  boolean isForAdministrators() {
+    return level == Level.ADMINISTRATOR;
+  }
+
+  boolean permits(AccessRules rules, Caller caller) {
+    return switch (level) {
+      case ANYBODY -> true;
+      case USER -> rules.knows(caller);
+      case ADMINISTRATOR -> rules.isAdministrator(caller);
+    };
+  }
+}

@@ -1,0 +1,170 @@
+package dengine.grpc.call;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.util.internal.PlatformDependent;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// The memory that a server spends on requests of clients: on what is arriving, on what is
+/// being processed, and on answers that wait to be read. Beyond a part of the whole, it counts as
+/// scarce: then sessions start no further commands, and the server reads large requests one
+/// after the other.
+///
+/// Any thread.
+public final class RequestMemory {
+
+  /// A request that is being processed exists about four times: as received, as parsed, as written
+  /// to the log, and as sent to peers.
+  private static final int PART_OF_HEAP = 20;
+
+  private static final int PART_OF_BUFFERS = 4;
+
+  private static final int SLOWEST_BYTES = 8 << 20;
+  private static final int LITTLE_OWN = 16 << 10;
+  private static final int LITTLE_MORE = 64 << 10;
+
+  /// Counting the buffers takes microseconds, so an answer is used for a while.
+  private static final long VALID_NANOS = 1_000_000;
+
+  private final AtomicLong held = new AtomicLong();
+  private final AtomicLong processed = new AtomicLong();
+  private final Map<@Nullable SocketAddress, Unread> unread = new HashMap<>();
+  private final AtomicBoolean shortage = new AtomicBoolean();
+  private final Semaphore spareWrites = new Semaphore(2);
+  private final long mostHeld;
+  private final long mostBuffered;
+  private volatile long countedAt = System.nanoTime() - VALID_NANOS;
+  private volatile long buffered;
+
+  public RequestMemory() {
+    this(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
+  }
+
+  /// @param heap size of the heap in bytes
+  /// @param buffers most bytes that network buffers may take
+  public RequestMemory(long heap, long buffers) {
+    this.mostHeld = heap / PART_OF_HEAP;
+    this.mostBuffered = buffers / PART_OF_BUFFERS;
+  }
+
+  /// Counts bytes of requests and answers; negative ones when they are done.
+  public void hold(long bytes) {
+    held.addAndGet(bytes);
+  }
+
+  /// The bytes that all clients share.
+  public long limit() {
+    return mostHeld;
+  }
+
+  /// Bytes of requests and answers under way.
+  public long held() {
+    return held.get();
+  }
+
+  /// Counts bytes of what is being processed or waits to be read; negative ones when it is done.
+  /// What waits to be processed is not among them: it would keep itself from ever being started.
+  public void process(long bytes) {
+    processed.addAndGet(bytes);
+  }
+
+  /// Whether a client that already has this much processed may start more. The less is left, the
+  /// less each may have. A client that asks for little at a time is always served: those that do
+  /// not read their answers must not keep it from the others.
+  public boolean hasRoomBeside(long own, long more) {
+    boolean room = own < mostHeld - processed.get() || (own < LITTLE_OWN && more <= LITTLE_MORE);
+    if (!room && own < LITTLE_OWN) {
+      shortage.set(true);
+    }
+    return room;
+  }
+
+  /// Takes one of a few places for writes that found no room: answers can keep the memory for long,
+  /// while a write ends by itself. [#spareWriteEnded] gives it back.
+  public boolean takeSpareWrite() {
+    return spareWrites.tryAcquire();
+  }
+
+  /// Gives back what [#takeSpareWrite] took.
+  public void spareWriteEnded() {
+    spareWrites.release();
+  }
+
+  /// Whether nothing more may arrive until some of what waits here has started.
+  public boolean isFull() {
+    return held.get() - processed.get() > mostHeld;
+  }
+
+  /// Whether a client that had nothing yet has found no room since this was last asked.
+  public boolean takeShortage() {
+    return shortage.getAndSet(false);
+  }
+
+  /// Whether results are so far beyond what was expected of them that no large one may be kept.
+  public boolean isOverdrawn() {
+    return processed.get() > 2 * mostHeld;
+  }
+
+  /// Counts answers of a connection, which are held and processed too, until its client has read
+  /// them; negative bytes then.
+  public void countUnread(@Nullable SocketAddress connection, long bytes) {
+    hold(bytes);
+    process(bytes);
+    synchronized (unread) {
+      Unread before = unread.get(connection);
+      long sum = bytes + (before == null ? 0 : before.bytes);
+      if (sum == 0) {
+        unread.remove(connection);
+      } else {
+        long since = before == null || bytes < 0 ? System.nanoTime() : before.since;
+        unread.put(connection, new Unread(sum, since));
+      }
+    }
+  }
+
+  /// Bytes of answers that the client of this connection has not read yet.
+  public long unread(@Nullable SocketAddress connection) {
+    synchronized (unread) {
+      Unread answers = unread.get(connection);
+      return answers == null ? 0 : answers.bytes;
+    }
+  }
+
+  /// Whether answers wait for this connection, and its client has read none for too long.
+  ///
+  /// @param nanos what it gets for each [#SLOWEST_BYTES]
+  public boolean isOverdue(SocketAddress connection, long nanos) {
+    synchronized (unread) {
+      Unread answers = unread.get(connection);
+      return answers != null
+          && System.nanoTime() - answers.since > nanos * Math.ceilDiv(answers.bytes, SLOWEST_BYTES);
+    }
+  }
+
+  private record Unread(long bytes, long since) {}
+
+  /// Most bytes of requests that have begun to arrive.
+  public long mostArriving() {
+    return mostBuffered;
+  }
+
+  /// Whether half of all network buffers are in use, for whatever.
+  public boolean lacksBuffers(ByteBufAllocator allocator) {
+    return buffered(allocator) / 2 > mostBuffered;
+  }
+
+  private long buffered(ByteBufAllocator allocator) {
+    long now = System.nanoTime();
+    if (now - countedAt >= VALID_NANOS && allocator instanceof PooledByteBufAllocator pooled) {
+      countedAt = now;
+      buffered = pooled.pinnedDirectMemory() + pooled.pinnedHeapMemory();
+    }
+    return buffered;
+  }
+}

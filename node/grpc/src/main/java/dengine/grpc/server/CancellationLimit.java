@@ -1,0 +1,80 @@
+package dengine.grpc.server;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+
+/// Ends a connection that begins calls and cancels them before their answer, again and again: that
+/// gets around the limit of concurrent calls ("rapid reset", CVE-2023-44487).
+///
+/// gRPC's own limit counts calls that are canceled after their answer too, which is how etcd's
+/// clients end each single renewal of a lease. Owned by the connection's event loop.
+final class CancellationLimit extends Http2FrameListenerDecorator {
+
+  /// gRPC's limit per second, above the answers that any client gets. It alone sees the streams
+  /// that are refused beyond the concurrent calls; these cost less than a call, and begin no work.
+  static final int MOST_RESETS = 200_000;
+
+  private static final long SECOND = 1_000_000_000L;
+
+  private final long most;
+  private long secondBegan = System.nanoTime();
+  private long unanswered;
+
+  private CancellationLimit(GrpcHttp2ConnectionHandler grpc, int maxCalls) {
+    super(grpc.decoder().frameListener());
+    // All calls of a client may time out together.
+    this.most = 2L * maxCalls;
+  }
+
+  /// @param maxCalls most concurrent calls of the connection
+  static void install(GrpcHttp2ConnectionHandler grpc, int maxCalls) {
+    CancellationLimit limit = new CancellationLimit(grpc, maxCalls);
+    grpc.decoder().frameListener(limit);
+    grpc.connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              // Whoever reset it: a client can make the server do that, by a faulty frame.
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                if (!stream.isHeadersSent()) {
+                  limit.count();
+                }
+              }
+            });
+  }
+
+  private void count() {
+    long now = System.nanoTime();
+    if (now - secondBegan >= SECOND && unanswered <= most) {
+      secondBegan = now;
+      unanswered = 0;
+    }
+    unanswered++;
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext context,
+      int id,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean last)
+      throws Http2Exception {
+    if (unanswered > most) {
+      throw Http2Exception.connectionError(
+          Http2Error.ENHANCE_YOUR_CALM,
+          "more than %d calls in a second were canceled before their answer",
+          most);
+    }
+    super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
+  }
+}

@@ -1,0 +1,42 @@
+package dengine.grpc.server;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Bounds connections to a server. When there are many, hosts with few of them still get in: one
+/// client that opens connections and is silent must not shut the others out. Any thread.
+public final class ConnectionLimit {
+
+  /// A host may always have this many while there is room at all.
+  static final int FEW = 10;
+
+  private final int many;
+  private final AtomicInteger all = new AtomicInteger();
+  private final Map<String, Integer> byHost = new ConcurrentHashMap<>();
+
+  /// @param many connections for all; half as many again are for hosts that have few
+  public ConnectionLimit(int many) {
+    this.many = many;
+  }
+
+  /// Counts a new connection until it is given to [#end].
+  ///
+  /// @return whether it may go on
+  public boolean begin(String host) {
+    int present = all.incrementAndGet();
+    int ofHost = byHost.merge(host, 1, Integer::sum);
+    return present <= many || (present <= many + many / 2 && ofHost <= FEW);
+  }
+
+  /// The connection does not count any more. Must be called once for each.
+  public void end(String host) {
+    all.decrementAndGet();
+    byHost.computeIfPresent(host, (_, count) -> count == 1 ? null : count - 1);
+  }
+
+  /// Connections that count now.
+  public int count() {
+    return all.get();
+  }
+}

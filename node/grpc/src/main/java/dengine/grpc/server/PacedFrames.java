@@ -1,0 +1,171 @@
+package dengine.grpc.server;
+
+import io.grpc.Status;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+
+/// Finds where gRPC's messages begin and end in the frames of a [PacedConnection], and refuses the
+/// calls whose messages get no room. Owned by the connection's event loop.
+final class PacedFrames extends Http2FrameListenerDecorator {
+
+  /// The bytes before each message: whether it is compressed, and its length.
+  private static final int PREFIX_BYTES = 5;
+
+  /// What gRPC puts into the pings by which it finds dead connections.
+  private static final long KEEP_ALIVE_PING = 0xDEAD;
+
+  private final GrpcHttp2ConnectionHandler grpc;
+  private final PacedConnection connection;
+  private final int maxMessageBytes;
+
+  /// Of a stream: its [Position].
+  private final Http2Connection.PropertyKey key;
+
+  private PacedFrames(
+      GrpcHttp2ConnectionHandler grpc, PacedConnection connection, int maxMessageBytes) {
+    super(grpc.decoder().frameListener());
+    this.grpc = grpc;
+    this.connection = connection;
+    this.maxMessageBytes = maxMessageBytes;
+    this.key = grpc.connection().newKey();
+  }
+
+  static void install(
+      ChannelHandlerContext context, GrpcHttp2ConnectionHandler grpc, int maxMessageBytes) {
+    PacedConnection connection = context.pipeline().get(PacedConnection.class);
+    PacedFrames frames = new PacedFrames(grpc, connection, maxMessageBytes);
+    grpc.decoder().frameListener(frames);
+    grpc.connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                if (stream.getProperty(frames.key) instanceof Position position) {
+                  position.endMessage();
+                }
+              }
+            });
+    connection.onWaiting(() -> frames.answerPing(context));
+  }
+
+  /// The client's own answer waits behind its request.
+  private void answerPing(ChannelHandlerContext context) {
+    try {
+      onPingAckRead(context, KEEP_ALIVE_PING);
+    } catch (Http2Exception broken) {
+      connection.disconnect();
+    }
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean last)
+      throws Http2Exception {
+    Http2Stream stream = connection.isExempt() ? null : grpc.connection().stream(id);
+    if (stream != null) {
+      Position position = stream.getProperty(key);
+      if (position == null && isOneMessage(data)) {
+        connection.arrived(data.readableBytes());
+      } else {
+        if (position == null) {
+          position = new Position();
+          stream.setProperty(key, position);
+        }
+        if (!position.advance(data)) {
+          refuse(context, stream, connection.refusal(position.length));
+          return data.readableBytes() + padding;
+        }
+      }
+    }
+    return super.onDataRead(context, id, data, padding, last);
+  }
+
+  private static boolean isOneMessage(ByteBuf data) {
+    return data.readableBytes() >= PREFIX_BYTES
+        && data.getInt(data.readerIndex() + 1) == data.readableBytes() - PREFIX_BYTES;
+  }
+
+  private void refuse(ChannelHandlerContext context, Http2Stream stream, String why)
+      throws Http2Exception {
+    if (stream.state().localSideOpen()) {
+      Http2Headers trailers = new DefaultHttp2Headers();
+      if (!stream.isHeadersSent()) {
+        trailers.status("200").add("content-type", "application/grpc");
+      }
+      trailers
+          .addInt("grpc-status", Status.Code.RESOURCE_EXHAUSTED.value())
+          .add("grpc-message", why);
+      var _ =
+          grpc.encoder()
+              .writeHeaders(context, stream.id(), trailers, 0, true, context.newPromise());
+    }
+    // For gRPC, and whoever serves the call, it is as if the caller had given up.
+    super.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
+    var _ = grpc.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
+  }
+
+  /// Where a stream is within its messages. Frames may end anywhere, also within a prefix.
+  private final class Position {
+
+    private int prefixBytes;
+    private long length;
+    private long missing;
+
+    /// What the connection was told, and what it answered.
+    private long told;
+
+    private long claim;
+
+    /// Passes over a frame, and returns whether all messages that begin in it have room.
+    boolean advance(ByteBuf data) {
+      int at = data.readerIndex();
+      while (at < data.writerIndex()) {
+        if (missing > 0) {
+          int part = (int) Math.min(missing, data.writerIndex() - at);
+          at += part;
+          missing -= part;
+          if (missing == 0) {
+            endMessage();
+          }
+        } else {
+          length = (length << Byte.SIZE | data.getUnsignedByte(at++)) & 0xFFFF_FFFFL;
+          if (++prefixBytes == PREFIX_BYTES && !beginMessage(data.writerIndex() - at)) {
+            return false;
+          }
+        }
+      }
+      return true;
+    }
+
+    private boolean beginMessage(int present) {
+      prefixBytes = 0;
+      missing = length;
+      if (length <= present) {
+        connection.arrived(length);
+      } else if (length <= maxMessageBytes) { // gRPC refuses a longer one, and names that limit
+        long answer = connection.begin(length);
+        if (answer == PacedConnection.REFUSED) {
+          return false;
+        }
+        told = length;
+        claim = answer;
+      }
+      return true;
+    }
+
+    void endMessage() {
+      connection.end(told, claim);
+      told = 0;
+      claim = 0;
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package dengine.grpc.server;
+
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.tls.NodeCertificates;
+import dengine.tls.TlsDetector;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AsciiString;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Serves by TLS, and in the clear as well while the node permits that. Each connection gets
+/// the certificates that are current when it is made.
+final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator {
+
+  private static final int MOST_HANDSHAKES = 1000;
+
+  private static final System.Logger LOGGER = System.getLogger(PlainOrTls.class.getName());
+
+  private final NodeCertificates certificates;
+  /// gRPC ends each after its handshake timeout, so a client that never finishes counts for some
+  /// seconds.
+  private final ConnectionLimit handshakes = new ConnectionLimit(MOST_HANDSHAKES);
+
+  private final InternalProtocolNegotiator.ProtocolNegotiator inTheClear;
+
+  /// @param inTheClear gets the bytes of a connection, decrypted if it speaks TLS
+  PlainOrTls(
+      NodeCertificates certificates, InternalProtocolNegotiator.ProtocolNegotiator inTheClear) {
+    this.inTheClear = inTheClear;
+    this.certificates = certificates;
+  }
+
+  @Override
+  public AsciiString scheme() {
+    return AsciiString.of("https");
+  }
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    return new Detector(grpc);
+  }
+
+  @Override
+  public void close() {}
+
+  private final class Detector extends TlsDetector {
+
+    private final GrpcHttp2ConnectionHandler grpc;
+
+    /// Counted once, whether the handshake or the connection ends first.
+    private final AtomicBoolean counted = new AtomicBoolean(true);
+
+    private String host = "";
+
+    Detector(GrpcHttp2ConnectionHandler grpc) {
+      this.grpc = grpc;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      Channel channel = context.channel();
+      host = RemoteAddressInterceptor.host(channel.remoteAddress());
+      boolean permitted = handshakes.begin(host);
+      var _ = channel.closeFuture().addListener(_ -> done());
+      if (!permitted) {
+        LOGGER.log(
+            System.Logger.Level.DEBUG,
+            "event=connection-refused from={0} reason=\"{1} handshakes are under way\"",
+            host,
+            handshakes.count());
+        var _ = channel.close();
+      }
+    }
+
+    private void done() {
+      if (counted.compareAndSet(true, false)) {
+        handshakes.end(host);
+      }
+    }
+
+    @Override
+    protected void tls(ChannelHandlerContext context) {
+      SslHandler handler = certificates.forServices().newHandler(context.alloc());
+      goOn(context);
+      context.pipeline().addAfter(context.name(), null, handler);
+      var _ =
+          handler
+              .handshakeFuture()
+              .addListener(
+                  handshake -> {
+                    done();
+                    if (!handshake.isSuccess()) {
+                      LOGGER.log(
+                          System.Logger.Level.DEBUG,
+                          "event=handshake-failed from={0} reason=\"{1}\"",
+                          context.channel().remoteAddress(),
+                          handshake.cause());
+                    }
+                  });
+    }
+
+    @Override
+    protected void plain(ChannelHandlerContext context) {
+      if (certificates.mode().acceptsPlain()) {
+        done();
+        goOn(context);
+      } else {
+        PlaintextRejecter.addAfter(context);
+      }
+    }
+
+    private void goOn(ChannelHandlerContext context) {
+      context.pipeline().addAfter(context.name(), null, inTheClear.newHandler(grpc));
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package dengine.grpc.server;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
+import io.netty.handler.codec.http2.Http2Frame;
+import io.netty.handler.codec.http2.Http2FrameCodec;
+import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
+import io.netty.handler.codec.http2.Http2FrameStream;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2HeadersFrame;
+import io.netty.handler.codec.http2.Http2Settings;
+import java.util.concurrent.TimeUnit;
+
+/// Answers each call on a connection in the clear that the port takes TLS only, as an error of gRPC
+/// that every client understands. A connection that just ended would be made again at once, over
+/// and over, for as long as the client has patience.
+///
+/// Nothing that the client sends is kept, and the connection ends after some seconds.
+final class PlaintextRejecter extends SimpleChannelInboundHandler<Http2Frame> {
+
+  private static final int LONGEST_SECONDS = 5;
+  private static final int MOST_STREAMS = 100;
+  private static final int MOST_HEADER_BYTES = 8 << 10;
+  private static final String UNAVAILABLE = "14";
+  private static final String TLS_ONLY = "this port takes TLS only; connect with TLS";
+
+  /// Puts it behind a handler that is about to pass on what the client has sent.
+  static void addAfter(ChannelHandlerContext context) {
+    Http2FrameCodec codec =
+        Http2FrameCodecBuilder.forServer()
+            .initialSettings(
+                Http2Settings.defaultSettings()
+                    .maxConcurrentStreams(MOST_STREAMS)
+                    .maxHeaderListSize(MOST_HEADER_BYTES))
+            .gracefulShutdownTimeoutMillis(0)
+            .build();
+    context.pipeline().addAfter(context.name(), null, codec);
+    String name = context.pipeline().context(codec).name();
+    context.pipeline().addAfter(name, null, new PlaintextRejecter());
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    Runnable end =
+        () -> {
+          var _ = context.close();
+        };
+    var _ = context.executor().schedule(end, LONGEST_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, Http2Frame frame) {
+    if (frame instanceof Http2HeadersFrame call) {
+      answer(context, call.stream());
+    }
+  }
+
+  private static void answer(ChannelHandlerContext context, Http2FrameStream stream) {
+    if (!context.channel().isWritable()) {
+      var _ = context.close(); // it does not read the answers
+      return;
+    }
+    Http2Headers headers =
+        new DefaultHttp2Headers()
+            .status("200")
+            .set("content-type", "application/grpc")
+            .set("grpc-status", UNAVAILABLE)
+            .set("grpc-message", TLS_ONLY);
+    var _ = context.writeAndFlush(new DefaultHttp2HeadersFrame(headers, true).stream(stream));
+  }
+
+  /// What is no HTTP/2 gets no answer.
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    var _ = context.close();
+  }
+}

@@ -1,0 +1,64 @@
+package dengine.grpc.server;
+
+import com.google.protobuf.Empty;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.util.MutableHandlerRegistry;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The services of a running server. While more are expected, calls of unknown services get
+/// `UNAVAILABLE`, so that clients try again; `UNIMPLEMENTED` would mean never. Any thread.
+final class RegisteredServices extends HandlerRegistry {
+
+  private final MutableHandlerRegistry registered = new MutableHandlerRegistry();
+  private volatile boolean incomplete;
+
+  void register(ServerServiceDefinition service) {
+    var _ = registered.addService(service);
+  }
+
+  /// Sets whether more services will be registered.
+  void expectMore(boolean more) {
+    incomplete = more;
+  }
+
+  @Override
+  public List<ServerServiceDefinition> getServices() {
+    return registered.getServices();
+  }
+
+  @Override
+  public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+      String name, @Nullable String authority) {
+    // The flag is read first: once nothing more is expected, every service is in the registry.
+    boolean startingUp = incomplete;
+    ServerMethodDefinition<?, ?> found = registered.lookupMethod(name, authority);
+    return found == null && startingUp ? unavailable(name) : found;
+  }
+
+  private static ServerMethodDefinition<Empty, Empty> unavailable(String name) {
+    // The call is closed before any message is read, so the message type does not matter.
+    MethodDescriptor.Marshaller<Empty> unused = ProtoUtils.marshaller(Empty.getDefaultInstance());
+    MethodDescriptor<Empty, Empty> method =
+        MethodDescriptor.newBuilder(unused, unused)
+            .setFullMethodName(name)
+            .setType(MethodType.UNKNOWN)
+            .build();
+    return ServerMethodDefinition.create(
+        method,
+        (call, _) -> {
+          call.close(
+              Status.UNAVAILABLE.withDescription("the node is starting; try again"),
+              new Metadata());
+          return new ServerCall.Listener<>() {};
+        });
+  }
+}

@@ -1,0 +1,106 @@
+package dengine.grpc.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Role;
+import dengine.grpc.auth.MethodPermission.Level;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Account;
+import dengine.kv.access.Caller;
+import dengine.proto.client.RaftClientServiceGrpc;
+import dengine.proto.cluster.ClusterManagementServiceGrpc;
+import dengine.proto.v1.AdminGrpc;
+import dengine.proto.v1.AuthGrpc;
+import dengine.proto.v1.LifecycleGrpc;
+import dengine.proto.v1.SessionGrpc;
+import dengine.proto.v1.WatchesGrpc;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class MethodPermissionTest {
+
+  private static final Caller ADA = new Caller("ada", 1);
+  private static final Caller ROOT = new Caller("root", 2);
+
+  private static final AccessRules RULES =
+      AccessRules.NONE
+          .withUser(new Account("ada", 1, List.of(), Optional.empty()), new byte[32])
+          .withUser(new Account("root", 2, List.of(), Optional.empty()), new byte[32])
+          .withGrant("root", Role.ADMIN)
+          .withEnabled(true);
+
+  private static Stream<ServiceDescriptor> services() {
+    return Stream.of(
+        RaftClientServiceGrpc.getServiceDescriptor(),
+        ClusterManagementServiceGrpc.getServiceDescriptor(),
+        AdminGrpc.getServiceDescriptor(),
+        AuthGrpc.getServiceDescriptor(),
+        LifecycleGrpc.getServiceDescriptor(),
+        SessionGrpc.getServiceDescriptor(),
+        WatchesGrpc.getServiceDescriptor());
+  }
+
+  @Test
+  void everyMethodHasARight() {
+    assertThat(services().flatMap(service -> service.getMethods().stream()))
+        .extracting(MethodDescriptor::getFullMethodName)
+        .allSatisfy(method -> assertThat(MethodPermission.of(method)).as(method).isPresent());
+  }
+
+  /// Who may call what, as one table: a change of it is seen here.
+  @Test
+  void tableOfMethodsAndCallersIsAsDesigned() {
+    Map<String, String> table = new TreeMap<>();
+    services()
+        .flatMap(service -> service.getMethods().stream())
+        .forEach(
+            method -> {
+              MethodPermission right =
+                  MethodPermission.of(method.getFullMethodName()).orElseThrow();
+              table.put(
+                  method.getFullMethodName().replaceAll(".*\\.", ""),
+                  (right.permits(RULES, Caller.NOBODY) ? "nobody " : "")
+                      + (right.permits(RULES, ADA) ? "user " : "")
+                      + (right.permits(RULES, ROOT) ? "administrator " : "")
+                      + (right.peers() ? "node" : ""));
+            });
+
+    assertThat(table)
+        .containsEntry("Auth/SignIn", "nobody user administrator ")
+        .containsEntry("Auth/ListUsers", "administrator ")
+        .containsEntry("Auth/ChangeUsers", "administrator ")
+        .containsEntry("Session/Open", "user administrator ")
+        .containsEntry("Watches/Watch", "user administrator ")
+        .containsEntry("Lifecycle/WatchState", "user administrator ")
+        .containsEntry("Admin/Status", "user administrator node")
+        .containsEntry("Admin/ListMembers", "user administrator ")
+        .containsEntry("Admin/WatchMembers", "user administrator ")
+        .containsEntry("Admin/ChangeMembers", "administrator ")
+        .containsEntry("Admin/TransferLeadership", "administrator ")
+        .containsEntry("Admin/Drain", "administrator ")
+        .containsEntry("Admin/CreateSnapshot", "administrator ")
+        .containsEntry("Admin/SaveSnapshot", "administrator ")
+        .containsEntry("RaftClientService/HandleClientWrite", "user administrator ")
+        .containsEntry("RaftClientService/HandleClientRead", "user administrator ")
+        .containsEntry("RaftClientService/HandleClientScan", "user administrator ")
+        .containsEntry("RaftClientService/Watch", "user administrator ")
+        .containsEntry("RaftClientService/WatchMembership", "user administrator ")
+        .containsEntry("ClusterManagementService/JoinCluster", "administrator node")
+        .containsEntry("ClusterManagementService/UpdateClusterConf", "administrator ")
+        .containsEntry("ClusterManagementService/GetClusterMetadata", "user administrator node")
+        .containsEntry("ClusterManagementService/DiscoverLeader", "user administrator node")
+        .hasSize(23);
+  }
+
+  @Test
+  void accountThatWasMadeAnewIsNoUser() {
+    assertThat(new MethodPermission(Level.USER, false).permits(RULES, new Caller("ada", 7)))
+        .isFalse();
+  }
+}

@@ -1,0 +1,37 @@
+package dengine.grpc.call;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class RequestMemoryTest {
+
+  private final RequestMemory memory = new RequestMemory(20 << 20, 1 << 30);
+
+  @Test
+  void theLessIsLeftTheLessAnyoneMayHave() {
+    assertThat(memory.hasRoomBeside(900_000, 1 << 20)).isTrue();
+    memory.process(800_000);
+    assertThat(memory.hasRoomBeside(800_000, 1 << 20)).as("has most of it already").isFalse();
+    assertThat(memory.hasRoomBeside(0, 1 << 20)).as("has nothing").isTrue();
+  }
+
+  @Test
+  void smallCommandsAreServedEvenIfOthersDoNotReadTheirAnswers() {
+    memory.process(10 << 20);
+
+    assertThat(memory.hasRoomBeside(0, 1000)).isTrue();
+    assertThat(memory.hasRoomBeside(0, 1 << 20)).isFalse();
+    assertThat(memory.hasRoomBeside(1 << 20, 1000)).isFalse();
+  }
+
+  @Test
+  void itIsFullOfWhatWaitsToStartAndNotOfAnswers() {
+    memory.countUnread(null, 3 << 20);
+    assertThat(memory.isFull()).isFalse();
+    memory.hold(3 << 19);
+    assertThat(memory.isFull()).isTrue();
+    memory.process(1 << 20);
+    assertThat(memory.isFull()).isFalse();
+  }
+}
