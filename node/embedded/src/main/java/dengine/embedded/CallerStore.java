@@ -22,7 +22,6 @@ import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
-import dengine.kv.Limits;
 import dengine.kv.RangeCollector;
 import dengine.kv.TransactionCommand;
 import dengine.kv.access.AccessRules;
@@ -41,10 +40,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A node's store as one caller sees it. The application itself may do everything; others what the
 /// rules permit: of a read at the revision that it reads, of a write at the revision that it gets.
+///
+/// Requests of the blocking and the asynchronous client are both validated here, and rejected with
+/// [InvalidRequestException] if they exceed the store's limits. A read method only validates: it
+/// returns the lookup, which the client runs once the read policy is satisfied.
 ///
 /// @param caller null for the application
 /// @param gate closed while the node may not know the rules
@@ -91,10 +95,6 @@ record CallerStore(
     return gate.isOpen(store, node);
   }
 
-  Limits limits() {
-    return store.limits();
-  }
-
   /// The command as it travels through the log.
   ///
   /// @throws PermissionDeniedException if it would be refused now: that spares the log. The last
@@ -102,6 +102,12 @@ record CallerStore(
   /// @throws NodeException.Refused for a caller, if this node does not lead, or has just been
   ///     elected and may not know all rules
   byte[] encode(Command command) {
+    store.limits().check(command);
+    return encodeUnchecked(command);
+  }
+
+  /// Encodes a command without checking the limits, which forbid the key of the access rules.
+  byte[] encodeUnchecked(Command command) {
     requireRules();
     if (command.endsWithLease()) {
       requireMembersOfThisRelease();
@@ -120,6 +126,7 @@ record CallerStore(
   /// @throws PermissionDeniedException as for a command
   /// @throws NodeException.Refused as for a command
   byte[] encode(Transaction transaction) {
+    store.limits().check(transaction);
     requireRules();
     requireMembersOfThisRelease();
     return signed(
@@ -244,28 +251,40 @@ record CallerStore(
     }
   }
 
-  Optional<KeyValue> get(Bytes key) {
-    Optional<KeyValue> found = store.get(key);
-    checkRead(key);
-    return found;
+  Supplier<Optional<KeyValue>> lookup(Bytes key) {
+    store.limits().checkKey(key);
+    return () -> {
+      Optional<KeyValue> found = store.get(key);
+      checkRead(key);
+      return found;
+    };
   }
 
-  Values getMany(List<Bytes> keys) {
-    Values found = store.getMany(keys);
-    keys.forEach(this::checkRead);
-    return found;
+  Supplier<Values> lookup(List<Bytes> keys) {
+    store.limits().checkKeys(keys);
+    return () -> {
+      Values found = store.getMany(keys);
+      keys.forEach(this::checkRead);
+      return found;
+    };
   }
 
-  Page scan(Scan scan) {
-    Page found = store.scan(scan);
-    checkReadAll(scan.prefix());
-    return found;
+  Supplier<Page> lookup(Scan scan) {
+    store.limits().checkScan(scan);
+    return () -> {
+      Page found = store.scan(scan);
+      checkReadAll(scan.prefix());
+      return found;
+    };
   }
 
-  RangeResult query(RangeQuery query) {
-    RangeResult found = store.query(query);
-    checkReadAll(query.keys());
-    return found;
+  Supplier<RangeResult> lookup(RangeQuery query) {
+    store.limits().checkRange(query.keys());
+    return () -> {
+      RangeResult found = store.query(query);
+      checkReadAll(query.keys());
+      return found;
+    };
   }
 
   /// Whether a query is quickly answered. It goes through its whole range, whatever its limit.
@@ -320,10 +339,13 @@ record CallerStore(
   }
 
   /// As of the last entry that was applied.
-  Optional<Duration> timeLeft(Bytes key) {
-    long millis = store.timeLeft(key);
-    checkRead(key);
-    return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
+  Supplier<Optional<Duration>> lookupTimeLeft(Bytes key) {
+    store.limits().checkKey(key);
+    return () -> {
+      long millis = store.timeLeft(key);
+      checkRead(key);
+      return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
+    };
   }
 
   List<LeaseStatus> leases() {
@@ -338,8 +360,10 @@ record CallerStore(
   /// Begins a watch, which ends when the caller loses the right.
   CompletableFuture<Watch> watch(Watched what, WatchOptions options) {
     if (what.prefix()) {
+      store.limits().checkPrefix(what.bytes());
       checkReadAll(what.bytes());
     } else {
+      store.limits().checkKey(what.bytes());
       checkRead(what.bytes());
     }
     Caller asking = caller;
@@ -350,6 +374,7 @@ record CallerStore(
 
   /// The same for a range.
   CompletableFuture<Watch> watch(KeyRange keys, WatchOptions options) {
+    store.limits().checkRange(keys);
     checkReadAll(keys);
     Caller asking = caller;
     return watches.watchRange(

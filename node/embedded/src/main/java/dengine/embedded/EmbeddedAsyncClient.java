@@ -42,32 +42,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The asynchronous form of [EmbeddedClient]. Reads that need no quorum return completed futures.
-final class EmbeddedAsyncClient implements AsyncClient {
-
-  private final Node node;
-  private final CallerStore store;
-  private final ClusterView cluster;
-  private final NodeErrors errors;
-  private final Duration deadline;
-  private final ClientScope scope;
-  private final long leastRevision;
-
-  EmbeddedAsyncClient(
-      Node node,
-      CallerStore store,
-      ClusterView cluster,
-      NodeErrors errors,
-      Duration deadline,
-      ClientScope scope,
-      long leastRevision) {
-    this.node = node;
-    this.store = store;
-    this.cluster = cluster;
-    this.errors = errors;
-    this.deadline = deadline;
-    this.scope = scope;
-    this.leastRevision = leastRevision;
-  }
+record EmbeddedAsyncClient(
+    Node node,
+    CallerStore store,
+    ClusterView cluster,
+    NodeErrors errors,
+    Duration deadline,
+    ClientScope scope,
+    long leastRevision)
+    implements AsyncClient {
 
   @Override
   public AsyncClient atLeast(long revision) {
@@ -88,71 +71,67 @@ final class EmbeddedAsyncClient implements AsyncClient {
 
   @Override
   public CompletableFuture<Long> put(Bytes key, Bytes value) {
-    return write(new Command.Put(key, value), Long.class);
+    return propose(() -> store.encode(new Command.Put(key, value)), Long.class);
   }
 
   @Override
   public CompletableFuture<Long> put(Bytes key, Bytes value, Duration ttl) {
-    return write(() -> new Command.Put(key, value, TimeToLive.millis(ttl)), Long.class);
+    return propose(
+        () -> store.encode(new Command.Put(key, value, TimeToLive.millis(ttl))), Long.class);
   }
 
   @Override
   public CompletableFuture<Long> delete(Bytes key) {
-    return write(new Command.Delete(key), Long.class);
+    return propose(() -> store.encode(new Command.Delete(key)), Long.class);
   }
 
   @Override
   public CompletableFuture<TransactionResult> commit(Transaction transaction) {
-    return propose(
-        () -> {
-          store.limits().check(transaction);
-          return store.encode(transaction);
-        },
-        TransactionResult.class);
+    return propose(() -> store.encode(transaction), TransactionResult.class);
   }
 
   @Override
   public CompletableFuture<Swap> compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value) {
-    return write(new Command.CompareAndSwap(key, expected, value), Swap.class);
+    return propose(
+        () -> store.encode(new Command.CompareAndSwap(key, expected, value)), Swap.class);
   }
 
   @Override
   public CompletableFuture<Swap> compareAndSwap(
       Bytes key, Optional<Bytes> expected, Bytes value, Duration ttl) {
-    return write(
-        () -> new Command.CompareAndSwap(key, expected, value, TimeToLive.millis(ttl)), Swap.class);
+    return propose(
+        () ->
+            store.encode(new Command.CompareAndSwap(key, expected, value, TimeToLive.millis(ttl))),
+        Swap.class);
   }
 
   @Override
   public CompletableFuture<Optional<KeyValue>> get(Bytes key, ReadPolicy policy) {
-    return read(
-        policy, () -> store.limits().checkKey(key), () -> store.get(key), lookup -> lookup.run());
+    return start(() -> read(policy, store.lookup(key), Runnable::run));
   }
 
   @Override
   public CompletableFuture<Values> getMany(List<Bytes> keys, ReadPolicy policy) {
     List<Bytes> wanted = List.copyOf(keys);
-    Runnable check = () -> store.limits().checkKeys(wanted);
-    return wanted.size() == 1
-        ? read(policy, check, () -> store.getMany(wanted), Runnable::run)
-        : readMany(policy, check, () -> store.getMany(wanted), () -> true);
+    return start(
+        () ->
+            wanted.size() == 1
+                ? read(policy, store.lookup(wanted), Runnable::run)
+                : readMany(policy, store.lookup(wanted), () -> true));
   }
 
   @Override
   public CompletableFuture<Page> scan(Scan scan) {
-    return readMany(
-        scan.policy(),
-        () -> store.limits().checkScan(scan),
-        () -> store.scan(scan),
-        () -> store.isSmall(scan));
+    return start(() -> readMany(scan.policy(), store.lookup(scan), () -> store.isSmall(scan)));
   }
 
   @Override
   public CompletableFuture<RangeResult> query(RangeQuery query) {
-    Runnable check = () -> store.limits().checkRange(query.keys());
-    return query.keys().isOneKey() && query.revision() == 0
-        ? read(query.policy(), check, () -> store.query(query), Runnable::run)
-        : readMany(query.policy(), check, () -> store.query(query), () -> store.isSmall(query));
+    return start(
+        () ->
+            query.keys().isOneKey() && query.revision() == 0
+                ? read(query.policy(), store.lookup(query), Runnable::run)
+                : readMany(query.policy(), store.lookup(query), () -> store.isSmall(query)));
   }
 
   @Override
@@ -165,8 +144,8 @@ final class EmbeddedAsyncClient implements AsyncClient {
   public CompletableFuture<List<LeaseStatus>> lease(LeaseRequest request) {
     if (request instanceof LeaseRequest.ListAll) {
       return store.store().leaseCount() == 0
-          ? readMany(ReadPolicy.LINEARIZABLE, () -> {}, store::leases, () -> true)
-          : atPresentTime(() -> {}, () -> readLarge(store::leases));
+          ? start(() -> readMany(ReadPolicy.LINEARIZABLE, store::leases, () -> true))
+          : atPresentTime(() -> readLarge(store::leases));
     }
     LeaseRequest numbered =
         request instanceof LeaseRequest.Grant(long id, Duration ttl) && id == 0
@@ -197,59 +176,38 @@ final class EmbeddedAsyncClient implements AsyncClient {
 
   @Override
   public CompletableFuture<Watch> watch(Bytes key, WatchOptions options) {
-    return watch(
-        () -> {
-          store.limits().checkKey(key);
-          return store.watch(Watched.key(key), options);
-        });
+    return start(() -> inScope(store.watch(Watched.key(key), options)));
   }
 
   @Override
   public CompletableFuture<Watch> watchPrefix(Bytes prefix, WatchOptions options) {
-    return watch(
-        () -> {
-          store.limits().checkPrefix(prefix);
-          return store.watch(Watched.prefix(prefix), options);
-        });
-  }
-
-  private CompletableFuture<Watch> watch(Supplier<CompletableFuture<Watch>> begin) {
-    try {
-      scope.requireOpen();
-      CompletableFuture<Watch> watch = begin.get();
-      var _ = watch.thenAccept(scope::add);
-      return watch;
-    } catch (DEngineException invalid) {
-      return CompletableFuture.failedFuture(invalid);
-    }
+    return start(() -> inScope(store.watch(Watched.prefix(prefix), options)));
   }
 
   @Override
   public CompletableFuture<Watch> watchRange(KeyRange keys, WatchOptions options) {
-    return watch(
-        () -> {
-          store.limits().checkRange(keys);
-          return store.watch(keys, options);
-        });
+    return start(() -> inScope(store.watch(keys, options)));
+  }
+
+  private CompletableFuture<Watch> inScope(CompletableFuture<Watch> watch) {
+    var _ = watch.thenAccept(scope::add);
+    return watch;
   }
 
   @Override
   public CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
-    return atPresentTime(
-        () -> store.limits().checkKey(key), () -> local(() -> store.timeLeft(key)));
+    return start(
+        () -> {
+          Supplier<Optional<Duration>> lookup = store.lookupTimeLeft(key);
+          return atPresentTime(() -> local(lookup));
+        });
   }
 
-  private <T> CompletableFuture<T> atPresentTime(
-      Runnable check, Supplier<CompletableFuture<T>> lookup) {
+  private <T> CompletableFuture<T> atPresentTime(Supplier<CompletableFuture<T>> lookup) {
     CompletableFuture<T> left = new CompletableFuture<>();
     // An entry that does nothing brings the store to the present time.
     var _ =
-        propose(
-                () -> {
-                  check.run();
-                  return store.encode(Transaction.of());
-                },
-                TransactionResult.class)
+        commit(Transaction.of())
             .whenComplete(
                 (_, failure) -> {
                   if (failure == null) {
@@ -275,26 +233,17 @@ final class EmbeddedAsyncClient implements AsyncClient {
   }
 
   private <T> CompletableFuture<T> local(Supplier<T> answer) {
+    return start(() -> CompletableFuture.completedFuture(answer.get()));
+  }
+
+  /// Starts a call unless the client is closed. A rejection is returned as a failed future.
+  private <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> call) {
     try {
       scope.requireOpen();
-      return CompletableFuture.completedFuture(answer.get());
-    } catch (DEngineException closed) {
-      return CompletableFuture.failedFuture(closed);
+      return call.get();
+    } catch (DEngineException rejected) {
+      return CompletableFuture.failedFuture(rejected);
     }
-  }
-
-  private <T> CompletableFuture<T> write(Command command, Class<T> type) {
-    return write(() -> command, type);
-  }
-
-  private <T> CompletableFuture<T> write(Supplier<Command> wanted, Class<T> type) {
-    return propose(
-        () -> {
-          Command command = wanted.get();
-          store.limits().check(command);
-          return store.encode(command);
-        },
-        type);
   }
 
   private <T> CompletableFuture<T> propose(Supplier<byte[]> wanted, Class<T> type) {
@@ -342,37 +291,31 @@ final class EmbeddedAsyncClient implements AsyncClient {
 
   private <T> CompletableFuture<T> readLarge(Supplier<T> lookup) {
     RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, () -> false, deadline);
-    return read(ReadPolicy.EVENTUAL, () -> {}, read, read);
+    return start(() -> read(ReadPolicy.EVENTUAL, read, read));
   }
 
   private <T> CompletableFuture<T> readMany(
-      ReadPolicy policy, Runnable check, Supplier<T> lookup, BooleanSupplier isSmall) {
+      ReadPolicy policy, Supplier<T> lookup, BooleanSupplier isSmall) {
     if (store.isApplication()) {
-      return read(policy, check, lookup, node::execute);
+      return read(policy, lookup, node::execute);
     }
     RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, isSmall, deadline);
-    return read(policy, check, read, read);
+    return read(policy, read, read);
   }
 
   /// @param where runs the lookup once the read is confirmed: a large one must not delay the event
   ///     loop
-  private <T> CompletableFuture<T> read(
-      ReadPolicy policy, Runnable check, Supplier<T> lookup, Executor where) {
-    try {
-      scope.requireOpen();
-      check.run();
-      if (node.appliedIndex() < leastRevision) {
-        return afterLeastRevision(policy, lookup, where);
-      }
-      if (policy != ReadPolicy.LINEARIZABLE && where instanceof RangeReads.Read<?>) {
-        CompletableFuture<T> future = new CompletableFuture<>();
-        where.execute(() -> pass(future, () -> lookUp(policy, lookup, where)));
-        return future;
-      }
-      return lookUp(policy, lookup, where);
-    } catch (DEngineException invalid) {
-      return CompletableFuture.failedFuture(invalid);
+  private <T> CompletableFuture<T> read(ReadPolicy policy, Supplier<T> lookup, Executor where) {
+
+    if (node.appliedIndex() < leastRevision) {
+      return afterLeastRevision(policy, lookup, where);
     }
+    if (policy != ReadPolicy.LINEARIZABLE && where instanceof RangeReads.Read<?>) {
+      CompletableFuture<T> future = new CompletableFuture<>();
+      where.execute(() -> pass(future, () -> lookUp(policy, lookup, where)));
+      return future;
+    }
+    return lookUp(policy, lookup, where);
   }
 
   private <T> CompletableFuture<T> lookUp(ReadPolicy policy, Supplier<T> lookup, Executor where) {
@@ -400,7 +343,7 @@ final class EmbeddedAsyncClient implements AsyncClient {
             future.completeExceptionally(errors.toException(failure));
           } else {
             // Not here: this may be a turn of the event loop, which a read must not delay.
-            node.execute(() -> pass(future, () -> read(policy, () -> {}, lookup, where)));
+            node.execute(() -> pass(future, () -> start(() -> read(policy, lookup, where))));
           }
         });
     return future;

@@ -157,7 +157,8 @@ record EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) imp
   private boolean swap(Optional<Bytes> expected, Bytes rules) {
     Object result;
     try {
-      byte[] command = store.encode(new Command.CompareAndSwap(AccessRules.KEY, expected, rules));
+      byte[] command =
+          store.encodeUnchecked(new Command.CompareAndSwap(AccessRules.KEY, expected, rules));
       result = store.propose(command, deadline);
     } catch (NodeException failure) {
       throw errors.toException(failure);

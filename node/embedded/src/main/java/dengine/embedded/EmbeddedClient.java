@@ -27,12 +27,10 @@ import dengine.api.WatchOptions;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.kv.Command;
-import dengine.kv.Limits;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
 import dengine.kv.lease.ForgottenReads;
-import dengine.kv.watch.Watched;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -178,8 +176,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public TransactionResult commit(Transaction transaction) {
-    scope.requireOpen();
-    limits().check(transaction);
+
     return (TransactionResult) write(() -> store.encode(transaction));
   }
 
@@ -195,64 +192,53 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public Optional<KeyValue> get(Bytes key, ReadPolicy policy) {
-    limits().checkKey(key);
-    return read(policy, () -> store.get(key));
+    return read(policy, store.lookup(key));
   }
 
   @Override
   public Values getMany(List<Bytes> keys, ReadPolicy policy) {
-    limits().checkKeys(keys);
-    return read(policy, () -> store.getMany(keys));
+    return read(policy, store.lookup(keys));
   }
 
   @Override
   public Page scan(Scan scan) {
-    limits().checkScan(scan);
-    return read(scan.policy(), () -> store.scan(scan));
+    return read(scan.policy(), store.lookup(scan));
   }
 
   @Override
   public RangeResult query(RangeQuery query) {
-    limits().checkRange(query.keys());
-    return read(query.policy(), () -> store.query(query));
+    return read(query.policy(), store.lookup(query));
   }
 
   @Override
   public long compact(long revision) {
-    scope.requireOpen();
     return (Long) write(() -> store.encodeCompaction(revision));
   }
 
   @Override
   public Watch watch(Bytes key, WatchOptions options) {
-    scope.requireOpen();
-    limits().checkKey(key);
-    return awaitBegin(store.watch(Watched.key(key), options));
+    return awaitBegin(async.watch(key, options));
   }
 
   @Override
   public Watch watchPrefix(Bytes prefix, WatchOptions options) {
-    scope.requireOpen();
-    limits().checkPrefix(prefix);
-    return awaitBegin(store.watch(Watched.prefix(prefix), options));
+    return awaitBegin(async.watchPrefix(prefix, options));
   }
 
   @Override
   public Watch watchRange(KeyRange keys, WatchOptions options) {
-    scope.requireOpen();
-    limits().checkRange(keys);
-    return awaitBegin(store.watch(keys, options));
+    return awaitBegin(async.watchRange(keys, options));
   }
 
   @Override
   public Optional<Duration> timeLeft(Bytes key) {
-    limits().checkKey(key);
+    Supplier<Optional<Duration>> lookup = store.lookupTimeLeft(key);
     try {
       var _ = commit(Transaction.of()); // brings the store to the present time
     } catch (OutcomeUnknownException unknown) {
       throw NodeErrors.ofRead(unknown);
     }
-    return store.timeLeft(key);
+    return lookup.get();
   }
 
   @Override
@@ -286,6 +272,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   private Watch awaitBegin(CompletableFuture<Watch> watch) {
     try {
       Watch begun = watch.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+      // This thread may wake before the asynchronous client has added it, and then close the scope.
       scope.add(begun);
       return begun;
     } catch (ExecutionException e) {
@@ -308,17 +295,12 @@ public final class EmbeddedClient implements Client, CallerAware {
     var _ = watch.thenAccept(Watch::close);
   }
 
-  private Limits limits() {
-    return store.limits();
-  }
-
   private Object write(Command command) {
-    scope.requireOpen();
-    limits().check(command);
     return write(() -> store.encode(command));
   }
 
   private Object write(Supplier<byte[]> encoded) {
+    scope.requireOpen();
     Object result;
     try {
       result = store.propose(encoded.get(), deadline);
