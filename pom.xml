@@ -80,35 +80,33 @@
     <test.on.older.java.phase>none</test.on.older.java.phase>
 
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.50.0</errorprone.version>
     <googlejavaformat.version>1.35.0</googlejavaformat.version>
-    <grpc.version>1.83.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.annotations.version>2.19.0</jackson.annotations.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <pitest.version>1.30.0</pitest.version>
+    <pitest.version>1.30.2</pitest.version>
     <pitest.junit.version>1.2.3</pitest.junit.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <protoc.version>3.25.8</protoc.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <shedlock.version>7.10.1</shedlock.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The newest release of the bridge from System.Logger that can be resolved; it works with any 2.0 of SLF4J. -->
-    <slf4j.bridge.version>2.0.18</slf4j.bridge.version>
-    <gson.version>2.14.0</gson.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <gson.version>2.15.0</gson.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <!-- The oldest that the starter works with: an application's own version, which is never older, replaces it. -->
     <spring.boot.version>3.5.0</spring.boot.version>
     <!-- That of the oldest Spring Boot. -->
@@ -125,6 +123,13 @@
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -262,7 +267,7 @@
       <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-jdk-platform-logging</artifactId>
-        <version>${slf4j.bridge.version}</version>
+        <version>${slf4j.version}</version>
       </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>
@@ -333,11 +338,6 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcutil-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
