@@ -59,8 +59,9 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <build.folder>target</build.folder>
+    <toolchain.phase>validate</toolchain.phase>
 
-    <!-- Warnings are errors; a module with generated code relaxes these two. -->
+    <!-- Warnings are errors in the lint profile; a module with generated code relaxes these two. -->
     <java.lint>all,-path,-processing,-try,-requires-automatic,-requires-transitive-automatic</java.lint>
     <java.doclint>all,-missing</java.doclint>
     <!-- Packages that users cannot or should not name, separated by colons: they are not in the documentation. -->
@@ -72,11 +73,13 @@
     <test.tuning>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.tuning>
     <test.tuning.computing>-XX:+UseSerialGC -Xmn128m</test.tuning.computing>
     <test.pages/>
-    <!-- Test classes that run at a time, each in a JVM of its own. Two where they wait, or need one processor each. -->
-    <test.forks>1</test.forks>
+    <!-- JVMs that run a module's test classes at the same time. Test classes therefore share neither ports nor files. -->
+    <test.forks>2</test.forks>
+    <!-- `mvn verify` runs the first tier: every test that is not tagged slow. -->
+    <excludedGroups>slow</excludedGroups>
     <!-- A test JVM that is still running after this many seconds is killed and the build fails. -->
     <test.timeout.seconds>1800</test.timeout.seconds>
-    <!-- Modules for users of older Java set this to `test`: their tests run on Maven's own Java as well. -->
+    <!-- Modules for users of older Java set this to `test`: their tests can run on Java 17 as well. -->
     <test.on.older.java.phase>none</test.on.older.java.phase>
 
     <assertj.version>3.27.7</assertj.version>
@@ -425,6 +428,7 @@
             <compilerArgs>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
+              <arg>-J-Xmn256m</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -438,6 +442,11 @@
             <forkCount>${test.forks}</forkCount>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
+            <!-- Modules are built in parallel. What a test prints is in target/surefire-reports/CLASS-output.txt. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <systemPropertyVariables>
+              <dengine.test.insecurePasswordHashing>true</dengine.test.insecurePasswordHashing>
+            </systemPropertyVariables>
             <properties>
               <!-- A test that hangs fails by name, long before its JVM is killed. -->
               <configurationParameters>
@@ -618,6 +627,7 @@
         <version>3.3.0</version>
         <executions>
           <execution>
+            <phase>${toolchain.phase}</phase>
             <goals>
               <goal>select-jdk-toolchain</goal>
             </goals>
@@ -634,8 +644,8 @@
 
   <profiles>
     <!--
-      Classes compiled without the checks stay apart: the compiler plugin would take them for up to date, and a build with
-      checks would pass without having run one.
+      The build of bin/dengine and other scripts. It has a directory of its own, so that `mvn verify` does not replace the jars of
+      a cluster that is running.
     -->
     <profile>
       <id>fast</id>
@@ -646,6 +656,28 @@
       </activation>
       <properties>
         <build.folder>target/fast</build.folder>
+      </properties>
+    </profile>
+
+    <!-- The second tier of tests alone. CI runs it after `mvn verify`. -->
+    <profile>
+      <id>slow</id>
+      <properties>
+        <groups>slow</groups>
+        <excludedGroups/>
+      </properties>
+    </profile>
+
+    <!-- Both tiers of tests. A test that is named with -Dtest also runs whatever its tier. -->
+    <profile>
+      <id>full</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
       </properties>
     </profile>
 
@@ -670,17 +702,18 @@
       </properties>
     </profile>
 
-    <!-- Everything that makes a build slow and strict; -Dfast leaves it out of inner loops. -->
+    <!--
+      The static checks; `.ci/run lint` runs them. Maven itself must run on JDK 25 for these, because they work inside its JVM.
+      The classes go to a directory of their own, or the compiler plugin would find them up to date and check nothing.
+    -->
     <profile>
-      <id>strict</id>
-      <activation>
-        <property>
-          <name>!fast</name>
-        </property>
-      </activation>
+      <id>lint</id>
       <properties>
+        <build.folder>target/lint</build.folder>
         <!-- Payloads are byte arrays in records: they are handed on from socket to disk, never copied or compared. -->
-        <errorprone.options>-XepExcludedPaths:.*/(target/generated-|planted/).* -Xep:ArrayRecordComponent:OFF</errorprone.options>
+        <errorprone.options>-XepExcludedPaths:.*/(generated-[a-z-]*sources|planted)/.* -Xep:ArrayRecordComponent:OFF</errorprone.options>
+        <!-- One warm compiler for all modules takes a fraction of the time of one process for each. -->
+        <toolchain.phase>none</toolchain.phase>
       </properties>
       <build>
         <plugins>
@@ -688,6 +721,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
+              <fork>false</fork>
               <annotationProcessorPaths>
                 <path>
                   <groupId>com.google.errorprone</groupId>
@@ -701,24 +735,10 @@
                 </path>
               </annotationProcessorPaths>
               <compilerArgs>
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-Werror</arg>
                 <arg>-Xlint:${java.lint}</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <!-- Error Prone works inside the compiler. -->
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
               </compilerArgs>
             </configuration>
             <executions>
@@ -734,10 +754,10 @@
               <execution>
                 <id>default-testCompile</id>
                 <configuration>
-                  <!-- Tests hand in null on purpose to see it refused. -->
                   <compilerArgs combine.children="append">
-                    <!-- Public test classes are no interface of a module. -->
+                    <!-- Public test classes are not part of a module's interface. -->
                     <arg>-Xlint:-missing-explicit-ctor</arg>
+                    <!-- Tests pass null on purpose, to see it rejected. -->
                     <arg>-Xplugin:ErrorProne ${errorprone.options} -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
@@ -757,21 +777,6 @@
               </execution>
             </executions>
           </plugin>
-        </plugins>
-      </build>
-    </profile>
-
-    <!-- The formatter and the documentation tool work inside the JVM that runs Maven, and need one that knows this language. -->
-    <profile>
-      <id>formatted-and-documented</id>
-      <activation>
-        <jdk>[25,)</jdk>
-        <property>
-          <name>!fast</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
@@ -785,27 +790,26 @@
               </execution>
             </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- What public repositories require with the jars: Javadoc, sources and signatures. Maven must run on JDK 25. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <executions>
               <execution>
-                <id>documented</id>
                 <goals>
                   <goal>jar</goal>
                 </goals>
               </execution>
             </executions>
           </plugin>
-        </plugins>
-      </build>
-    </profile>
-
-    <!-- What public repositories want beside the jars and their documentation: sources, and signatures by the publisher's key. -->
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
@@ -834,11 +838,13 @@
       </build>
     </profile>
 
-    <!-- What runs in a user's older JVM is tested in one: the Java that runs Maven. -->
+    <!-- Runs the tests of the Java 17 modules again on the JDK in -Djava17.home. `.ci/run slow-tests` does that. -->
     <profile>
       <id>tests-on-older-java</id>
       <activation>
-        <jdk>[17,25)</jdk>
+        <property>
+          <name>java17.home</name>
+        </property>
       </activation>
       <build>
         <plugins>
@@ -853,7 +859,8 @@
                   <goal>test</goal>
                 </goals>
                 <configuration>
-                  <jvm>${java.home}/bin/java</jvm>
+                  <jvm>${java17.home}/bin/java</jvm>
+                  <groups>any() | none()</groups>
                   <argLine>-XX:TieredStopAtLevel=1 -Xmx1g</argLine>
                   <reportsDirectory>${project.build.directory}/surefire-reports-older-java</reportsDirectory>
                 </configuration>

@@ -15,7 +15,6 @@
   <description>Programs that show the use of the interfaces; their tests run them. Not published.</description>
 
   <properties>
-    <test.forks>2</test.forks>
     <module.name>dengine.examples</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

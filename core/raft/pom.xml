@@ -17,7 +17,6 @@
 
   <properties>
     <test.tuning>${test.tuning.computing}</test.tuning>
-    <test.forks>2</test.forks>
   </properties>
 
   <profiles>

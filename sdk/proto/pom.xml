@@ -70,7 +70,7 @@
   <profiles>
     <!-- For checking comments: generated ones take longer than all others together, and nobody can mend them. -->
     <profile>
-      <id>handwritten</id>
+      <id>lint</id>
       <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>

@@ -16,7 +16,6 @@
   <description>Real server processes under faults: kills, partitions, failing disks, power cuts. Not published.</description>
 
   <properties>
-    <test.forks>2</test.forks>
     <module.name>dengine.chaos</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

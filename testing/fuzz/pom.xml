@@ -17,7 +17,7 @@
 
   <properties>
     <!-- Targets take bytes apart on purpose: only what Error Prone calls an error counts here. -->
-    <errorprone.options>-XepExcludedPaths:.*/target/generated-.* -XepDisableAllWarnings</errorprone.options>
+    <errorprone.options>-XepExcludedPaths:.*/generated-[a-z-]*sources/.* -XepDisableAllWarnings</errorprone.options>
     <module.name>dengine.fuzz</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
