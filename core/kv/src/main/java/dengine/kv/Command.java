@@ -1,6 +1,7 @@
 package dengine.kv;
 
 import dengine.api.Bytes;
+import dengine.api.expiry.Expiry;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.Optional;
 
@@ -13,8 +14,8 @@ import java.util.Optional;
 /// kind     1 byte   1 put, 2 delete, 3 swap if absent, 4 swap if equal; plus 64 with a ttl
 /// key      2 bytes  length, then the bytes. The empty key has the rules of access: a put or swap
 ///                   without a ttl changes them; no request can name it
-/// ttl      8 bytes  milliseconds, 1 to Limits.LONGEST_TTL_MILLIS; only with a time to live. Or -1:
-///                   the key keeps its present deadline. Below: -1 minus the number of a lease
+/// ttl      8 bytes  Expiry.encode(), at most Limits.LONGEST_TTL_MILLIS; omitted if the key never
+///                   expires
 /// expected 4 bytes  length, then the bytes      swap if equal only
 /// value    4 bytes  length, then the bytes      not for delete
 /// ```
@@ -37,7 +38,7 @@ public sealed interface Command {
 
   /// The lease that a time to live stands for, see [dengine.api.TimeToLive#of]; 0 for none.
   static long leaseOf(long ttlMillis) {
-    return ttlMillis < EncodedCommand.KEEP_DEADLINE ? EncodedCommand.KEEP_DEADLINE - ttlMillis : 0;
+    return Expiry.decode(ttlMillis) instanceof Expiry.WithLease(long lease) ? lease : 0;
   }
 
   /// Number of bytes that [#encode] returns.
@@ -57,14 +58,14 @@ public sealed interface Command {
     if (fault != null) {
       throw new MalformedCommandException(fault);
     }
+    long ttl = command.expiry.encode();
     return switch (command.kind) {
-      case EncodedCommand.PUT -> new Put(command.key(), command.value(), command.ttl);
+      case EncodedCommand.PUT -> new Put(command.key(), command.value(), ttl);
       case EncodedCommand.DELETE -> new Delete(command.key());
       case EncodedCommand.SWAP_IF_ABSENT ->
-          new CompareAndSwap(command.key(), Optional.empty(), command.value(), command.ttl);
+          new CompareAndSwap(command.key(), Optional.empty(), command.value(), ttl);
       case EncodedCommand.SWAP_IF_EQUAL ->
-          new CompareAndSwap(
-              command.key(), Optional.of(command.expected()), command.value(), command.ttl);
+          new CompareAndSwap(command.key(), Optional.of(command.expected()), command.value(), ttl);
       default -> throw new IllegalStateException("parse() let kind " + command.kind + " pass");
     };
   }
@@ -72,8 +73,8 @@ public sealed interface Command {
   /// Stores a value under a key, whether the key exists or not.
   ///
   /// @param ttlMillis time to live in milliseconds of cluster time: the key expires unless it is
-  ///     written again; 0 for a key that never expires; -1 for the time that it has left; below
-  ///     that, for a lease: see [#leaseOf]
+  ///     written again; 0 for a key that never expires. To keep the current expiry or to attach the
+  ///     key to a lease, pass the result of [dengine.api.TimeToLive#millis]
   record Put(Bytes key, Bytes value, long ttlMillis) implements Command {
 
     /// A put of a key that never expires.
@@ -83,25 +84,29 @@ public sealed interface Command {
 
     @Override
     public int encodedLength() {
-      return EncodedCommand.lengthOfHead(key, ttlMillis) + EncodedCommand.lengthOfValue(value);
+      return EncodedCommand.lengthOfHead(key, expiry()) + EncodedCommand.lengthOfValue(value);
     }
 
     @Override
     public boolean keepsDeadline() {
-      return ttlMillis == EncodedCommand.KEEP_DEADLINE;
+      return expiry() instanceof Expiry.Keep;
     }
 
     @Override
     public boolean endsWithLease() {
-      return Command.leaseOf(ttlMillis) != 0;
+      return expiry() instanceof Expiry.WithLease;
     }
 
     @Override
     public byte[] encode() {
       byte[] encoded = new byte[encodedLength()];
-      int at = EncodedCommand.writeHead(encoded, EncodedCommand.PUT, key, ttlMillis);
+      int at = EncodedCommand.writeHead(encoded, EncodedCommand.PUT, key, expiry());
       EncodedCommand.writeValue(encoded, at, value);
       return encoded;
+    }
+
+    Expiry expiry() {
+      return Expiry.decode(ttlMillis);
     }
   }
 
@@ -110,13 +115,13 @@ public sealed interface Command {
 
     @Override
     public int encodedLength() {
-      return EncodedCommand.lengthOfHead(key, 0);
+      return EncodedCommand.lengthOfHead(key, Expiry.NEVER);
     }
 
     @Override
     public byte[] encode() {
       byte[] encoded = new byte[encodedLength()];
-      EncodedCommand.writeHead(encoded, EncodedCommand.DELETE, key, 0);
+      EncodedCommand.writeHead(encoded, EncodedCommand.DELETE, key, Expiry.NEVER);
       return encoded;
     }
   }
@@ -137,19 +142,18 @@ public sealed interface Command {
 
     @Override
     public int encodedLength() {
-      int length =
-          EncodedCommand.lengthOfHead(key, ttlMillis) + EncodedCommand.lengthOfValue(value);
+      int length = EncodedCommand.lengthOfHead(key, expiry()) + EncodedCommand.lengthOfValue(value);
       return expected.isEmpty() ? length : length + EncodedCommand.lengthOfValue(expected.get());
     }
 
     @Override
     public boolean keepsDeadline() {
-      return ttlMillis == EncodedCommand.KEEP_DEADLINE;
+      return expiry() instanceof Expiry.Keep;
     }
 
     @Override
     public boolean endsWithLease() {
-      return Command.leaseOf(ttlMillis) != 0;
+      return expiry() instanceof Expiry.WithLease;
     }
 
     @Override
@@ -157,13 +161,17 @@ public sealed interface Command {
       byte[] encoded = new byte[encodedLength()];
       int at;
       if (expected.isEmpty()) {
-        at = EncodedCommand.writeHead(encoded, EncodedCommand.SWAP_IF_ABSENT, key, ttlMillis);
+        at = EncodedCommand.writeHead(encoded, EncodedCommand.SWAP_IF_ABSENT, key, expiry());
       } else {
-        at = EncodedCommand.writeHead(encoded, EncodedCommand.SWAP_IF_EQUAL, key, ttlMillis);
+        at = EncodedCommand.writeHead(encoded, EncodedCommand.SWAP_IF_EQUAL, key, expiry());
         at = EncodedCommand.writeValue(encoded, at, expected.get());
       }
       EncodedCommand.writeValue(encoded, at, value);
       return encoded;
+    }
+
+    Expiry expiry() {
+      return Expiry.decode(ttlMillis);
     }
   }
 }

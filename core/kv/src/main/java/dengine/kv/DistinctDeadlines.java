@@ -1,5 +1,6 @@
 package dengine.kv;
 
+import dengine.kv.lease.StoredDeadline;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,9 @@ public final class DistinctDeadlines {
   /// The deadline of the next key.
   ///
   /// @param transaction null outside of one, where a revision has one key at most
-  /// @param wanted 0 for none, below for a lease
+  /// @param wanted a [StoredDeadline]; only a cluster time is ever changed
   public static long of(@Nullable DistinctDeadlines transaction, long wanted) {
-    if (transaction == null || wanted <= 0) {
+    if (transaction == null || !StoredDeadline.isTime(wanted)) {
       return wanted;
     }
     long deadline = wanted;

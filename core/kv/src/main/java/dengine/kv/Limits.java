@@ -5,6 +5,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.Scan;
 import dengine.api.Transaction;
+import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.List;
@@ -110,7 +111,7 @@ public record Limits(
     switch (command) {
       case Command.Put put -> {
         checkValue("value", put.value());
-        checkTtl(put.ttlMillis());
+        checkTtl(put.expiry());
       }
       case Command.Delete delete -> {}
       case Command.CompareAndSwap swap -> {
@@ -118,7 +119,7 @@ public record Limits(
           checkValue("expected", swap.expected().get());
         }
         checkValue("value", swap.value());
-        checkTtl(swap.ttlMillis());
+        checkTtl(swap.expiry());
       }
     }
     checkRequest(command.encodedLength());
@@ -218,10 +219,10 @@ public record Limits(
     }
   }
 
-  static void checkTtl(long millis) {
-    if (millis > LONGEST_TTL_MILLIS) {
+  static void checkTtl(Expiry expiry) {
+    if (EncodedCommand.isTooLong(expiry)) {
       throw new InvalidRequestException(
-          "ttl in milliseconds", millis, "1 to " + LONGEST_TTL_MILLIS + ", or none");
+          "ttl in milliseconds", expiry.encode(), "1 to " + LONGEST_TTL_MILLIS + ", or none");
     }
   }
 

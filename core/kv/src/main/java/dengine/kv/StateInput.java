@@ -2,6 +2,7 @@ package dengine.kv;
 
 import dengine.kv.encoding.BigEndian;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.lease.StoredDeadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -266,7 +267,9 @@ public final class StateInput {
     if (flags == StateOutput.HAS_DEADLINE) {
       require(Long.BYTES, "a record's deadline");
       deadline = (long) BigEndian.LONG.get(buffer, from);
-      if (deadline == 0 || (deadline < 0 && !leases.containsKey(-deadline))) {
+      if (deadline == StoredDeadline.NONE
+          || (StoredDeadline.isLease(deadline)
+              && !leases.containsKey(StoredDeadline.lease(deadline)))) {
         throw malformed(
             at + StateOutput.RECORD_BYTES, "a deadline of " + deadline + ", which no key can have");
       }

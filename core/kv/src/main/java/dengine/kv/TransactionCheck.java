@@ -109,12 +109,12 @@ final class TransactionCheck {
         case Operation.Put put -> {
           key(put.key());
           value("value", put.value());
-          Limits.checkTtl(TransactionCommand.millis(put.ttl()));
+          Limits.checkTtl(TransactionCommand.expiry(put.ttl()));
           add(field, written, put.key());
         }
         case Operation.Touch touch -> {
           key(touch.key());
-          Limits.checkTtl(TransactionCommand.millis(touch.ttl()));
+          Limits.checkTtl(TransactionCommand.expiry(touch.ttl()));
           add(field, written, touch.key());
         }
         case Operation.Delete(Bytes key) -> {

@@ -14,6 +14,7 @@ import dengine.api.RangeQuery.Order;
 import dengine.api.ReadPolicy;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
+import dengine.api.expiry.Expiry;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -147,7 +148,7 @@ public record TransactionCommand(Transaction transaction) {
           switch (operation) {
             // No credit for a key that shrinks: transactions under way could all claim the same.
             case Operation.Put put -> Math.max(0, ofCommand.applyAsLong(command(put)));
-            case Operation.Touch touch when Command.leaseOf(millis(touch.ttl())) != 0 ->
+            case Operation.Touch touch when expiry(touch.ttl()) instanceof Expiry.WithLease ->
                 ofLeasedKey.applyAsLong(touch.key().length());
             case Operation.Nested nested -> growth(nested.transaction(), ofCommand, ofLeasedKey);
             default -> 0;
@@ -157,11 +158,11 @@ public record TransactionCommand(Transaction transaction) {
   }
 
   static byte[] command(Operation.Put put) {
-    return new Command.Put(put.key(), put.value(), millis(put.ttl())).encode();
+    return new Command.Put(put.key(), put.value(), expiry(put.ttl()).encode()).encode();
   }
 
-  static long millis(Optional<Duration> ttl) {
-    return ttl.map(TimeToLive::millis).orElse(0L);
+  static Expiry expiry(Optional<Duration> ttl) {
+    return ttl.isEmpty() ? Expiry.NEVER : Expiry.decode(TimeToLive.millis(ttl.get()));
   }
 
   /// The encoded form, a new array. Check with [Limits#check(Transaction)] first.
@@ -255,7 +256,7 @@ public record TransactionCommand(Transaction transaction) {
         case Operation.Touch touch -> {
           target.writeInt(TOUCH);
           writeKey(target, touch.key());
-          target.writeLong(millis(touch.ttl()));
+          target.writeLong(expiry(touch.ttl()).encode());
         }
         case Operation.Nested(Transaction nested) -> {
           target.writeInt(NESTED);
@@ -384,14 +385,14 @@ public record TransactionCommand(Transaction transaction) {
 
   private static Operation touch(ByteBuffer source) {
     Bytes key = key(source);
-    long millis = source.getLong();
-    Limits.checkTtl(millis);
-    return new Operation.Touch(key, timeToLive(millis));
+    Expiry expiry = Expiry.decode(source.getLong());
+    Limits.checkTtl(expiry);
+    return new Operation.Touch(key, timeToLive(expiry));
   }
 
   private static Operation write(Command command, int at) {
     if (command.key().length() > 0 && command instanceof Command.Put put) {
-      return new Operation.Put(put.key(), put.value(), timeToLive(put.ttlMillis()));
+      return new Operation.Put(put.key(), put.value(), timeToLive(put.expiry()));
     }
     if (command instanceof Command.Delete delete) {
       return new Operation.Delete(delete.key());
@@ -399,8 +400,10 @@ public record TransactionCommand(Transaction transaction) {
     throw new MalformedCommandException("an operation at byte " + at + " that no transaction has");
   }
 
-  private static Optional<Duration> timeToLive(long millis) {
-    return millis == 0 ? Optional.empty() : Optional.of(TimeToLive.ofMillis(millis));
+  private static Optional<Duration> timeToLive(Expiry expiry) {
+    return expiry instanceof Expiry.Never
+        ? Optional.empty()
+        : Optional.of(TimeToLive.ofMillis(expiry.encode()));
   }
 
   private static RangeQuery query(ByteBuffer source) {

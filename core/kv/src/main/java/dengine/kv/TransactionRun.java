@@ -12,6 +12,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.api.expiry.Expiry;
 import dengine.kv.lease.ForgottenReads;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -96,7 +97,7 @@ final class TransactionRun {
               store.visit(query.keys(), false, (_, _, _) -> mayVisit());
               yield null;
             }
-            case Operation.Put put -> missingLease(TransactionCommand.millis(put.ttl()));
+            case Operation.Put put -> missingLease(TransactionCommand.expiry(put.ttl()));
             case Operation.Touch touch -> missing(touch);
             case Operation.DeleteRange range -> {
               measure(range);
@@ -117,7 +118,7 @@ final class TransactionRun {
   }
 
   private @Nullable NotFoundException missing(Operation.Touch touch) {
-    NotFoundException lease = missingLease(TransactionCommand.millis(touch.ttl()));
+    NotFoundException lease = missingLease(TransactionCommand.expiry(touch.ttl()));
     if (lease != null) {
       return lease;
     }
@@ -141,9 +142,10 @@ final class TransactionRun {
     }
   }
 
-  private @Nullable NotFoundException missingLease(long ttlMillis) {
-    long lease = Command.leaseOf(ttlMillis);
-    return lease == 0 || store.hasLease(lease) ? null : NotFoundException.lease(lease);
+  private @Nullable NotFoundException missingLease(Expiry expiry) {
+    return expiry instanceof Expiry.WithLease(long lease) && !store.hasLease(lease)
+        ? NotFoundException.lease(lease)
+        : null;
   }
 
   private List<Operation> due(Transaction transaction) {
@@ -241,8 +243,8 @@ final class TransactionRun {
   private void touch(Operation.Touch touch) {
     Entry now = store.find(touch.key());
     if (now != null) { // an operation before may have removed it
-      long ttl = TransactionCommand.millis(touch.ttl());
-      store.execute(new Command.Put(touch.key(), now.value(), ttl).encode());
+      store.execute(
+          TransactionCommand.command(new Operation.Put(touch.key(), now.value(), touch.ttl())));
     }
   }
 }

@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
+import dengine.kv.lease.StoredDeadline;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -58,7 +59,9 @@ public final class VersionHistory {
 
     /// What readers saw of it at this time.
     Optional<Entry> at(long time) {
-      return deadline > 0 && deadline <= time ? Optional.empty() : Optional.ofNullable(entry);
+      return StoredDeadline.hasExpired(deadline, time)
+          ? Optional.empty()
+          : Optional.ofNullable(entry);
     }
   }
 

@@ -5,6 +5,7 @@ import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
+import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine.Batch;
 import dengine.kv.BatchWork;
 import dengine.kv.Command;
@@ -19,6 +20,7 @@ import dengine.kv.VersionHistory;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.NumberedCommand;
+import dengine.kv.lease.StoredDeadline;
 import dengine.kv.watch.ChangeRecorder;
 import dengine.rocksdb.DeadlineIndex.Cursor;
 import dengine.rocksdb.DeadlineIndex.Due;
@@ -180,26 +182,27 @@ final class BatchWriter {
     } catch (MalformedCommandException malformed) {
       return malformed.result(revision);
     }
-    long lease =
+    Expiry expiry =
         switch (command) {
-          case Command.Put put -> Command.leaseOf(put.ttlMillis());
-          case Command.CompareAndSwap swap -> Command.leaseOf(swap.ttlMillis());
-          case Command.Delete _ -> 0;
+          case Command.Put put -> Expiry.decode(put.ttlMillis());
+          case Command.CompareAndSwap swap -> Expiry.decode(swap.ttlMillis());
+          case Command.Delete _ -> Expiry.NEVER;
         };
-    if (lease != 0 && !leases.has(lease, time, keysOfLeases(revision))) {
+    if (expiry instanceof Expiry.WithLease(long lease)
+        && !leases.has(lease, time, keysOfLeases(revision))) {
       return NotFoundException.lease(lease);
     }
     if (someAreLeft) {
       expire(command.key(), time, revision);
     }
-    return change(command, revision, time);
+    return change(command, expiry, revision, time);
   }
 
-  private Object change(Command command, long revision, long time) {
+  private Object change(Command command, Expiry expiry, long revision, long time) {
     return switch (command) {
       case Command.Put put -> {
         Found now = findBeforeChange(put.key());
-        store(put.key(), put.value(), now, revision, deadline(put, put.ttlMillis(), time, now));
+        store(put.key(), put.value(), now, revision, deadline(expiry, time, now));
         yield revision;
       }
       case Command.Delete delete -> {
@@ -211,8 +214,7 @@ final class BatchWriter {
         boolean expected =
             swap.expected().isPresent() ? holds(now, swap.expected().get()) : now == null;
         if (expected) {
-          store(
-              swap.key(), swap.value(), now, revision, deadline(swap, swap.ttlMillis(), time, now));
+          store(swap.key(), swap.value(), now, revision, deadline(expiry, time, now));
         }
         yield new Swap(expected, revision);
       }
@@ -314,14 +316,8 @@ final class BatchWriter {
         found.create(), found.mod(), () -> RecordFormat.entry(key, stored, values));
   }
 
-  private static long deadline(Command command, long ttlMillis, long time, @Nullable Found now) {
-    if (Command.leaseOf(ttlMillis) != 0) {
-      return -Command.leaseOf(ttlMillis);
-    }
-    if (command.keepsDeadline()) {
-      return now == null ? 0 : now.deadline();
-    }
-    return ttlMillis == 0 ? 0 : Math.addExact(time, ttlMillis);
+  private static long deadline(Expiry expiry, long time, @Nullable Found now) {
+    return StoredDeadline.of(expiry, time, now == null ? StoredDeadline.NONE : now.deadline());
   }
 
   private static boolean holds(@Nullable Found now, Bytes expected) {
@@ -350,7 +346,7 @@ final class BatchWriter {
   /// never sees an expired key.
   private void expire(Bytes key, long time, long revision) {
     Found now = findBeforeChange(key);
-    if (now != null && now.deadline() > 0 && now.deadline() <= time) {
+    if (now != null && StoredDeadline.hasExpired(now.deadline(), time)) {
       delete(key, now, revision, true);
     }
   }
@@ -433,7 +429,7 @@ final class BatchWriter {
     keepVersion(key, revision, now);
     leases.written(now == null ? 0 : now.deadline(), deadline, key);
     changed.put(key, new Found(create, revision, version, deadline, record.length, record));
-    if (deadline > 0) {
+    if (StoredDeadline.isTime(deadline)) {
       newDeadlines.add(new ExpiringKey(new Due(deadline, revision), key));
     }
     if (now == null) {
@@ -547,14 +543,14 @@ final class BatchWriter {
   private void writeDeadline(WriteBatch batch, Bytes key, @Nullable Found now)
       throws RocksDBException {
     Due outdated = outdatedDues.get(key);
-    if (outdated != null && outdated.deadline() < 0) {
-      LeaseRecords.detach(batch, -outdated.deadline(), key);
+    if (outdated != null && StoredDeadline.isLease(outdated.deadline())) {
+      LeaseRecords.detach(batch, StoredDeadline.lease(outdated.deadline()), key);
     } else if (outdated != null) {
       batch.delete(DeadlineIndex.key(outdated));
     }
-    if (now != null && now.deadline() < 0) {
-      LeaseRecords.attach(batch, -now.deadline(), key);
-    } else if (now != null && now.deadline() > 0) {
+    if (now != null && StoredDeadline.isLease(now.deadline())) {
+      LeaseRecords.attach(batch, StoredDeadline.lease(now.deadline()), key);
+    } else if (now != null && StoredDeadline.isTime(now.deadline())) {
       batch.put(DeadlineIndex.key(now.due()), key.unsafeArray());
     }
   }

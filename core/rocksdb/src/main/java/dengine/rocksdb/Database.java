@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.engine.spi.StorageException;
 import dengine.kv.StateInput;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.lease.StoredDeadline;
 import dengine.rocksdb.DeadlineIndex.Due;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -193,11 +194,11 @@ final class Database {
             state.version(),
             state.deadline());
     batch.put(RecordFormat.key(state.content(), keyLength), value);
-    if (state.deadline() < 0) {
+    if (StoredDeadline.isLease(state.deadline())) {
       Bytes key = Bytes.wrap(Arrays.copyOf(state.content(), keyLength));
       leases.written(0, state.deadline(), key);
-      LeaseRecords.attach(batch, -state.deadline(), key);
-    } else if (state.deadline() > 0) {
+      LeaseRecords.attach(batch, StoredDeadline.lease(state.deadline()), key);
+    } else if (StoredDeadline.isTime(state.deadline())) {
       batch.put(
           DeadlineIndex.key(new Due(state.deadline(), state.mod())),
           Arrays.copyOf(state.content(), keyLength));

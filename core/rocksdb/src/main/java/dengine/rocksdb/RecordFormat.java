@@ -3,6 +3,7 @@ package dengine.rocksdb;
 import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyValue;
+import dengine.kv.lease.StoredDeadline;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -16,9 +17,9 @@ import java.util.Arrays;
 /// flags 1 byte    create revision 8    mod revision 8    version 8    [deadline 8]
 /// ```
 ///
-/// Bit 0 of the flags says that there is a deadline, which is in the [DeadlineIndex] too; or, below
-/// 0, minus the number of a lease, which [LeaseRecords] has. The
-/// database's key of a single byte 0 has the [AppliedPosition].
+/// Bit 0 of the flags says that there is a [StoredDeadline]. The key is then also in the
+/// [DeadlineIndex] or, if it has a lease, in [LeaseRecords]. The database's key of a single byte 0
+/// has the [AppliedPosition].
 final class RecordFormat {
 
   /// Length of a header without a deadline.
@@ -87,15 +88,14 @@ final class RecordFormat {
     return (long) LONG.get(stored, at + 17);
   }
 
-  /// Cluster time at which the record expires, 0 for never; minus the number of its lease.
+  /// The record's [StoredDeadline].
   static long deadline(byte[] stored, int at) {
     return stored[at] == HAS_DEADLINE ? (long) LONG.get(stored, at + HEADER_BYTES) : 0;
   }
 
   /// Whether the record has expired at this cluster time.
   static boolean hasExpired(byte[] stored, int at, long time) {
-    long deadline = deadline(stored, at);
-    return deadline > 0 && deadline <= time;
+    return StoredDeadline.hasExpired(deadline(stored, at), time);
   }
 
   /// Length of the header.
@@ -119,7 +119,7 @@ final class RecordFormat {
         withValue
             ? keyValue(key, stored)
             : new KeyValue(key, Bytes.EMPTY, create(stored, 0), mod(stored, 0), version(stored, 0));
-    return new Entry(record, Math.max(0, -deadline(stored, 0)));
+    return new Entry(record, StoredDeadline.lease(deadline(stored, 0)));
   }
 
   /// Throws if the bytes are no record of this format: they are damaged, or of a newer version.

@@ -23,6 +23,7 @@ import dengine.api.TransactionResult;
 import dengine.api.Values;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
+import dengine.api.expiry.Expiry;
 import dengine.client.connection.CallDispatcher;
 import dengine.client.connection.ClientCommand;
 import dengine.client.connection.QueryCommand;
@@ -33,7 +34,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 
 /// The asynchronous form of [GrpcClient].
 ///
@@ -60,24 +61,24 @@ record AsyncGrpcClient(
   }
 
   private <T> CompletableFuture<T> submitExpiring(
-      Duration ttl, LongFunction<ClientCommand<T>> operation) {
-    long millis;
+      Duration ttl, Function<Expiry, ClientCommand<T>> operation) {
+    Expiry expiry;
     try {
-      millis = TimeToLive.millis(ttl);
+      expiry = Expiry.decode(TimeToLive.millis(ttl));
     } catch (InvalidRequestException invalid) {
       return CompletableFuture.failedFuture(invalid);
     }
-    return submit(operation.apply(millis));
+    return submit(operation.apply(expiry));
   }
 
   @Override
   public CompletableFuture<Long> put(Bytes key, Bytes value) {
-    return submit(ClientCommand.put(key, value, 0));
+    return submit(ClientCommand.put(key, value, Expiry.NEVER));
   }
 
   @Override
   public CompletableFuture<Long> put(Bytes key, Bytes value, Duration ttl) {
-    return submitExpiring(ttl, millis -> ClientCommand.put(key, value, millis));
+    return submitExpiring(ttl, expiry -> ClientCommand.put(key, value, expiry));
   }
 
   @Override
@@ -98,14 +99,14 @@ record AsyncGrpcClient(
 
   @Override
   public CompletableFuture<Swap> compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value) {
-    return submit(ClientCommand.compareAndSwap(key, expected, value, 0));
+    return submit(ClientCommand.compareAndSwap(key, expected, value, Expiry.NEVER));
   }
 
   @Override
   public CompletableFuture<Swap> compareAndSwap(
       Bytes key, Optional<Bytes> expected, Bytes value, Duration ttl) {
     return submitExpiring(
-        ttl, millis -> ClientCommand.compareAndSwap(key, expected, value, millis));
+        ttl, expiry -> ClientCommand.compareAndSwap(key, expected, value, expiry));
   }
 
   @Override

@@ -3,6 +3,7 @@ package dengine.kv.encoding;
 import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
 import dengine.api.TimeToLive;
+import dengine.api.expiry.Expiry;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +25,6 @@ public final class EncodedCommand {
   /// Longest time to live, in milliseconds.
   public static final long LONGEST_TTL_MILLIS = TimeToLive.LONGEST.toMillis();
 
-  /// In place of a time to live: the key keeps its present deadline.
-  public static final long KEEP_DEADLINE = -1;
-
   private static final byte VERSION = 1;
 
   /// Added to the kind of a command with a time to live.
@@ -45,13 +43,10 @@ public final class EncodedCommand {
   public int expectedLength;
   public int valueAt;
   public int valueLength;
+  public Expiry expiry = Expiry.NEVER;
 
-  /// Time to live in milliseconds; 0 for none; [#KEEP_DEADLINE]; below that, for a lease.
-  public long ttl;
-
-  /// Cluster time at which the written key expires, 0 for never; minus the number of the lease that
-  /// it ends with. Not part of the bytes: the state machine computes it from `ttl` when it applies
-  /// the command.
+  /// The written key's `StoredDeadline`. Not part of the bytes: the state machine computes it from
+  /// [#expiry] when it applies the command.
   public long deadline;
 
   public EncodedCommand() {}
@@ -62,7 +57,7 @@ public final class EncodedCommand {
     return kindOfCommand >= PUT && kindOfCommand <= SWAP_IF_EQUAL;
   }
 
-  /// Reads a command. Allocates nothing unless there is a fault.
+  /// Reads a command. Allocates nothing unless it has a time to live, a lease or a fault.
   ///
   /// @return what is wrong with the bytes, or null; after a fault the fields mean nothing
   public @Nullable String parse(byte[] encoded) {
@@ -71,7 +66,7 @@ public final class EncodedCommand {
     expectedLength = 0;
     valueAt = 0;
     valueLength = 0;
-    ttl = 0;
+    expiry = Expiry.NEVER;
     deadline = 0;
     int length = encoded.length;
     if (length < HEADER_BYTES) {
@@ -100,8 +95,9 @@ public final class EncodedCommand {
     if (bytes.length - at < Long.BYTES) {
       return "cut off at byte " + at + ", before the time to live";
     }
-    ttl = (long) BigEndian.LONG.get(bytes, at);
-    if (ttl == 0 || ttl > LONGEST_TTL_MILLIS) {
+    long ttl = (long) BigEndian.LONG.get(bytes, at);
+    expiry = Expiry.decode(ttl);
+    if (!hasTtlField(expiry) || isTooLong(expiry)) {
       return "time to live of "
           + ttl
           + " ms at byte "
@@ -164,7 +160,7 @@ public final class EncodedCommand {
     keyLength = keyBytes;
     valueAt = keyBytes;
     valueLength = valueBytes;
-    ttl = 0;
+    expiry = Expiry.NEVER;
     deadline = expiresAt;
   }
 
@@ -193,9 +189,18 @@ public final class EncodedCommand {
     return Bytes.wrap(Arrays.copyOfRange(bytes, at, at + length));
   }
 
+  /// Whether this is a time to live above [#LONGEST_TTL_MILLIS].
+  public static boolean isTooLong(Expiry expiry) {
+    return expiry instanceof Expiry.After(long millis) && millis > LONGEST_TTL_MILLIS;
+  }
+
+  private static boolean hasTtlField(Expiry expiry) {
+    return !(expiry instanceof Expiry.Never);
+  }
+
   /// Encoded length of version, kind, key and time to live.
-  public static int lengthOfHead(Bytes key, long ttlMillis) {
-    return HEADER_BYTES + key.length() + (ttlMillis == 0 ? 0 : Long.BYTES);
+  public static int lengthOfHead(Bytes key, Expiry expiry) {
+    return HEADER_BYTES + key.length() + (hasTtlField(expiry) ? Long.BYTES : 0);
   }
 
   /// Encoded length of a value.
@@ -206,24 +211,24 @@ public final class EncodedCommand {
   /// Writes version, kind, key and time to live.
   ///
   /// @return where to go on
-  public static int writeHead(byte[] target, byte kind, Bytes key, long ttlMillis) {
+  public static int writeHead(byte[] target, byte kind, Bytes key, Expiry expiry) {
     int length = key.length();
     // A length that does not fit its two bytes would come back as another key; and the rules of
     // access, which the empty key has, are never deleted and do not expire.
-    if (length > LONGEST_KEY || (length == 0 && (kind == DELETE || ttlMillis != 0))) {
+    if (length > LONGEST_KEY || (length == 0 && (kind == DELETE || hasTtlField(expiry)))) {
       throw new IllegalArgumentException(
           "key bytes = " + length + ", permitted: 1 to " + LONGEST_KEY);
     }
-    if (ttlMillis > LONGEST_TTL_MILLIS) {
+    if (isTooLong(expiry)) {
       throw new IllegalArgumentException(
-          "ttl = " + ttlMillis + " ms, permitted: 0 to " + LONGEST_TTL_MILLIS);
+          "ttl = " + expiry.encode() + " ms, permitted: 0 to " + LONGEST_TTL_MILLIS);
     }
     target[0] = VERSION;
-    target[1] = ttlMillis == 0 ? kind : (byte) (kind | WITH_TTL);
+    target[1] = hasTtlField(expiry) ? (byte) (kind | WITH_TTL) : kind;
     BigEndian.SHORT.set(target, 2, (short) length);
     int at = copy(target, HEADER_BYTES, key);
-    if (ttlMillis != 0) {
-      BigEndian.LONG.set(target, at, ttlMillis);
+    if (hasTtlField(expiry)) {
+      BigEndian.LONG.set(target, at, expiry.encode());
       at += Long.BYTES;
     }
     return at;

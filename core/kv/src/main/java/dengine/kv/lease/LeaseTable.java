@@ -407,16 +407,13 @@ public final class LeaseTable {
     return live(id, time, store) != null;
   }
 
-  /// A key was written: its deadline was `before`, and is `now`. See
-  /// [dengine.kv.encoding.EncodedCommand#deadline]: below 0 it stands for a lease.
+  /// A key was written: its deadline was `before`, and is `now`. See [StoredDeadline].
   public void written(long before, long now, Bytes key) {
     if (before == now) {
       return;
     }
-    if (before < 0) {
-      removed(before, key);
-    }
-    Lease lease = now < 0 ? leases.get(-now) : null;
+    removed(before, key);
+    Lease lease = leaseOf(now);
     if (lease != null) {
       synchronized (lease) {
         if (lease.keys.add(key)) {
@@ -426,9 +423,13 @@ public final class LeaseTable {
     }
   }
 
+  private @Nullable Lease leaseOf(long deadline) {
+    return StoredDeadline.isLease(deadline) ? leases.get(StoredDeadline.lease(deadline)) : null;
+  }
+
   /// A key was removed whose deadline was `before`.
   public void removed(long before, Bytes key) {
-    Lease lease = before < 0 ? leases.get(-before) : null;
+    Lease lease = leaseOf(before);
     if (lease != null) {
       synchronized (lease) {
         if (lease.keys.remove(key)) {

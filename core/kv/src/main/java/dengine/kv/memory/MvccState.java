@@ -8,8 +8,8 @@ import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Values;
+import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine;
-import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.Footprint;
 import dengine.kv.Limits;
@@ -24,6 +24,7 @@ import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.lease.StoredDeadline;
 import dengine.kv.memory.Slabs.Slab;
 import dengine.kv.memory.VersionedRecords.RecordSink;
 import dengine.kv.watch.ChangeRecorder;
@@ -128,8 +129,9 @@ public final class MvccState {
     if (command.parse(encoded) != null || command.kind == EncodedCommand.DELETE) {
       return 0;
     }
-    long size = RecordLayout.size(command.keyLength, command.valueLength, command.ttl != 0);
-    if (Command.leaseOf(command.ttl) != 0) {
+    boolean hasDeadline = !(command.expiry instanceof Expiry.Never);
+    long size = RecordLayout.size(command.keyLength, command.valueLength, hasDeadline);
+    if (command.expiry instanceof Expiry.WithLease) {
       size += LeaseTable.bytesOf(command.keyLength);
     }
     if (!frees) {
@@ -144,7 +146,7 @@ public final class MvccState {
   /// Bytes of a record, and of its place in a lease.
   private static long bytesOf(byte[] slab, int at) {
     long inLease =
-        RecordLayout.deadline(slab, at) < 0
+        StoredDeadline.isLease(RecordLayout.deadline(slab, at))
             ? LeaseTable.bytesOf(RecordLayout.keyLength(slab, at))
             : 0;
     return RecordLayout.size(slab, at) + inLease;
@@ -163,11 +165,13 @@ public final class MvccState {
   /// Milliseconds until a key expires; 0 if it never does, or does not exist.
   public long timeLeft(Bytes key) {
     Long deadline = read(key, null, (_, slab, at) -> RecordLayout.deadline(slab, at));
-    if (deadline == null || deadline == 0) {
+    if (deadline == null || deadline == StoredDeadline.NONE) {
       return 0;
     }
     long now = published.time();
-    return deadline > 0 ? Math.max(1, deadline - now) : leases().timeLeft(-deadline, now);
+    return StoredDeadline.isTime(deadline)
+        ? Math.max(1, deadline - now)
+        : leases().timeLeft(StoredDeadline.lease(deadline), now);
   }
 
   /// Reads a key with its lease; null if it does not exist.

@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyValue;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.lease.StoredDeadline;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -126,7 +127,7 @@ public final class RecordLayout {
     return ((short) SHORT.get(slab, at + FLAGS) & HAS_DEADLINE) != 0;
   }
 
-  /// Cluster time at which the record expires; 0 for never; minus the number of its lease.
+  /// The record's [StoredDeadline].
   static long deadline(byte[] slab, int at) {
     return hasDeadline(slab, at)
         ? (long) LONG.get(slab, at + deadlineAt(keyLength(slab, at), valueLength(slab, at)))
@@ -135,11 +136,7 @@ public final class RecordLayout {
 
   /// Whether the record has expired at this cluster time.
   static boolean hasExpired(byte[] slab, int at, long time) {
-    if (!hasDeadline(slab, at)) {
-      return false;
-    }
-    long deadline = deadline(slab, at);
-    return deadline > 0 && deadline <= time;
+    return StoredDeadline.hasExpired(deadline(slab, at), time);
   }
 
   /// Whether the record's key is `key[offset, offset + length)`.
@@ -199,7 +196,7 @@ public final class RecordLayout {
         withValue
             ? keyValue(key, slab, at)
             : new KeyValue(key, Bytes.EMPTY, create(slab, at), mod(slab, at), version(slab, at));
-    return new Entry(record, Math.max(0, -deadline(slab, at)));
+    return new Entry(record, StoredDeadline.lease(deadline(slab, at)));
   }
 
   private static int valueAt(byte[] slab, int at) {

@@ -5,9 +5,9 @@ import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
+import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine.Batch;
 import dengine.kv.BatchWork;
-import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.DistinctDeadlines;
 import dengine.kv.ExpiryBudget;
@@ -22,6 +22,7 @@ import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.NumberedCommand;
+import dengine.kv.lease.StoredDeadline;
 import dengine.kv.memory.Slabs.Slab;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
@@ -238,20 +239,14 @@ final class StoreWriter {
 
   /// Applies [#command].
   private Object change(long revision, long time) {
-    long lease = Command.leaseOf(command.ttl);
-    if (lease != 0 && !leases.has(lease, time, keysOfLeases(revision))) {
+    if (command.expiry instanceof Expiry.WithLease(long lease)
+        && !leases.has(lease, time, keysOfLeases(revision))) {
       return NotFoundException.lease(lease);
     }
     long hash = hashOfKey();
     long newest = find(hash, revision, time);
-    if (lease != 0) {
-      command.deadline = -lease;
-    } else if (command.ttl == EncodedCommand.KEEP_DEADLINE) {
-      command.deadline = deadline(newest);
-    } else if (command.ttl != 0) {
-      command.deadline = Math.addExact(time, command.ttl);
-    }
-    command.deadline = DistinctDeadlines.of(deadlinesOfTransaction, command.deadline);
+    long wanted = StoredDeadline.of(command.expiry, time, deadline(newest));
+    command.deadline = DistinctDeadlines.of(deadlinesOfTransaction, wanted);
     return switch (command.kind) {
       case EncodedCommand.PUT -> {
         put(hash, newest, revision);
@@ -429,14 +424,14 @@ final class StoreWriter {
 
   /// Sets or removes the deadline of the key that was just written.
   ///
-  /// @param before deadline of the superseded record, 0 for none, below for a lease
+  /// @param before the superseded record's [StoredDeadline]
   private void schedule(long before, int slot, long mod) {
-    if (command.deadline > 0) {
+    if (StoredDeadline.isTime(command.deadline)) {
       deadlines.set(slot, command.deadline, mod);
-    } else if (before > 0) {
+    } else if (StoredDeadline.isTime(before)) {
       deadlines.remove(slot);
     }
-    if (before < 0 || command.deadline < 0) {
+    if (StoredDeadline.isLease(before) || StoredDeadline.isLease(command.deadline)) {
       leases.written(before, command.deadline, command.key());
     }
   }
@@ -473,9 +468,9 @@ final class StoreWriter {
     written += records.write(key, slot, true, revision, previous(slab, at, newest), 0, 0);
     orderedIndex.remove(key.bytes, key.keyAt, key.keyLength, slot);
     long deadline = RecordLayout.deadline(slab.bytes, at);
-    if (deadline > 0) {
+    if (StoredDeadline.isTime(deadline)) {
       deadlines.remove(slot);
-    } else if (deadline < 0) {
+    } else if (StoredDeadline.isLease(deadline)) {
       leases.removed(deadline, key.key());
     }
     count--;

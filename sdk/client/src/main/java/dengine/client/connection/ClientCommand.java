@@ -12,6 +12,7 @@ import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.api.Swap;
 import dengine.api.Values;
+import dengine.api.expiry.Expiry;
 import dengine.proto.client.ReadConsistencyPolicy;
 import dengine.proto.common.NodeRole;
 import dengine.proto.v1.Command;
@@ -147,13 +148,12 @@ public record ClientCommand<T>(
   }
 
   /// Stores a value.
-  ///
-  /// @param ttlMillis 0 for none
-  public static ClientCommand<Long> put(Bytes key, Bytes value, long ttlMillis) {
+  public static ClientCommand<Long> put(Bytes key, Bytes value, Expiry expiry) {
     return new ClientCommand<>(
         Kind.WRITE,
         Command.newBuilder()
-            .setPut(Put.newBuilder().setKey(wire(key)).setValue(wire(value)).setTtlMs(ttlMillis))
+            .setPut(
+                Put.newBuilder().setKey(wire(key)).setValue(wire(value)).setTtlMs(expiry.encode()))
             .build(),
         ClientCommand::revision);
   }
@@ -179,9 +179,12 @@ public record ClientCommand<T>(
   }
 
   public static ClientCommand<Swap> compareAndSwap(
-      Bytes key, Optional<Bytes> expected, Bytes value, long ttlMillis) {
+      Bytes key, Optional<Bytes> expected, Bytes value, Expiry expiry) {
     CompareAndSwap.Builder swap =
-        CompareAndSwap.newBuilder().setKey(wire(key)).setValue(wire(value)).setTtlMs(ttlMillis);
+        CompareAndSwap.newBuilder()
+            .setKey(wire(key))
+            .setValue(wire(value))
+            .setTtlMs(expiry.encode());
     expected.ifPresent(bytes -> swap.setExpected(wire(bytes)));
     return new ClientCommand<>(
         Kind.WRITE,

@@ -7,6 +7,7 @@ import dengine.api.Operation;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.api.expiry.Expiry;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Condition.Comparison;
 import dengine.proto.v1.GetResult;
@@ -69,7 +70,7 @@ public final class TransactionCommand {
   }
 
   private static long millis(Optional<Duration> ttl) {
-    return ttl.isEmpty() ? 0 : TimeToLive.millis(ttl.get());
+    return ttl.isEmpty() ? Expiry.NEVER.encode() : TimeToLive.millis(ttl.get());
   }
 
   private static Comparison wire(Condition.Comparison comparison) {
