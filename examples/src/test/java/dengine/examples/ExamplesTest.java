@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ final class ExamplesTest {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void theEmbeddedProgramRuns() throws Exception {
     String printed = java(EmbeddedExample.class.getName());
 
@@ -33,6 +35,7 @@ final class ExamplesTest {
   }
 
   @Test
+  @Tag("slow")
   void theProgramThatWatchesFollowsTheStore() throws Exception {
     assertThat(java(WatchExample.class.getName()))
         .isEqualTo(
@@ -43,12 +46,14 @@ final class ExamplesTest {
   }
 
   @Test
+  @Tag("slow")
   void moneyMovesAsAWhole() throws Exception {
     assertThat(java(TransactionExample.class.getName()))
         .isEqualTo("ada Optional[90] bob Optional[110]\n");
   }
 
   @Test
+  @Tag("slow")
   void theProgramThatFollowsItsNodeWorksWhileThatLeads() throws Exception {
     // Two threads print: the caller of waitReady, and the listener.
     assertThat(java(LifecycleExample.class.getName()))
@@ -78,6 +83,7 @@ final class ExamplesTest {
 
   /// The first run has the store in memory, the others go on with the same data on disk.
   @Test
+  @Tag("slow")
   void theProgramOnRocksDbGoesOnWithTheDataOfTheOneInMemory() throws Exception {
     String inMemory = java(EmbeddedExample.class.getName());
     String onDisk = java(RocksExample.class.getName());
@@ -93,6 +99,7 @@ final class ExamplesTest {
   }
 
   @Test
+  @Tag("slow")
   void theRemoteProgramRunsAgainstAServer() throws Exception {
     ServerConfig config =
         ServerConfig.builder()
@@ -163,7 +170,7 @@ final class ExamplesTest {
     return code.replaceAll("\\s+", "");
   }
 
-  private String java(String program) throws IOException, InterruptedException {
+  private String java(String program) {
     return Programs.run(folder, program, List.of());
   }
 

@@ -1,11 +1,7 @@
 package dengine.examples;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import dengine.fixtures.process.Launcher;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /// Runs example programs as users do, each in its own process.
@@ -20,24 +16,15 @@ public final class Programs {
   ///
   /// @param folder working directory
   /// @return its standard output
-  public static String run(Path folder, String program, List<String> arguments)
-      throws IOException, InterruptedException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--enable-native-access=ALL-UNNAMED",
-                "--sun-misc-unsafe-memory-access=allow",
-                "-XX:TieredStopAtLevel=1",
-                "-Djava.util.logging.config.file=" + LOGGING.toAbsolutePath(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                program));
-    command.addAll(arguments);
-    Process process =
-        new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();
-    String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(printed).isZero();
-    return printed;
+  public static String run(Path folder, String program, List<String> arguments) {
+    List<String> options =
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-Djava.util.logging.config.file=" + LOGGING.toAbsolutePath());
+    return Launcher.java(options, program, arguments.toArray(String[]::new))
+        .directory(folder)
+        .run()
+        .requireSuccess()
+        .output();
   }
 }

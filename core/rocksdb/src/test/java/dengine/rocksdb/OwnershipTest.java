@@ -7,17 +7,18 @@ import dengine.api.Bytes;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.StateMachine.View;
 import dengine.engine.spi.StorageException;
+import dengine.fixtures.process.Launcher;
 import dengine.kv.Command;
 import dengine.kv.Snapshots;
 import dengine.kv.TestBatch;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -184,6 +185,7 @@ class OwnershipTest {
   }
 
   @Test
+  @Tag("slow")
   void refusingASecondStoreKeepsTheLockAgainstOtherProcesses() throws Exception {
     try (RocksStore store = open()) {
       TestBatch.apply(store, new Command.Put(Bytes.of("key"), Bytes.of("value")));
@@ -214,17 +216,8 @@ class OwnershipTest {
   /// Starts a process that tries to take the lock.
   private String lockedByAnotherProcess() throws Exception {
     Path source = Files.writeString(parent.resolve("TryLock.java"), TRY_LOCK);
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xshare:auto",
-                source.toString(),
-                directory().resolve("LOCK").toString())
-            .redirectErrorStream(true)
-            .start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    process.waitFor();
-    return said.strip();
+    String lock = directory().resolve("LOCK").toString();
+    return Launcher.java(List.of(), source.toString(), lock).run().output().strip();
   }
 
   private static final String TRY_LOCK =

@@ -7,6 +7,8 @@ import dengine.api.Bytes;
 import dengine.api.LeaseStatus;
 import dengine.api.Scan;
 import dengine.engine.spi.StateMachine.View;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import dengine.kv.Command;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
@@ -22,8 +24,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +113,7 @@ class RecoveryTest {
   /// The store runs in a process of its own, which is killed: nothing gets closed.
   @ParameterizedTest
   @ValueSource(ints = {300, 1000, 3000})
+  @Tag("slow")
   void aStoreThatWasKilledIsAsItWasAfterABatchAndGoesOnFromThere(int batches) throws Exception {
     long reached = killed("apply", batches);
 
@@ -128,6 +131,7 @@ class RecoveryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 5, 9})
+  @Tag("slow")
   void aStoreThatWasKilledWhileItRestoredSnapshotsHasOneOfThemWhole(int snapshots)
       throws Exception {
     long reached = killed("restore", snapshots);
@@ -259,26 +263,12 @@ class RecoveryTest {
   ///
   /// @return the revision that the process reported before
   private long killed(String what, int rounds) throws Exception {
-    Process victim =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                KilledMain.class.getName(),
-                directory.resolve("store").toString(),
-                what,
-                Integer.toString(rounds))
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    try {
-      String line = victim.inputReader().readLine();
-      assertThat(line).as("output of the process").isNotNull();
-      return Long.parseLong(line);
-    } finally {
-      victim.destroyForcibly();
-      assertThat(victim.waitFor(60, TimeUnit.SECONDS)).isTrue();
+    String[] arguments = {directory.resolve("store").toString(), what, Integer.toString(rounds)};
+    try (ChildProcess victim =
+        Launcher.java(List.of("-Xmx256m"), KilledMain.class.getName(), arguments)
+            .inheritErrors()
+            .start()) {
+      return Long.parseLong(victim.awaitLine());
     }
   }
 

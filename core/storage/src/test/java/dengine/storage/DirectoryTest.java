@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.StorageException;
+import dengine.fixtures.process.Launcher;
 import dengine.raft.Membership;
 import dengine.storage.file.Checksum;
 import dengine.storage.log.SegmentFiles;
@@ -33,6 +34,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -100,6 +102,7 @@ class DirectoryTest {
   }
 
   @Test
+  @Tag("slow")
   void aRefusedSecondEngineDoesNotReleaseTheLock() throws Exception {
     try (FileStorageEngine first = open(directory(), SMALL)) {
       assertThat(first.meta().identity()).contains(OWNER);
@@ -114,17 +117,8 @@ class DirectoryTest {
   /// Starts another virtual machine that tries to take the lock.
   private String lockedByAnotherProcess() throws Exception {
     Path source = Files.writeString(parent.resolve("TryLock.java"), TRY_LOCK);
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xshare:auto",
-                source.toString(),
-                directory().resolve("LOCK").toString())
-            .redirectErrorStream(true)
-            .start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    process.waitFor();
-    return said.strip();
+    String lock = directory().resolve("LOCK").toString();
+    return Launcher.java(List.of(), source.toString(), lock).run().output().strip();
   }
 
   private static final String TRY_LOCK =

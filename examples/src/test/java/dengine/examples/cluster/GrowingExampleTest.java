@@ -7,10 +7,12 @@ import dengine.fixtures.TestPorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the programs from beginning to end.
+@Tag("slow")
 final class GrowingExampleTest {
 
   @TempDir Path folder;

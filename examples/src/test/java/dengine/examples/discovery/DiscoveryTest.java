@@ -8,6 +8,7 @@ import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ final class DiscoveryTest {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void theProgramRunsWithAnEngineOfItsOwn() throws Exception {
     String printed = Programs.run(folder, DiscoveryExample.class.getName(), List.of());
 
@@ -30,6 +32,7 @@ final class DiscoveryTest {
   }
 
   @Test
+  @Tag("slow")
   void theProgramRunsAgainstAServer() throws Exception {
     ServerConfig config =
         ServerConfig.builder()

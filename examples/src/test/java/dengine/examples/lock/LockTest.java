@@ -6,6 +6,7 @@ import dengine.examples.Programs;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ final class LockTest {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void theProgramLetsOneWorkerWorkAtATime() throws Exception {
     List<String> lines =
         Programs.run(folder, LockExample.class.getName(), List.of())

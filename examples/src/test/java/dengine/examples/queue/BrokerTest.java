@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -152,6 +153,7 @@ final class BrokerTest {
   }
 
   @Test
+  @Tag("slow")
   void theProgramConsumesWhatItPublished() throws Exception {
     String printed = Programs.run(folder, QueueExample.class.getName(), List.of());
 

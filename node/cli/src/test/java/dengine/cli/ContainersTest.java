@@ -3,6 +3,7 @@ package dengine.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.cli.context.CommandContext;
+import dengine.fixtures.process.Launcher;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
@@ -227,7 +228,7 @@ final class ContainersTest {
   }
 
   /// What the shell in a pod starts: a command in place of `dengine` tells its arguments.
-  private List<String> commandOfPod(int id) throws IOException, InterruptedException {
+  private List<String> commandOfPod(int id) throws IOException {
     Path dengine = scratch.resolve("dengine");
     Files.writeString(dengine, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
     assertThat(dengine.toFile().setExecutable(true)).isTrue();
@@ -235,15 +236,12 @@ final class ContainersTest {
         Stream.concat(list(container(), "command").stream(), list(container(), "args").stream())
             .map(Object::toString)
             .toList();
-    ProcessBuilder shell = new ProcessBuilder(command).redirectErrorStream(true);
-    shell.environment().putAll(variablesOfPod(id));
-    shell.environment().put("PATH", scratch + ":" + System.getenv("PATH"));
-
-    Process process = shell.start();
-    List<String> arguments = process.inputReader().lines().toList();
-
-    assertThat(process.waitFor()).as("exit code, with %s", arguments).isZero();
-    return arguments;
+    return Launcher.program(command)
+        .environment(variablesOfPod(id))
+        .environment("PATH", scratch + ":" + System.getenv("PATH"))
+        .run()
+        .requireSuccess()
+        .lines();
   }
 
   private static Map<String, String> variablesOfPod(int id) {

@@ -6,6 +6,7 @@ import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.GrpcConnector;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.ChildProcess;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,8 +44,9 @@ final class DevTest {
   private String out = "";
 
   @Test
+  @Tag("slow")
   void aClusterSurvivesItsLeaderAndLeavesNothingBehind() throws Exception {
-    try (CommandProcess dev = CommandProcess.start(scratch, "dev", "--set", SETTING)) {
+    try (ChildProcess dev = CommandProcess.start(scratch, "dev", "--set", SETTING)) {
       dev.awaitLine("Ctrl-C stops the cluster");
       Map<String, Long> nodes = nodes(dev.seen());
       assertThat(nodes).hasSize(3);
@@ -67,7 +70,7 @@ final class DevTest {
       run("status");
       assertThat(out).contains("unreachable (");
 
-      dev.interrupt();
+      CommandProcess.interrupt(dev);
       assertThat(dev.awaitExit()).isZero();
       for (long node : nodes.values()) {
         assertThat(ProcessHandle.of(node).map(ProcessHandle::isAlive).orElse(false)).isFalse();
@@ -79,30 +82,31 @@ final class DevTest {
   }
 
   @Test
+  @Tag("slow")
   void aKeptFolderContinuesWithItsDataAndNodesDieWithTheirParent() throws Exception {
     Path kept = scratch.resolve("kept");
     String[] command = {"dev", "--nodes", "1", "--dir", kept.toString()};
     Map<String, Long> first;
-    try (CommandProcess dev = CommandProcess.start(scratch, command)) {
+    try (ChildProcess dev = CommandProcess.start(scratch, command)) {
       dev.awaitLine("Ctrl-C stops the cluster");
       first = nodes(dev.seen());
       assertThat(run("put", "greeting", "hello")).isZero();
-      dev.interrupt();
+      CommandProcess.interrupt(dev);
       assertThat(dev.awaitExit()).isZero();
     }
 
-    try (CommandProcess dev = CommandProcess.start(scratch, "dev", "-d", kept.toString())) {
+    try (ChildProcess dev = CommandProcess.start(scratch, "dev", "-d", kept.toString())) {
       dev.awaitLine("Ctrl-C stops the cluster");
       Map<String, Long> second = nodes(dev.seen());
       assertThat(second.keySet()).isEqualTo(first.keySet());
       assertThat(run("get", "greeting")).isZero();
 
       ProcessHandle node = ProcessHandle.of(second.values().iterator().next()).orElseThrow();
-      dev.signal("-KILL");
+      dev.kill();
       node.onExit().get(60, TimeUnit.SECONDS);
     }
 
-    try (CommandProcess dev =
+    try (ChildProcess dev =
         CommandProcess.start(scratch, "dev", "-d", kept.toString(), "-n", "3")) {
       assertThat(dev.awaitLine("holds a cluster of 1 nodes")).contains("leave --nodes out");
       assertThat(dev.awaitExit()).isEqualTo(ExitCode.USAGE);
@@ -110,19 +114,20 @@ final class DevTest {
   }
 
   @Test
+  @Tag("slow")
   void keptFolderWithUsersStartsAgain() throws Exception {
     Path secret = Files.writeString(scratch.resolve("secret"), "correct horse");
     String[] command = {"dev", "--nodes", "1", "--dir", scratch.resolve("kept").toString()};
-    try (CommandProcess dev = CommandProcess.start(scratch, command)) {
+    try (ChildProcess dev = CommandProcess.start(scratch, command)) {
       dev.awaitLine("Ctrl-C stops the cluster");
       assertThat(run("user", "add", "root", "--new-password-file", secret.toString())).isZero();
       assertThat(run("user", "grant", "root", "admin")).isZero();
       assertThat(run("auth", "enable")).isZero();
-      dev.interrupt();
+      CommandProcess.interrupt(dev);
       assertThat(dev.awaitExit()).isZero();
     }
 
-    try (CommandProcess dev = CommandProcess.start(scratch, command)) {
+    try (ChildProcess dev = CommandProcess.start(scratch, command)) {
       assertThat(dev.awaitLine("Data and logs")).startsWith("Commands have to sign in");
       dev.awaitLine("Ctrl-C stops the cluster");
       assertThat(run("put", "k", "v", "--user", "root", "--password-file", secret.toString()))
@@ -130,54 +135,54 @@ final class DevTest {
     }
   }
 
+  /// The smoke test of a real server process, so it stays in the first tier.
   @Test
   void aServerLogsOneLinePerEventAndEndsWithZeroWhenAsked() throws Exception {
     Path data = scratch.resolve("data");
-    try (CommandProcess server =
+    try (ChildProcess server =
         CommandProcess.start(
             scratch, "server", "--dir", data.toString(), "--listen", "127.0.0.1:0")) {
       String started = server.awaitLine("event=started");
       assertThat(started).matches("ts=\\S+Z level=INFO thread=main logger=StandaloneEngine .*");
       server.awaitLine("event=members node=1");
 
-      try (CommandProcess other =
+      try (ChildProcess other =
           CommandProcess.start(
               scratch, "server", "--dir", data.toString(), "--listen", "127.0.0.1:0")) {
         assertThat(other.awaitLine("dengine: ")).contains("is in use by another engine");
         assertThat(other.awaitExit()).isEqualTo(ExitCode.NODE_STOPPED);
       }
 
-      server.signal("-TERM");
+      server.terminate();
       assertThat(server.awaitExit()).isZero();
-      server.awaitEnd();
-      assertThat(server.seen().getLast())
+      assertThat(server.awaitOutput().getLast())
           .matches("ts=\\S+Z level=INFO thread=\\S+ logger=StandaloneEngine event=stopped node=1");
     }
   }
 
   @Test
+  @Tag("slow")
   void aClusterThatStartsGrowsAndStopsLogsNoWarnings() throws Exception {
     Path kept = scratch.resolve("kept");
     String[] joins = {"server", "--dir", scratch.resolve("joins").toString(), "--node-id", "4"};
-    try (CommandProcess dev = CommandProcess.start(scratch, "dev", "--dir", kept.toString())) {
+    try (ChildProcess dev = CommandProcess.start(scratch, "dev", "--dir", kept.toString())) {
       dev.awaitLine("Ctrl-C stops the cluster");
       String seed = nodes(dev.seen()).keySet().iterator().next();
 
-      try (CommandProcess fourth =
+      try (ChildProcess fourth =
           CommandProcess.start(
               scratch,
               with(joins, "--listen", TestPorts.address(), "--set", "cluster.join=" + seed))) {
         fourth.awaitLine("event=members node=4");
-        fourth.signal("-TERM");
+        fourth.terminate();
         assertThat(fourth.awaitExit()).isZero();
-        fourth.awaitEnd();
-        assertThat(fourth.seen())
+        assertThat(fourth.awaitOutput())
             .noneMatch(DevTest::isWarning)
             .last()
             .asString()
             .endsWith(" event=stopped node=4");
       }
-      dev.interrupt();
+      CommandProcess.interrupt(dev);
       assertThat(dev.awaitExit()).isZero();
     }
 

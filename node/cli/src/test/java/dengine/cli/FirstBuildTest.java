@@ -2,6 +2,7 @@ package dengine.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -77,18 +78,16 @@ final class FirstBuildTest {
 
   /// Runs the script. The jar is empty, so the command fails after the build, which does not matter
   /// here.
-  private int run() throws IOException, InterruptedException {
-    Path out = checkout.resolve("out");
-    Path err = checkout.resolve("err");
-    ProcessBuilder command =
-        new ProcessBuilder(checkout.resolve("bin/dengine").toString(), "version")
-            .redirectOutput(out.toFile())
-            .redirectError(err.toFile());
-    command.environment().put("DENGINE_JAVA_HOME", System.getProperty("java.home"));
-    command.environment().merge("PATH", "", (path, _) -> checkout.resolve("maven") + ":" + path);
-    int code = command.start().waitFor();
-    standardOutput = Files.readString(out, StandardCharsets.UTF_8);
-    standardError = Files.readString(err, StandardCharsets.UTF_8);
-    return code;
+  private int run() throws IOException {
+    Path errors = checkout.resolve("err");
+    Launcher.Result result =
+        Launcher.program(checkout.resolve("bin/dengine").toString(), "version")
+            .environment("DENGINE_JAVA_HOME", System.getProperty("java.home"))
+            .environment("PATH", checkout.resolve("maven") + ":" + System.getenv("PATH"))
+            .errorsTo(errors)
+            .run();
+    standardOutput = result.output();
+    standardError = Files.readString(errors, StandardCharsets.UTF_8);
+    return result.exitCode();
   }
 }

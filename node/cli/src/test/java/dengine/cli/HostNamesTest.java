@@ -8,6 +8,7 @@ import dengine.client.ClientLoop;
 import dengine.client.GrpcClient;
 import dengine.client.connection.NettyLoop;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.ChildProcess;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,11 +71,12 @@ final class HostNamesTest {
   }
 
   @Test
+  @Tag("slow")
   void statusShowsEachNodeOnceAndSaysWhichNameIsUnknown() throws Exception {
     String endpoints = server.address() + ",retired.test:" + port;
 
-    try (CommandProcess status = withHosts("", "status", "-e", endpoints, "-t", "20s")) {
-      status.awaitEnd();
+    try (ChildProcess status = withHosts("", "status", "-e", endpoints, "-t", "20s")) {
+      status.awaitOutput();
 
       assertThat(status.awaitExit()).as("%s", status.seen()).isZero();
       assertThat(status.seen())
@@ -86,6 +89,7 @@ final class HostNamesTest {
 
   /// Left to itself, Java would remember the first address for longer than the node tries to join.
   @Test
+  @Tag("slow")
   void aServerSoonNoticesThatANameHasAnotherAddress() throws Exception {
     String[] joins = {
       "server",
@@ -95,7 +99,7 @@ final class HostNamesTest {
       "--set=cluster.join=" + named,
       "--set=cluster.join_timeout=25s"
     };
-    try (CommandProcess second = withHosts(VACANT + " store.test", joins)) {
+    try (ChildProcess second = withHosts(VACANT + " store.test", joins)) {
       second.awaitLine("event=not-joined-yet");
 
       hosts("127.0.0.1 store.test");
@@ -138,7 +142,7 @@ final class HostNamesTest {
             });
   }
 
-  private CommandProcess withHosts(String line, String... arguments) throws IOException {
+  private ChildProcess withHosts(String line, String... arguments) throws IOException {
     return CommandProcess.start(folder, List.of("-Djdk.net.hosts.file=" + hosts(line)), arguments);
   }
 

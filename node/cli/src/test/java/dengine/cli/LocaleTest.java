@@ -2,9 +2,9 @@ package dengine.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.process.Launcher;
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.jar.Attributes;
@@ -12,6 +12,7 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `bin/dengine` in a folder with letters beyond ASCII, under locales that have none.
 @Timeout(120)
+@Tag("slow")
 final class LocaleTest {
 
   /// The shell makes the folder: this JVM may have such a locale itself.
@@ -40,18 +42,16 @@ final class LocaleTest {
   void theCommandStartsAndReadsItsFiles(String locale) throws Exception {
     jarOfThisClassPath();
     String scripts = Path.of("../../bin").toAbsolutePath().toString();
-    ProcessBuilder shell =
-        new ProcessBuilder("sh", "-ec", INSTALL_AND_RUN, "sh", scripts, locale)
-            .directory(folder.toFile())
-            .redirectErrorStream(true);
-    shell.environment().keySet().removeIf(name -> !name.equals("PATH"));
-    shell.environment().put("DENGINE_JAVA_HOME", System.getProperty("java.home"));
 
-    Process command = shell.start();
+    Launcher.Result result =
+        Launcher.program("sh", "-ec", INSTALL_AND_RUN, "sh", scripts, locale)
+            .directory(folder)
+            .clearEnvironment()
+            .environment("DENGINE_JAVA_HOME", System.getProperty("java.home"))
+            .run();
 
-    assertThat(new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-        .containsPattern("limits.max_key_size +\"321B\" +дом/node.toml");
-    assertThat(command.waitFor()).isZero();
+    assertThat(result.output()).containsPattern("limits.max_key_size +\"321B\" +дом/node.toml");
+    assertThat(result.exitCode()).isZero();
   }
 
   private void jarOfThisClassPath() throws IOException {

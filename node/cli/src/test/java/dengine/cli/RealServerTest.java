@@ -19,6 +19,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.ChildProcess;
 import dengine.recipes.DistributedLock;
 import dengine.recipes.Holding;
 import dengine.server.StandaloneEngine;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,21 +156,22 @@ final class RealServerTest {
 
   /// Otherwise the next one would have to wait until the time to live is over.
   @Test
+  @Tag("slow")
   void aSignalEndsTheProgramAndGivesTheLockBack() throws Exception {
     String script =
         "(trap 'echo ended; exit 0' TERM; echo begun; for i in $(seq 600); do sleep 0.1; done); :";
     String[] command = {"lock", "-e", server.address(), "--ttl", "1h", "a job", "sh", "-c", script};
-    try (CommandProcess holder = CommandProcess.start(folder, command)) {
+    try (ChildProcess holder = CommandProcess.start(folder, command)) {
       holder.awaitLine("begun");
       String[] second = {"lock", "-e", server.address(), "--ttl", "1h", "a job"};
-      try (CommandProcess waiting = CommandProcess.start(folder, second)) {
+      try (ChildProcess waiting = CommandProcess.start(folder, second)) {
         await().until(() -> participants() == 2);
-        waiting.signal("-TERM");
+        waiting.terminate();
         assertThat(waiting.awaitExit()).isZero();
       }
       assertThat(participants()).isEqualTo(1);
 
-      holder.signal("-TERM");
+      holder.terminate();
       holder.awaitLine("ended");
       assertThat(holder.awaitExit()).isEqualTo(143);
     }

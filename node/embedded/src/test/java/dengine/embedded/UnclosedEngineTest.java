@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.Admin;
 import dengine.engine.Node;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.Launcher;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.lang.ProcessBuilder.Redirect;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -21,6 +21,7 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,23 +117,11 @@ final class UnclosedEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void aProcessEndsThoughItsEngineWasNotClosedAndLeavesNoLockBehind() throws Exception {
     String address = TestPorts.address();
-    Process process =
-        new ProcessBuilder(
-                List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    Careless.class.getName(),
-                    folder.toString(),
-                    address))
-            .redirectErrorStream(true)
-            .redirectOutput(Redirect.DISCARD)
-            .start();
 
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(process.exitValue()).isZero();
+    Launcher.java(Careless.class, folder.toString(), address).run().requireSuccess();
 
     EngineConfig same = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder);
     try (EmbeddedEngine again = EmbeddedEngine.start(same)) {

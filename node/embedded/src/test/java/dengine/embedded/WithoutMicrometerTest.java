@@ -2,42 +2,34 @@ package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.process.Launcher;
 import java.io.File;
-import java.lang.ProcessBuilder.Redirect;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Micrometer is an optional dependency.
 @Timeout(120)
+@Tag("slow")
 final class WithoutMicrometerTest {
 
   @TempDir Path folder;
 
   @Test
   void anApplicationWithoutMicrometerStartsAndStopsAnEngine() throws Exception {
-    Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(
-                List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-cp",
-                    classPathWithoutMicrometer(),
-                    Application.class.getName(),
-                    folder.resolve("data").toString()))
-            .redirectErrorStream(true)
-            .redirectOutput(Redirect.to(output.toFile()))
-            .start();
+    List<String> options = List.of("-cp", classPathWithoutMicrometer());
 
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+    Launcher.Result result =
+        Launcher.java(options, Application.class.getName(), folder.resolve("data").toString())
+            .run();
+
+    assertThat(result.exitCode()).as(result.output()).isZero();
   }
 
   private static String classPathWithoutMicrometer() {

@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.embedded.LossReport;
 import dengine.engine.Node;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.Launcher;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
-import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.MessageFormat;
 import java.time.Duration;
@@ -29,6 +28,7 @@ import java.util.logging.Logger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,29 +117,14 @@ final class UnclosedServerTest {
   }
 
   @Test
+  @Tag("slow")
   void aProcessEndsThoughItsServerWasNotClosedAndLeavesNoLockOrPortBehind() throws Exception {
     String address = TestPorts.address();
     String http = TestPorts.address();
-    Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(
-                List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    Careless.class.getName(),
-                    folder.resolve("data").toString(),
-                    address,
-                    http))
-            .redirectErrorStream(true)
-            .redirectOutput(Redirect.to(output.toFile()))
-            .start();
-    try {
-      assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-      assertThat(process.exitValue()).as(Files.readString(output)).isZero();
-    } finally {
-      process.destroyForcibly();
-    }
+
+    Launcher.java(Careless.class, folder.resolve("data").toString(), address, http)
+        .run()
+        .requireSuccess();
 
     try (StandaloneEngine again =
         StandaloneEngine.start(config(folder.resolve("data"), address, http))) {

@@ -7,6 +7,7 @@ import dengine.api.Client;
 import dengine.cli.CommandProcess;
 import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
+import dengine.fixtures.process.ChildProcess;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,12 +118,13 @@ final class LeaseCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aKeptLeaseEndsWithItsProcess() throws Exception {
     Client client = server.engine().client();
     client.leases().grant(0xabc, Duration.ofSeconds(9));
     shell.run("put", "alive", "yes", "--lease", "abc");
     String[] command = {"lease", "keep", "abc", "-e", server.address()};
-    try (CommandProcess keeper = CommandProcess.start(folder, command)) {
+    try (ChildProcess keeper = CommandProcess.start(folder, command)) {
       // On a busy machine a process takes longer to start than the lease lasts.
       try (var meanwhile = Executors.newSingleThreadScheduledExecutor()) {
         var _ =
@@ -132,7 +135,7 @@ final class LeaseCommandTest {
       Duration before = remaining(client);
       await("a renewal").atMost(LONG).until(() -> remaining(client).compareTo(before) > 0);
 
-      keeper.signal("-TERM");
+      keeper.terminate();
       assertThat(keeper.awaitExit()).isZero();
     }
     assertThat(client.get("alive")).isEmpty();

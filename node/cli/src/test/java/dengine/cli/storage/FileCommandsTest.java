@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
-import java.io.BufferedReader;
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -155,13 +155,8 @@ final class FileCommandsTest {
   }
 
   /// Splits a command line like a shell.
-  private static List<String> words(String line) throws Exception {
-    Process sh = new ProcessBuilder("sh", "-c", "printf '%s\\n' " + line).start();
-    try (BufferedReader out = sh.inputReader()) {
-      return out.lines().toList();
-    } finally {
-      sh.waitFor();
-    }
+  private static List<String> words(String line) {
+    return Launcher.program("sh", "-c", "printf '%s\\n' " + line).run().requireSuccess().lines();
   }
 
   @Test

@@ -8,6 +8,7 @@ import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
 import dengine.client.GrpcClient;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.ChildProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,12 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A backup during which the server is killed, with a real process.
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
+@Tag("slow")
 final class SaveAcrossCrashTest {
 
   private static final int VALUES = 64;
@@ -31,8 +34,8 @@ final class SaveAcrossCrashTest {
 
   @TempDir Path scratch;
 
-  private CommandProcess server(String address) throws Exception {
-    CommandProcess server =
+  private ChildProcess server(String address) throws Exception {
+    ChildProcess server =
         CommandProcess.start(
             scratch, "server", "--dir", scratch.resolve("data").toString(), "--listen", address);
     server.awaitLine("event=started");
@@ -46,7 +49,7 @@ final class SaveAcrossCrashTest {
     Shell shell = new Shell();
     shell.connector = new GrpcConnector();
     CompletableFuture<Integer> save;
-    try (CommandProcess _ = server(address)) {
+    try (ChildProcess _ = server(address)) {
       fill(address);
       save =
           CompletableFuture.supplyAsync(
@@ -55,7 +58,7 @@ final class SaveAcrossCrashTest {
       awaitFirstBytes(save);
     } // killed
 
-    try (CommandProcess _ = server(address)) {
+    try (ChildProcess _ = server(address)) {
       assertThat(save.get(120, TimeUnit.SECONDS)).as(() -> shell.err).isZero();
     }
 

@@ -2,12 +2,10 @@ package dengine.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.process.Launcher;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.RunPlan;
 import dengine.testkit.simulation.workload.StoreWorkload;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
@@ -15,6 +13,7 @@ import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -77,29 +76,20 @@ class SimulationTest {
   }
 
   @Test
-  void runsAreTheSameInEveryProcess() throws IOException, InterruptedException {
+  @Tag("slow")
+  void runsAreTheSameInEveryProcess() {
     List<Long> here =
         LongStream.rangeClosed(1, 10)
             .mapToObj(seed -> new Simulation(RunPlan.of(seed), StoreWorkload::new).run().trace())
             .toList();
     assertThat(here).doesNotHaveDuplicates();
 
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    String classPath = System.getProperty("java.class.path");
-    Process other =
-        new ProcessBuilder(
-                java,
-                "-Xmx300m",
-                "-cp",
-                classPath,
-                SimulationMain.class.getName(),
-                "--seeds",
-                "10",
-                "--trace")
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    String printed = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(other.waitFor()).isZero();
+    String printed =
+        Launcher.java(
+                List.of("-Xmx300m"), SimulationMain.class.getName(), "--seeds", "10", "--trace")
+            .run()
+            .requireSuccess()
+            .output();
 
     for (long trace : here) {
       assertThat(printed).contains("trace=" + trace + ",");
