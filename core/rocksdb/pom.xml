@@ -36,7 +36,7 @@
   </dependencies>
 
   <profiles>
-    <!-- With -Dmaven.test.skip there is no such jar. -->
+    <!-- With -Dmaven.test.skip these jars are not built. -->
     <profile>
       <id>tests</id>
       <activation>
@@ -45,6 +45,13 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <groupId>io.dengine</groupId>
+          <artifactId>dengine-engine</artifactId>
+          <type>test-jar</type>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>io.dengine</groupId>
           <artifactId>dengine-kv</artifactId>

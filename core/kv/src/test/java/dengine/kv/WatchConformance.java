@@ -9,6 +9,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
+import dengine.engine.testing.SteppedExecution;
 import dengine.kv.watch.WatchLimits;
 import dengine.kv.watch.Watched;
 import dengine.kv.watch.Watches;

@@ -2,12 +2,17 @@ package dengine.cli;
 
 import dengine.api.Admin;
 import dengine.api.Client;
+import dengine.api.ClusterMember;
+import dengine.api.ClusterMember.Standing;
 import dengine.api.Lifecycle;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.Connector;
 import dengine.cli.context.Connector.AdminConnection;
 import dengine.cli.context.NodeReport;
 import dengine.cli.context.SecurityOptions;
+import dengine.fixtures.fake.FakeAdmin;
+import dengine.fixtures.fake.FakeLifecycle;
+import dengine.fixtures.fake.FakeStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -17,13 +22,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /// Runs commands in this process against a store in memory, and keeps their output.
 public final class Shell implements Connector {
 
-  public final MemoryStore store = new MemoryStore();
-  public final MemoryAdmin admin = new MemoryAdmin();
-  public final MemoryLifecycle lifecycle = new MemoryLifecycle();
+  public final FakeStore store = new FakeStore();
+  public final FakeAdmin admin = new FakeAdmin();
+  public final FakeLifecycle lifecycle = new FakeLifecycle(1);
 
   /// Addresses of the nodes whose states a command follows.
   public final List<String> followed = new ArrayList<>();
@@ -44,6 +50,22 @@ public final class Shell implements Connector {
   public Connector connector = this;
   public String out = "";
   public String err = "";
+
+  public Shell() {
+    store.failsAlways = true;
+    store.members.clear();
+    admin.failsAlways = true;
+    admin.snapshotIndex = 8;
+    OptionalLong zero = OptionalLong.of(0);
+    OptionalLong unknown = OptionalLong.empty();
+    admin.reset(
+        7,
+        new ClusterMember(1, "h:1", Standing.VOTER, false, 255, 0, zero, zero),
+        new ClusterMember(2, "", Standing.LEAVING, false, 0, 0, unknown, unknown),
+        new ClusterMember(
+            3, "h:3", Standing.LEARNER, true, 0, 0, OptionalLong.of(12), OptionalLong.of(12_345)),
+        new ClusterMember(4, "h:4", Standing.LEARNER, false, 0, 2, OptionalLong.of(5), zero));
+  }
 
   public int run(String... arguments) {
     ByteArrayOutputStream stdout = new ByteArrayOutputStream();
@@ -72,7 +94,7 @@ public final class Shell implements Connector {
   public Client connect(List<String> where, Duration longest) {
     endpoints = where;
     timeout = longest;
-    return store;
+    return store.blockingClient();
   }
 
   @Override
@@ -93,7 +115,7 @@ public final class Shell implements Connector {
 
       @Override
       public Client client() {
-        return store;
+        return store.blockingClient();
       }
 
       @Override

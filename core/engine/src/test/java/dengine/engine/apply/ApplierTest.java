@@ -3,11 +3,11 @@ package dengine.engine.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.MemorySnapshots;
-import dengine.engine.SteppedExecution;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.RecordedEvents;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.testing.SteppedExecution;
 import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Membership;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.Condition;
 import dengine.engine.Configuration;
-import dengine.engine.SteppedExecution;
 import dengine.engine.Watching;
+import dengine.engine.testing.SteppedExecution;
 import dengine.raft.Membership;
 import dengine.raft.RoleChange;
 import dengine.raft.RoleChange.Kind;

@@ -3,8 +3,8 @@ package dengine.engine.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.Configuration;
-import dengine.engine.SteppedExecution;
 import dengine.engine.spi.Transport;
+import dengine.engine.testing.SteppedExecution;
 import dengine.raft.Effect;
 import dengine.raft.Membership;
 import dengine.raft.Message;

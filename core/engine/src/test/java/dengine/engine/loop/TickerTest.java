@@ -2,7 +2,7 @@ package dengine.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.engine.SteppedExecution;
+import dengine.engine.testing.SteppedExecution;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

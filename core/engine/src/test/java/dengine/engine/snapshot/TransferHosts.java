@@ -2,10 +2,10 @@ package dengine.engine.snapshot;
 
 import dengine.engine.MemorySnapshots;
 import dengine.engine.SnapshotOptions;
-import dengine.engine.SteppedExecution;
 import dengine.engine.event.RecordedEvents;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.Transport;
+import dengine.engine.testing.SteppedExecution;
 import dengine.raft.Effect;
 import dengine.raft.Event;
 import dengine.raft.Membership;

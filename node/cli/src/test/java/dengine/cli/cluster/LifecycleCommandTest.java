@@ -8,7 +8,6 @@ import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
 import dengine.cli.Shell;
 import dengine.cli.context.ExitCode;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -63,7 +62,7 @@ final class LifecycleCommandTest {
 
   @Test
   void statesAreLines() {
-    shell.lifecycle.states.addAll(List.of(WAITS, LEADS, STOPS));
+    shell.lifecycle.replays(WAITS, LEADS, STOPS);
 
     assertThat(shell.run("lifecycle", "--count", "3")).isZero();
 
@@ -78,7 +77,7 @@ final class LifecycleCommandTest {
 
   @Test
   void asJsonEachIsAnObject() {
-    shell.lifecycle.states.addAll(List.of(WAITS, LEADS));
+    shell.lifecycle.replays(WAITS, LEADS);
 
     assertThat(shell.run("lifecycle", "-n", "2", "-o", "json")).isZero();
 
@@ -94,7 +93,7 @@ final class LifecycleCommandTest {
 
   @Test
   void whatIsNotKnownIsNoNumber() {
-    shell.lifecycle.states.add(UNKNOWN);
+    shell.lifecycle.replays(UNKNOWN);
 
     shell.run("lifecycle", "-n", "1");
     assertThat(shell.out.replaceAll("(?m)^\\S+Z  ", ""))
@@ -111,7 +110,7 @@ final class LifecycleCommandTest {
 
   @Test
   void theValueIsTheLeadersNumber() {
-    shell.lifecycle.states.addAll(List.of(WAITS, LEADS));
+    shell.lifecycle.replays(WAITS, LEADS);
 
     assertThat(shell.run("lifecycle", "-n", "2", "-o", "value")).isZero();
 
@@ -120,7 +119,7 @@ final class LifecycleCommandTest {
 
   @Test
   void readyWaitsUntilTheClusterServes() {
-    shell.lifecycle.states.addAll(List.of(WAITS, LEADS, STOPS));
+    shell.lifecycle.replays(WAITS, LEADS, STOPS);
 
     assertThat(shell.run("lifecycle", "--ready", "-o", "value")).isZero();
 
@@ -129,7 +128,7 @@ final class LifecycleCommandTest {
 
   @Test
   void aClusterThatDoesNotServeInTimeIsUnavailable() {
-    shell.lifecycle.states.add(WAITS);
+    shell.lifecycle.replays(WAITS);
 
     assertThat(shell.run("lifecycle", "--ready", "--timeout", "10ms"))
         .isEqualTo(ExitCode.UNAVAILABLE);
@@ -139,7 +138,7 @@ final class LifecycleCommandTest {
 
   @Test
   void nodesAreFollowedWhereTheMembersSayTheyAre() {
-    shell.lifecycle.states.add(LEADS);
+    shell.lifecycle.replays(LEADS);
 
     assertThat(shell.run("lifecycle", "1", "3", "-n", "2")).isZero();
 
@@ -148,7 +147,7 @@ final class LifecycleCommandTest {
 
   @Test
   void aNodeThatIsNotReachedHasTheNumberThatItWasAskedBy() {
-    shell.lifecycle.states.add(UNKNOWN);
+    shell.lifecycle.replays(UNKNOWN);
 
     shell.run("lifecycle", "3", "-n", "1");
 

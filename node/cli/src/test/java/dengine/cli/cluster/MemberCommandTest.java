@@ -2,14 +2,19 @@ package dengine.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.api.ClusterMember;
+import dengine.api.ClusterMember.Standing;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.MembershipChangeRefusedException;
 import dengine.api.MembershipChangeRefusedException.Reason;
+import dengine.api.NewMember;
 import dengine.cli.Shell;
 import dengine.cli.context.NodeReport;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class MemberCommandTest {
@@ -45,9 +50,9 @@ final class MemberCommandTest {
     assertThat(shell.run("member", "add", "5", "h:5", "--read-only", "-o", "value")).isZero();
     assertThat(shell.out).isEqualTo("8\n");
     assertThat(shell.run("member", "promote", "3", "4", "-o", "json")).isZero();
-    assertThat(shell.out).isEqualTo("{\"index\":8}\n");
+    assertThat(shell.out).isEqualTo("{\"index\":9}\n");
     assertThat(shell.run("member", "demote", "2")).isZero();
-    assertThat(shell.out).isEqualTo("INDEX\n8\n");
+    assertThat(shell.out).isEqualTo("INDEX\n10\n");
     assertThat(shell.run("member", "remove", "2", "3")).isZero();
     assertThat(shell.run("member", "readdress", "2", "h:9")).isZero();
     shell.reports.add(
@@ -69,7 +74,7 @@ final class MemberCommandTest {
 
     assertThat(shell.admin.asked)
         .containsExactly(
-            "add 5 h:5 true",
+            "add " + new NewMember(5, "h:5", true, 0, 0),
             "promote [3, 4]",
             "demote 2",
             "remove [2, 3]",
@@ -116,7 +121,8 @@ final class MemberCommandTest {
                   + " 'dengine status'\n");
     }
 
-    shell.admin.refusal = new InvalidRequestException("it leads");
+    shell.admin.leader = 1;
+    shell.admin.failure = new InvalidRequestException("it leads");
     assertThat(shell.run("transfer", "1", "--timeout", "100ms")).isEqualTo(1);
     assertThat(shell.err).contains("node 1 is already the leader").doesNotContain("transferred");
   }
@@ -137,7 +143,7 @@ final class MemberCommandTest {
             NodeReport.Standing.MEMBER,
             List.of(),
             Optional.empty()));
-    shell.admin.refusal = new InvalidRequestException("not to that one");
+    shell.admin.failure = new InvalidRequestException("not to that one");
 
     assertThat(shell.run("transfer", "1", "-o", "value")).isZero();
     assertThat(shell.out).isEqualTo("1\n");
@@ -149,14 +155,28 @@ final class MemberCommandTest {
 
   @Test
   void aReplacementThatIsNotCompleteSaysSoAndIsExitCodeOne() {
-    assertThat(shell.run("member", "replace", "2", "4", "h:4", "-o", "value")).isZero();
-    assertThat(shell.out).isEqualTo("true\n");
-
-    shell.admin.replaced = false;
+    shell.admin.deadline = Duration.ofMillis(1);
     assertThat(shell.run("member", "replace", "2", "4", "h:4", "-o", "json")).isEqualTo(1);
 
     assertThat(shell.out).contains("\"complete\":false");
     assertThat(shell.err).contains("node 4 is catching up; node 2 keeps its vote");
+
+    // The cluster completes the next one as soon as the new node is added.
+    shell.admin.listeners.add(
+        now ->
+            shell.admin.reset(
+                9,
+                new ClusterMember(
+                    4,
+                    "h:4",
+                    Standing.VOTER,
+                    false,
+                    0,
+                    0,
+                    OptionalLong.empty(),
+                    OptionalLong.empty())));
+    assertThat(shell.run("member", "replace", "2", "4", "h:4", "-o", "value")).isZero();
+    assertThat(shell.out).isEqualTo("true\n");
   }
 
   @Test
@@ -165,10 +185,11 @@ final class MemberCommandTest {
         new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "1 of 3 is left");
     assertThat(shell.run("member", "remove", "2")).isEqualTo(3);
     assertThat(shell.err).isEqualTo("dengine: refused: 1 of 3 is left\n");
-    shell.admin.failure = new ClusterUnavailableException("no node could be reached");
+    shell.admin.listFailure = new ClusterUnavailableException("no node could be reached");
     assertThat(shell.run("member", "list")).isEqualTo(5);
     assertThat(shell.err).contains("tried 127.0.0.1:9081");
     shell.admin.failure = null;
+    shell.admin.listFailure = null;
     assertThat(shell.run("member", "add", "0", "h:1")).isEqualTo(3);
     assertThat(shell.run("member", "add", "5", "nowhere")).isEqualTo(2);
     assertThat(shell.run("member", "add", "five", "h:1")).isEqualTo(2);

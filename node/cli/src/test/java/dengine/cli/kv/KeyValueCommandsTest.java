@@ -69,7 +69,7 @@ final class KeyValueCommandsTest {
             b    2      2         1
             """);
     assertThat(shell.err).contains("key x not found");
-    assertThat(shell.store.lastPolicy).isEqualTo(ReadPolicy.LEASE);
+    assertThat(shell.store.policies).last().isEqualTo(ReadPolicy.LEASE);
   }
 
   @Test
@@ -86,7 +86,7 @@ final class KeyValueCommandsTest {
 
   @Test
   void bytesThatAreNoTextAreNeverPrintedAsText() {
-    shell.store.put(Bytes.of("k"), Bytes.of((byte) 0xff, (byte) 0x00));
+    shell.store.blockingClient().put(Bytes.of("k"), Bytes.of((byte) 0xff, (byte) 0x00));
 
     shell.run("get", "k", "-o", "table");
     assertThat(shell.out).contains("k    0xff00");

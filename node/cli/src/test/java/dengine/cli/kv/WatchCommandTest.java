@@ -10,6 +10,7 @@ import dengine.cli.Shell;
 import dengine.cli.context.ExitCode;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class WatchCommandTest {
@@ -25,9 +26,24 @@ final class WatchCommandTest {
 
   private final Shell shell = new Shell();
 
+  /// What every watch delivers before it ends with [#last].
+  private List<WatchEvent> events = List.of();
+
+  private WatchEvent.Canceled last =
+      new WatchEvent.Canceled(0, Reason.STOPPED, 0, "the client is closed");
+
+  @BeforeEach
+  void scriptWatches() {
+    shell.store.onWatch =
+        watch -> {
+          events.forEach(watch.events::offer);
+          watch.events.cancel(last);
+        };
+  }
+
   @Test
   void changesAreLines() {
-    shell.store.events.addAll(EVENTS);
+    events = EVENTS;
 
     assertThat(shell.run("watch", "/k", "--count", "4")).isZero();
 
@@ -39,12 +55,15 @@ final class WatchCommandTest {
             delete   10  /k
             expired  11  /k
             """);
-    assertThat(shell.store.watched.getFirst()).startsWith("/k ").contains("fromRevision=0");
+    assertThat(shell.store.watches.remove())
+        .extracting(
+            watch -> watch.key, watch -> watch.prefix, watch -> watch.options.fromRevision())
+        .containsExactly(KEY, false, 0L);
   }
 
   @Test
   void asJsonEachIsAnObject() {
-    shell.store.events.addAll(EVENTS);
+    events = EVENTS;
 
     assertThat(shell.run("watch", "/k", "-n", "4", "-o", "json", "--progress")).isZero();
 
@@ -61,19 +80,21 @@ final class WatchCommandTest {
 
   @Test
   void prefixStartAndPreviousValuesAreAskedFor() {
-    shell.store.events.addAll(EVENTS);
+    events = EVENTS;
 
     shell.run("watch", "/k/", "--prefix", "--from", "42", "--prev", "-n", "1", "-o", "value");
 
     assertThat(shell.out).isEqualTo("v\n");
-    assertThat(shell.store.watched.getFirst())
-        .startsWith("/k/* ")
-        .contains("fromRevision=42", "previousValues=true");
+    var watch = shell.store.watches.remove();
+    assertThat(watch.key).isEqualTo(Bytes.of("/k/"));
+    assertThat(watch.prefix).isTrue();
+    assertThat(watch.options.fromRevision()).isEqualTo(42);
+    assertThat(watch.options.previousValues()).isTrue();
   }
 
   @Test
   void aWatchThatCannotContinueSaysUpToWhichRevisionItIsComplete() {
-    shell.store.last = new WatchEvent.Canceled(12, Reason.COMPACTED, 20, "gone; read and watch");
+    last = new WatchEvent.Canceled(12, Reason.COMPACTED, 20, "gone; read and watch");
 
     assertThat(shell.run("watch", "/k", "-o", "json")).isEqualTo(1);
 
@@ -86,8 +107,8 @@ final class WatchCommandTest {
 
   @Test
   void aWatchFromAFutureRevisionPrintsTheNewestOne() {
-    shell.store.put(KEY, Bytes.of("v"));
-    shell.store.put(KEY, Bytes.of("w"));
+    shell.store.blockingClient().put(KEY, Bytes.of("v"));
+    shell.store.blockingClient().put(KEY, Bytes.of("w"));
 
     shell.run("watch", "/k", "--from", "2000000", "-o", "json");
 
@@ -99,7 +120,7 @@ final class WatchCommandTest {
 
   @Test
   void aWatchFromThePresentOrTheNextRevisionPrintsNoHint() {
-    shell.store.put(KEY, Bytes.of("v"));
+    shell.store.blockingClient().put(KEY, Bytes.of("v"));
 
     shell.run("watch", "/k", "--from", "1");
     assertThat(shell.err).doesNotContain("waiting");

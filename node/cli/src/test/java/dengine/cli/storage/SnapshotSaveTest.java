@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.SnapshotFailedException;
 import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import java.io.ByteArrayOutputStream;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +48,16 @@ final class SnapshotSaveTest {
     System.arraycopy(new String[] {"snapshot", "save", file.toString()}, 0, all, 0, 3);
     System.arraycopy(options, 0, all, 3, options.length);
     return shell.run(all);
+  }
+
+  private void interruptSaves(int count) {
+    AtomicInteger left = new AtomicInteger(count);
+    shell.admin.duringSave =
+        () -> {
+          if (left.getAndDecrement() > 0) {
+            throw new SnapshotFailedException("the snapshot broke off after some bytes: gone");
+          }
+        };
   }
 
   private List<Path> backups() throws IOException {
@@ -78,7 +90,7 @@ final class SnapshotSaveTest {
 
   @Test
   void aSnapshotOfANodeThatDoesNotLeadIsRefused() throws IOException {
-    shell.admin.node = 3;
+    shell.admin.snapshotNode = 3;
 
     assertThat(shell.run("snapshot", "create")).isEqualTo(5);
     assertThat(shell.err).contains("by node 3, which does not lead (node 1 does", "--any-node");
@@ -115,7 +127,7 @@ final class SnapshotSaveTest {
 
   @Test
   void anInterruptedSaveStartsAgain() {
-    shell.admin.breaks = 2;
+    interruptSaves(2);
 
     assertThat(save()).isZero();
 
@@ -126,7 +138,7 @@ final class SnapshotSaveTest {
 
   @Test
   void aSaveThatIsInterruptedThreeTimesFailsAndSaysWhatToDo() throws IOException {
-    shell.admin.breaks = 3;
+    interruptSaves(3);
 
     assertThat(save()).isEqualTo(5);
 
@@ -136,10 +148,10 @@ final class SnapshotSaveTest {
 
   @Test
   void anOlderSnapshotOfANewLeaderIsReplacedByANewOne() {
-    shell.admin.meanwhile =
+    shell.admin.duringSave =
         () -> {
-          shell.admin.index = 7;
-          shell.admin.meanwhile = () -> {};
+          shell.admin.snapshotIndex = 7;
+          shell.admin.duringSave = () -> {};
         };
 
     assertThat(save()).isZero();
@@ -149,7 +161,7 @@ final class SnapshotSaveTest {
 
   @Test
   void aFileThatIsCreatedMeanwhileIsNotOverwritten() throws IOException {
-    shell.admin.meanwhile = () -> write(file);
+    shell.admin.duringSave = () -> write(file);
 
     assertThat(save()).isEqualTo(74);
 

@@ -6,7 +6,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.ReadPolicy;
-import dengine.grpc.fake.FakeStore;
+import dengine.fixtures.fake.FakeStore;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

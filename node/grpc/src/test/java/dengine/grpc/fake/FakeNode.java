@@ -2,6 +2,9 @@ package dengine.grpc.fake;
 
 import dengine.engine.Configuration;
 import dengine.engine.NodeStatus;
+import dengine.fixtures.fake.FakeAdmin;
+import dengine.fixtures.fake.FakeLifecycle;
+import dengine.fixtures.fake.FakeStore;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.network.LinkMode;
+import dengine.fixtures.network.TcpProxy;
 import dengine.grpc.peer.RecordingReceiver.Arrival;
 import dengine.raft.Entry;
 import dengine.raft.Message;
@@ -305,21 +307,23 @@ final class GrpcTransportTest {
     GrpcTransport two = listen(2, CLUSTER);
     RecordingReceiver received = new RecordingReceiver();
     two.start(received);
-    try (BlackholeProxy proxy = new BlackholeProxy(two.port())) {
+    try (TcpProxy proxy = TcpProxy.to(two.port())) {
       RecordingReceiver sender = new RecordingReceiver();
       GrpcTransport one =
           listen(
               TransportOptions.of("127.0.0.1:0", CLUSTER, 1)
                   .withTimeouts(Duration.ofMillis(500), Duration.ofMillis(500)));
-      one.peer(2, "127.0.0.1:" + proxy.port());
+      one.peer(2, proxy.address());
       one.start(sender);
       sendUntilOneArrives(one, received);
       sender.losses.clear();
 
-      proxy.cut();
+      proxy.mode(new LinkMode.Blackhole());
 
       assertThat(sender.nextLoss()).isEqualTo(2);
-      proxy.mend();
+      received.arrivals.clear();
+      proxy.cut(); // drops the held bytes, so that only a new connection can deliver
+      proxy.mode(new LinkMode.Pass());
       sendUntilOneArrives(one, received);
     }
   }

@@ -2,12 +2,12 @@ package dengine.grpc.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.fake.FakeStore;
 import dengine.fixtures.interleaving.ModelThreads;
 import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.fake.FakeStore;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.FindLeader;
 import dengine.proto.v1.Members;

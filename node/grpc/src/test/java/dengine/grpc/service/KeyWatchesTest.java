@@ -7,7 +7,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
-import dengine.grpc.fake.FakeStore;
+import dengine.fixtures.fake.FakeStore;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.time.Duration;
 import java.util.List;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
+import dengine.fixtures.fake.FakeStore;
 import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.fake.FakeStore;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Get;
 import dengine.proto.v1.Put;

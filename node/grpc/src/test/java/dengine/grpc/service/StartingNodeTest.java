@@ -2,11 +2,11 @@ package dengine.grpc.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.fake.FakeAdmin;
+import dengine.fixtures.fake.FakeLifecycle;
+import dengine.fixtures.fake.FakeStore;
 import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.fake.FakeAdmin;
-import dengine.grpc.fake.FakeLifecycle;
 import dengine.grpc.fake.FakeNode;
-import dengine.grpc.fake.FakeStore;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.proto.v1.AdminGrpc;

@@ -1,4 +1,4 @@
-package dengine.engine;
+package dengine.engine.testing;
 
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
