@@ -16,8 +16,6 @@
   <description>The dengine command: server, development cluster, key-value and administration commands.</description>
 
   <properties>
-    <!-- Hashing a password takes seconds without the optimizing compiler. -->
-    <test.tuning/>
     <module.name>dengine.cli</module.name>
   </properties>
 

@@ -16,8 +16,6 @@
   <description>A node as a server of its own: configuration, gRPC, HTTP health and metrics, and a page for browsers.</description>
 
   <properties>
-    <!-- Hashing a password takes seconds without the optimizing compiler. -->
-    <test.tuning/>
     <module.name>dengine.server</module.name>
   </properties>
 

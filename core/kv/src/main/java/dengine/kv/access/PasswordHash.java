@@ -4,6 +4,7 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.Properties;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
@@ -16,7 +17,14 @@ import javax.crypto.spec.PBEKeySpec;
 public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
 
   /// What OWASP recommends for this function; about 0.1 s.
-  private static final int ITERATIONS = 210_000;
+  private static final int PRODUCTION_ITERATIONS = 210_000;
+
+  /// A system property for this project's own tests, where a full hash would take seconds without
+  /// the optimizing compiler. It is deliberately not a setting.
+  private static final String INSECURE_HASHING = "dengine.test.insecurePasswordHashing";
+
+  private static final int INSECURE_ITERATIONS = 10;
+  private static final int ITERATIONS = iterations(System.getProperties());
 
   static final int MOST_ITERATIONS = 100_000_000;
   private static final int SALT_BYTES = 16;
@@ -28,6 +36,12 @@ public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
 
   /// Hashes a new password. Takes about 0.1 s.
   public static PasswordHash of(char[] password) {
+    if (ITERATIONS != PRODUCTION_ITERATIONS) {
+      System.getLogger(PasswordHash.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "event=insecure-password-hash cause=" + INSECURE_HASHING);
+    }
     byte[] salt = new byte[SALT_BYTES];
     new SecureRandom().nextBytes(salt);
     return new PasswordHash(ITERATIONS, salt, hash(password, salt, ITERATIONS));
@@ -41,6 +55,13 @@ public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
   /// Whether this is the password. Takes about 0.1 s.
   public boolean matches(char[] password) {
     return MessageDigest.isEqual(hash, hash(password, salt, iterations));
+  }
+
+  /// The iteration count for new hashes in a JVM with these system properties.
+  static int iterations(Properties system) {
+    return "true".equals(system.getProperty(INSECURE_HASHING))
+        ? INSECURE_ITERATIONS
+        : PRODUCTION_ITERATIONS;
   }
 
   private static byte[] hash(char[] password, byte[] salt, int iterations) {
