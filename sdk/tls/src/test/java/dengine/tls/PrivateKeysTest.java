@@ -47,7 +47,10 @@ final class PrivateKeysTest {
 
   @Test
   void keysOfRsaAreReadInBothForms() throws Exception {
-    PrivateKey key = KeyPairGenerator.getInstance("RSA").generateKeyPair().getPrivate();
+    // The default of 3072 bits takes seconds to generate, and has the same DER structure.
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(1024);
+    PrivateKey key = generator.generateKeyPair().getPrivate();
 
     assertThat(older(key)).startsWith("-----BEGIN RSA PRIVATE KEY");
     assertThat(read(older(key))).satisfies(same(key));
