@@ -35,6 +35,7 @@ final class TrainCommand implements Callable<Integer> {
       List.of(
           List.of("put", "key", "value"),
           List.of("get", "key"),
+          List.of("get", "key", "-o", "json"),
           List.of("cas", "key", "other", "--expect", "value"),
           List.of("scan", "k"),
           List.of("bench", "--seconds", "1", "--warm-up", "0"),
