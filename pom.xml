@@ -678,6 +678,8 @@
       </activation>
       <properties>
         <excludedGroups/>
+        <!-- With -am, most modules do not have the named test. -->
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
     </profile>
 

@@ -19,6 +19,14 @@
     <test.tuning>${test.tuning.computing}</test.tuning>
   </properties>
 
+  <dependencies>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
   <profiles>
     <!-- JAVA_HOME=<jdk-25> mvn -Dfast -Dmutation=raft -pl core/raft process-test-classes -->
     <profile>
@@ -41,8 +49,8 @@
               </excludedTestClasses>
               <jvmArgs>
                 <jvmArg>-Xmx1g</jvmArg>
-                <!-- A simulation of 2,000 seeds for each mutant would take hours. -->
-                <jvmArg>-Dseeds=100</jvmArg>
+                <!-- Simulating all seeds for each mutant would take hours. -->
+                <jvmArg>-Dseeds=0</jvmArg>
               </jvmArgs>
             </configuration>
           </plugin>

@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Nodes that stop while many threads use them: every call gets an outcome, and the node
 /// terminates.
 @Timeout(60)
+@Tag("slow")
 final class ShutdownUnderLoadTest extends NodesFixture {
 
   private static final int NODES = 200;

@@ -7,6 +7,7 @@ import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.fixtures.TestSeed;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +31,6 @@ class CoherentReadsTest {
   private static final int OTHERS = 15_000;
   private static final long TOTAL = 1_000_000;
   private static final int BATCHES = 12_000;
-  private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(6);
 
   private final KvStore store = new KvStore();
   private final List<Bytes> accounts = new ArrayList<>();
@@ -38,7 +38,7 @@ class CoherentReadsTest {
 
   @Test
   void noReaderSeesPartOfABatchOrGoesBackInTime() throws Exception {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     for (int i = 0; i < ACCOUNTS; i++) {
       accounts.add(Bytes.of("account/" + i));
@@ -157,8 +157,7 @@ class CoherentReadsTest {
     }
 
     void run() {
-      long end = System.nanoTime() + LONGEST_NANOS;
-      while (batches < BATCHES && System.nanoTime() < end) {
+      while (batches < BATCHES) {
         int moves = 1 + random.nextInt(4);
         for (int i = 0; i < moves; i++) {
           move();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.TimeToLive;
+import dengine.fixtures.TestSeed;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -129,7 +130,7 @@ class CommandTest {
 
   @Test
   void randomBytesAreDecodedOrRefused() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     Random random = new Random(seed);
     int accepted = 0;

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.Bytes;
 import java.nio.ByteBuffer;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class FootprintTest {
 
   private static final int KEYS = 200_000;

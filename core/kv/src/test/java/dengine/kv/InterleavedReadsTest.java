@@ -16,12 +16,14 @@ import org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Lets a model checker run one writer and two readers in every order it can think of, switching
 /// between any two accesses to shared memory. The results must be those of one call after the
 /// other.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedReadsTest {
 
   private static final Bytes[] KEYS = {Bytes.of("0"), Bytes.of("1"), Bytes.of("2")};

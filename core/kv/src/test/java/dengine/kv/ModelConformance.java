@@ -19,6 +19,7 @@ import dengine.api.Scan;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.engine.spi.StateMachine;
+import dengine.fixtures.TestSeed;
 import dengine.kv.lease.LeaseCommand;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,10 +41,9 @@ public abstract class ModelConformance extends NumberedConformance {
   private static final List<Comparison> COMPARISONS = List.of(Comparison.values());
 
   @Test
-  void answersWhatASortedMapWouldAnswer() {
-    Long fixed = Long.getLong("seed");
-    long first = fixed == null ? System.nanoTime() : fixed;
-    for (int round = 0; round < (fixed == null ? ROUNDS : 1); round++) {
+  protected void answersWhatASortedMapWouldAnswer() {
+    long first = TestSeed.get();
+    for (int round = 0; round < ROUNDS; round++) {
       long seed = first + round;
       System.out.println("seed=" + seed);
       new Run(seed).run();

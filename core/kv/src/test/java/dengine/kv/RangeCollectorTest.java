@@ -11,6 +11,7 @@ import dengine.api.KeyValue;
 import dengine.api.RangeQuery;
 import dengine.api.RangeQuery.Order;
 import dengine.api.RangeResult;
+import dengine.fixtures.TestSeed;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -68,7 +69,7 @@ final class RangeCollectorTest {
 
   @Test
   void entriesOfDifferentSizesLeaveNoGap() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 200; round++) {
       List<Entry> all =

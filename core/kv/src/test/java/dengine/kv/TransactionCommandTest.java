@@ -11,6 +11,7 @@ import dengine.api.KeyRange;
 import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.Transaction;
+import dengine.fixtures.TestSeed;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -84,7 +85,7 @@ final class TransactionCommandTest {
 
   @Test
   void randomBytesAreDecodedOrRefused() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     Random random = new Random(seed);
     byte[] full = new TransactionCommand(FULL).encode();

@@ -10,6 +10,7 @@ import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
 import dengine.engine.testing.SteppedExecution;
+import dengine.fixtures.TestSeed;
 import dengine.kv.watch.WatchLimits;
 import dengine.kv.watch.Watched;
 import dengine.kv.watch.Watches;
@@ -30,13 +31,12 @@ public abstract class WatchConformance extends ModelConformance {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   @Test
-  void deliversEachChangeOnceAndInOrderOrEndsTheWatch() {
-    Long fixed = Long.getLong("seed");
-    long first = fixed == null ? System.nanoTime() : fixed;
+  protected void deliversEachChangeOnceAndInOrderOrEndsTheWatch() {
+    long first = TestSeed.get();
     int overflows = 0;
     int compacted = 0;
     int refused = 0;
-    for (int round = 0; round < (fixed == null ? ROUNDS : 1); round++) {
+    for (int round = 0; round < ROUNDS; round++) {
       Run run = new Run(first + round);
       try {
         run.run();
@@ -47,11 +47,9 @@ public abstract class WatchConformance extends ModelConformance {
       compacted += run.compacted;
       refused += run.refused;
     }
-    if (fixed == null) {
-      assertThat(overflows).as("watches that were too slow").isPositive();
-      assertThat(compacted).as("watches that a snapshot ended").isPositive();
-      assertThat(refused).as("watches that began too far in the past").isPositive();
-    }
+    assertThat(overflows).as("watches that were too slow").isPositive();
+    assertThat(compacted).as("watches that a snapshot ended").isPositive();
+    assertThat(refused).as("watches that began too far in the past").isPositive();
   }
 
   private final class Run {

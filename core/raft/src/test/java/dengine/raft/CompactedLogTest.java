@@ -2,6 +2,7 @@ package dengine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +62,7 @@ final class CompactedLogTest {
     }
   }
 
-  private final long seed = Long.getLong("seed", System.nanoTime());
+  private final long seed = TestSeed.get();
   private final Random random = new Random(seed);
 
   @Test

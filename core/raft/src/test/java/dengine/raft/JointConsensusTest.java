@@ -2,6 +2,7 @@ package dengine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -201,7 +202,7 @@ final class JointConsensusTest {
 
   @Test
   void noChangeLosesAMemberOrSkipsJointConsensus() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     Membership present = present();
     for (int step = 0; step < 5000; step++) {

@@ -3,6 +3,7 @@ package dengine.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.fixtures.TestSeed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -47,7 +48,7 @@ final class MembershipTest {
 
   @Test
   void anEncodedMembershipIsDecodedAgain() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int i = 0; i < 500; i++) {
       Membership membership = random(random);
@@ -58,7 +59,7 @@ final class MembershipTest {
 
   @Test
   void anythingElseIsRefusedAndNothingWorseHappens() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       byte[] whole = random(random).encode();

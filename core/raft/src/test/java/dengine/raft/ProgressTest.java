@@ -2,6 +2,7 @@ package dengine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import dengine.raft.simulation.Scenario;
 import dengine.raft.simulation.SmallLimits;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class ProgressTest {
   /// probing.
   @Test
   void theWindowAgreesWithAPlainList() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 500; round++) {
       int messages = 1 + random.nextInt(4);

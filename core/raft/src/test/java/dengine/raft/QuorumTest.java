@@ -2,6 +2,7 @@ package dengine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import dengine.raft.simulation.SafetyChecker;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -123,6 +124,6 @@ final class QuorumTest {
   }
 
   private static long seed() {
-    return Long.getLong("seed", System.nanoTime());
+    return TestSeed.get();
   }
 }

@@ -2,6 +2,7 @@ package dengine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +14,7 @@ final class RaftLogTest {
 
   @Test
   void theLogAgreesWithAPlainList() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 200; round++) {
       List<Entry> model = new ArrayList<>();

@@ -10,20 +10,30 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Kills and power cuts before every call to the disk, see [CrashExplorer].
-/// `-Dcrash.states=1000000` opens that many states instead of a few, `-Dcrash.from=17` starts with
-/// that seed.
+/// For the long search, `-Dcrash.states=1000000` sets the number of states to open, and
+/// `-Dcrash.from=17` the first seed.
 class CrashTest {
 
-  private static final long STATES = Long.getLong("crash.states", 10_000);
-  private static final long FROM = Long.getLong("crash.from", 1);
+  private static final long STATES = Long.getLong("crash.states", 100_000);
+  private static final long FROM = Long.getLong("crash.from", 2);
 
   @Test
-  @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void nothingAcknowledgedIsLostAndNothingElseAppearsWhereverThePowerGoes() throws Exception {
+  void nothingAcknowledgedIsLostAndNothingElseAppearsWhereverThePowerGoes() {
+    CrashExplorer explorer = CrashExplorer.explore(1, false);
+
+    assertThat(explorer.violations()).isEmpty();
+    assertThat(explorer.totals().states()).isGreaterThan(500);
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void aLongSearchOfCrashStatesFindsNoViolation() throws Exception {
     long start = System.nanoTime();
     int threads = Runtime.getRuntime().availableProcessors();
     AtomicLong next = new AtomicLong(FROM);

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -144,6 +145,7 @@ class DamageSweepTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void everyBit(End end) {
     write(end);
     for (Path file : disk.files()) {
@@ -157,6 +159,7 @@ class DamageSweepTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void everyLength(End end) {
     write(end);
     for (Path file : disk.files()) {

@@ -12,6 +12,7 @@ import dengine.storage.TestSnapshots.Offered;
 import dengine.storage.snapshot.PartialSnapshot;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// TestSnapshots that are received from another node, piece by piece.
@@ -27,6 +28,7 @@ class SnapshotTransferTest {
   }
 
   @Test
+  @Tag("slow")
   void aTransferGoesOnAfterAKillAndAfterAPowerCut() {
     byte[] content = TestSnapshots.random(PartialSnapshot.SYNC_STEP_BYTES + 1_000_000);
     Offered offered = TestSnapshots.offered(FIRST, content);

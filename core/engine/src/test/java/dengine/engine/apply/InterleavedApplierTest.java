@@ -11,11 +11,13 @@ import dengine.raft.Event;
 import dengine.raft.Position;
 import java.util.List;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves turns of the event loop, which pass on entries and readers, with the
 /// thread that applies and with threads that read the applied index.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedApplierTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(150);

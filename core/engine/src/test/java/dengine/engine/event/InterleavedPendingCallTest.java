@@ -4,12 +4,14 @@ import dengine.engine.NodeException;
 import dengine.fixtures.interleaving.ModelThreads;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves a caller with threads that complete its call. In the checker every
 /// parked thread wakes by itself, so only [PendingCallTest] finds an outcome that the caller
 /// misses.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedPendingCallTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(1_000);

@@ -5,11 +5,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves threads that submit and one that takes over. All shared state is in
 /// atomics, and the checker switches threads between any two calls of them.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedSerialExecutorTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(1_000);

@@ -3,12 +3,14 @@ package dengine.engine.event;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Waiting for a call with real threads. In the model checker every parked thread wakes by itself,
 /// so only this test hangs when a caller misses its outcome.
 @Timeout(20)
+@Tag("slow")
 final class PendingCallTest {
 
   private static final int ROUNDS = 500_000;

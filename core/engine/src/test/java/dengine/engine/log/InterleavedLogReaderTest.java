@@ -12,11 +12,13 @@ import dengine.raft.Position;
 import java.nio.file.Path;
 import java.util.List;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves the event loop, which requests entries and then closes the reader,
 /// with the reader's rounds.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedLogReaderTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(200);

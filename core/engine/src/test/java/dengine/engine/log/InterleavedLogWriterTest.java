@@ -23,11 +23,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves the event loop, which submits changes of the log and then closes it,
 /// with the writer's rounds.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedLogWriterTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(150);

@@ -7,10 +7,12 @@ import dengine.fixtures.interleaving.ModelThreads;
 import dengine.raft.Membership;
 import dengine.raft.RoleChange;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves turns of the event loop with new subscribers.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedLifecycleFeedTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(300);

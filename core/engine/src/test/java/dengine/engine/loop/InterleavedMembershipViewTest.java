@@ -7,11 +7,13 @@ import dengine.raft.Effect;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves turns of the event loop, which commit configurations, with new
 /// subscribers.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedMembershipViewTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(300);

@@ -4,12 +4,14 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.fixtures.interleaving.ModelThreads;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves the ticker's rounds with an event loop that sets deadlines. The
 /// worker is a fake that says when it would wake, so that a test can see whether it would sleep
 /// past a deadline.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedTickerTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(1_000);

@@ -14,11 +14,13 @@ import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves the event loop, which starts a transfer, and the network, which
 /// delivers its pieces, with the worker that writes them.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedSnapshotTransfersTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(150);

@@ -2,20 +2,16 @@ package dengine.engine.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Parking and waking with real threads. In the model checker every parked thread wakes by itself,
 /// so only this test hangs when a wake is lost.
-@Timeout(60)
+@Tag("slow")
 final class WorkerTest {
 
   private static final int ROUNDS = 500_000;
-
-  /// A busy machine does fewer rounds.
-  private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /// Keeps the delays from being optimized away.
   private int sink;
@@ -36,13 +32,16 @@ final class WorkerTest {
             });
     worker.start();
 
-    long begin = System.nanoTime();
-    for (int round = 1; round <= ROUNDS && System.nanoTime() - begin < LONGEST_NANOS; round++) {
+    for (int round = 1; round <= ROUNDS; round++) {
       asked.set(round);
       worker.wake();
-      while (done.get() != round) {
+      for (int spins = 0; done.get() != round; spins++) {
         assertThat(Thread.interrupted()).as("hangs in round %s", round).isFalse();
-        Thread.onSpinWait();
+        if (spins < 1000) {
+          Thread.onSpinWait();
+        } else {
+          Thread.yield(); // on a busy machine the worker needs this core
+        }
       }
     }
 

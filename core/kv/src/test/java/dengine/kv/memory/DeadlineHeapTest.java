@@ -2,14 +2,17 @@ package dengine.kv.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The heap, compared with a plain map. Rerun with `-Dseed=...`.
+@Tag("slow")
 class DeadlineHeapTest {
 
   private final DeadlineHeap deadlines = new DeadlineHeap();
@@ -19,7 +22,7 @@ class DeadlineHeapTest {
 
   @Test
   void theEarliestDeadlineIsFoundHoweverDeadlinesMoveAndVanish() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int i = 0; i < 30_000; i++) {
       int slot = random.nextInt(1 + random.nextInt(2000));

@@ -3,6 +3,7 @@ package dengine.kv.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
+import dengine.fixtures.TestSeed;
 import dengine.kv.Command;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ class OrderedIndexTest {
 
   @Test
   void growsAndShrinksLikeASortedMapAndPublishedTreesNeverChange() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     Random random = new Random(seed);
     List<OrderedIndex.Node> trees = new ArrayList<>();

@@ -3,6 +3,7 @@ package dengine.kv.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
+import dengine.fixtures.TestSeed;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.TestBatch;
@@ -61,7 +62,7 @@ class PinnedReadersTest {
 
   @Test
   void everyPinnedRevisionStaysReadableWhileRecordsMove() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     Random random = new Random(seed);
     record Reader(int pin, PublishedRevision at, List<String> expected) {}

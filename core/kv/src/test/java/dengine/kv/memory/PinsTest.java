@@ -14,6 +14,7 @@ import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Validate;
 import org.jetbrains.lincheck.datastructures.verifier.EpsilonVerifier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -47,11 +48,13 @@ public class PinsTest {
   }
 
   @Test
+  @Tag("slow")
   void theWriterKeepsWhatReadersNeedWhoCompeteForOneCell() {
     check(OneCellFree.class);
   }
 
   @Test
+  @Tag("slow")
   void theWriterKeepsWhatReadersNeedWhoFindNoCellFree() {
     check(NoCellFree.class);
   }

@@ -2,6 +2,7 @@ package dengine.raft.simulation;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -10,7 +11,29 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// The simulation finds each [PlantedBug]: otherwise its success would prove nothing.
 final class PlantedBugTest {
 
-  private static final int MOST_SEEDS = 2_000;
+  private static final int MAX_SEEDS = 2_000;
+
+  /// Where the search starts for the bugs that few seeds find. An outdated entry only costs time.
+  private static final Map<PlantedBug, Integer> KNOWN_SEEDS =
+      Map.of(
+          PlantedBug.FORGETS_ITS_VOTE_IN_A_CRASH,
+          645,
+          PlantedBug.FORGETS_ITS_TERM_IN_A_CRASH,
+          67,
+          PlantedBug.LEASE_FROM_THE_ANSWER,
+          155,
+          PlantedBug.CLOCKS_DRIFT_BEYOND_THE_BOUND,
+          76,
+          PlantedBug.KEEPS_THE_LOG_THAT_A_SNAPSHOT_REPLACED,
+          329,
+          PlantedBug.IGNORES_THE_MEMBERSHIP_OF_A_SNAPSHOT,
+          9,
+          PlantedBug.THE_OLD_HALF_ELECTS_ALONE,
+          47,
+          PlantedBug.A_LOST_DISK_IS_NOT_NOTICED,
+          477,
+          PlantedBug.RECOGNISES_TOO_EARLY,
+          19);
 
   @ParameterizedTest
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -20,7 +43,8 @@ final class PlantedBugTest {
       // ten thousand seeds here; the simulation of whole nodes finds it within a few.
       names = {"NONE", "VOTERS_BREAK_THEIR_PROMISE"})
   void theSimulationFindsThePlantedBug(PlantedBug bug) {
-    for (long seed = 1; seed <= MOST_SEEDS; seed++) {
+    int first = KNOWN_SEEDS.getOrDefault(bug, 1);
+    for (long seed = first; seed < first + MAX_SEEDS; seed++) {
       try {
         new Simulation(seed, bug).run();
       } catch (SafetyChecker.Violation | IllegalStateException | IllegalArgumentException found) {
@@ -30,6 +54,6 @@ final class PlantedBugTest {
         // Many bugs keep a cluster from recovering; what counts here is a violation of safety.
       }
     }
-    fail(bug + " not found by " + MOST_SEEDS + " seeds");
+    fail(bug + " not found by " + MAX_SEEDS + " seeds");
   }
 }

@@ -2,24 +2,19 @@ package dengine.raft.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Runs the [Simulation] with many seeds. `-Dseeds=20000` runs more seeds, `-Dfrom=5000` begins
-/// with another one, `-Dthreads=2` runs two at a time. `-Dseed=17` runs a single one, and
+/// Runs the [Simulation] with many seeds. For the long search, `-Dseeds=20000` sets their number
+/// and `-Dfrom=5000` the first one. `-Dseed=17` replaces the short search with that one seed, and
 /// `-Dtrace=true` prints all its events and effects.
 final class SimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("seeds", 2000);
+  private static final int QUICK_SEEDS = 100;
+  private static final int SEEDS = Integer.getInteger("seeds", 10_000);
 
   /// Rare events that any thousand seeds must reach: what never happens is not tested.
   private static final String[] MARKS = {
@@ -62,43 +57,33 @@ final class SimulationTest {
   };
 
   @Test
-  @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void noSafetyPropertyIsViolated() throws InterruptedException, ExecutionException {
-    Coverage coverage = new Coverage();
+  void noSafetyPropertyIsViolated() {
     Long only = Long.getLong("seed");
-    long first = only == null ? Long.getLong("from", 1) : only;
-    long last = only == null ? first + SEEDS - 1 : only;
-    AtomicLong next = new AtomicLong(first);
-    try (ExecutorService threads = Executors.newFixedThreadPool(Integer.getInteger("threads", 1))) {
-      List<Callable<Void>> share = new ArrayList<>();
-      for (int i = 0; i < Integer.getInteger("threads", 1); i++) {
-        share.add(
-            () -> {
-              runUpTo(last, next, coverage);
-              return null;
-            });
-      }
-      for (Future<Void> done : threads.invokeAll(share)) {
-        done.get();
-      }
-    }
-    System.out.println("simulated " + (last - first + 1) + " seeds: " + coverage.counts());
-    if (last - first >= 1000) {
-      assertThat(coverage.counts()).containsKeys(MARKS);
-    }
+    LongStream seeds = only == null ? LongStream.rangeClosed(1, QUICK_SEEDS) : LongStream.of(only);
+
+    seeds.forEach(SimulationTest::run);
   }
 
-  private static void runUpTo(long last, AtomicLong next, Coverage sum) {
-    for (long seed = next.getAndIncrement(); seed <= last; seed = next.getAndIncrement()) {
-      try {
-        Coverage one = run(seed).coverage();
-        synchronized (sum) {
-          sum.addAll(one);
-        }
-      } catch (AssertionError failure) {
-        next.set(last + 1); // the other threads need not go on
-        throw failure;
-      }
+  @Test
+  @Tag("slow")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void aLongSearchReachesEveryRareEventWithoutAViolation() {
+    long first = Long.getLong("from", 1_000_000);
+    Coverage coverage = new Coverage();
+
+    LongStream.range(first, first + SEEDS)
+        .parallel()
+        .mapToObj(seed -> run(seed).coverage())
+        .forEach(
+            one -> {
+              synchronized (coverage) {
+                coverage.addAll(one);
+              }
+            });
+
+    System.out.println("simulated " + SEEDS + " seeds: " + coverage.counts());
+    if (SEEDS >= 1000) {
+      assertThat(coverage.counts()).containsKeys(MARKS);
     }
   }
 

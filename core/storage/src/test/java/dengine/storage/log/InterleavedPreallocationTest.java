@@ -5,11 +5,13 @@ import dengine.fixtures.interleaving.ModelThreads;
 import java.io.IOException;
 import java.util.Optional;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker runs the log thread against the thread that prepares the next file, in every
 /// order it finds.
 @SuppressWarnings({"missing-explicit-ctor", "UnusedVariable"}) // the model checker asks for both
+@Tag("slow")
 public class InterleavedPreallocationTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(200);

@@ -2,6 +2,7 @@ package dengine.testkit.linearizability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class LinearizabilityCheckerTest {
 
   /// Set `-Dseed=` to run one again.
-  private static final long SEED = Long.getLong("seed", System.nanoTime());
+  private static final long SEED = TestSeed.get();
 
   private final LinearizabilityChecker checker = new LinearizabilityChecker();
 

@@ -2,6 +2,7 @@ package dengine.testkit.linearizability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestSeed;
 import java.util.List;
 import java.util.Random;
 import java.util.random.RandomGenerator;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class RevisionOrderCheckerTest {
 
   /// Set `-Dseed=` to run one again.
-  private static final long SEED = Long.getLong("seed", System.nanoTime());
+  private static final long SEED = TestSeed.get();
 
   @Test
   void rightHistoriesPassWhateverIsUnknown() {
