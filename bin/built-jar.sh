@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Sourced by bin/dengine and examples/run: finds the jar of a module, and builds it if there is none. The caller
+# Sourced by bin/dengine and the `run` scripts: finds the jar of a module, and builds it if there is none. The caller
 # defines `root`, the folder of the project, and `say`, which prints a line to standard error.
 
 # Sets `jar` to the jar of the module in a folder: the newer of the full and the fast build (-Dfast), or empty if there is none.
