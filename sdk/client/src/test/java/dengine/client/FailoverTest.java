@@ -1,8 +1,9 @@
 package dengine.client;
 
+import static dengine.client.ScriptedCluster.clientOf;
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.KeyValue;
@@ -14,7 +15,6 @@ import dengine.proto.error.ErrorCode;
 import dengine.proto.error.ErrorMetadata;
 import dengine.proto.v1.Failure;
 import dengine.proto.v1.Reply;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -25,20 +25,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// A client whose servers die, hang and return.
+/// A client whose servers die, hang and return. `TimersTest` checks how soon it reacts.
 @Timeout(60)
 final class FailoverTest {
 
-  private FakeCluster cluster;
+  private ScriptedCluster cluster;
   private GrpcClient client;
 
   @BeforeEach
   void connect() throws Exception {
-    cluster = new FakeCluster(3);
-    client = GrpcClient.connect(cluster.endpoints());
+    cluster = new ScriptedCluster(3);
+    client = cluster.connect();
     client.put("k", "v");
     cluster.nodes.values().forEach(node -> node.received.clear());
   }
@@ -51,7 +52,7 @@ final class FailoverTest {
 
   @Test
   void aWriteInFlightWhenItsServerDiesIsUnknownAndNeverSentAgain() throws Exception {
-    FakeNode leader = cluster.node(1);
+    ScriptedServer leader = cluster.node(1);
     leader.behaviour = command -> Reply.newBuilder();
     CompletableFuture<Long> write = client.async().put("k", "w");
     awaitReceived(leader, 1);
@@ -59,7 +60,7 @@ final class FailoverTest {
     cluster.leader = 2;
     leader.kill();
 
-    assertThatThrownBy(() -> write.get(10, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> write.get(30, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(OutcomeUnknownException.class);
     assertThat(client.get("k").map(KeyValue::text)).contains("v");
@@ -77,7 +78,7 @@ final class FailoverTest {
 
   @Test
   void aReadInFlightWhenItsServerDiesIsAnsweredByAnother() throws Exception {
-    FakeNode leader = cluster.node(1);
+    ScriptedServer leader = cluster.node(1);
     leader.behaviour = command -> Reply.newBuilder();
     CompletableFuture<Optional<KeyValue>> read = client.async().get(Bytes.of("k"));
     awaitReceived(leader, 1);
@@ -85,7 +86,7 @@ final class FailoverTest {
     cluster.leader = 2;
     leader.kill();
 
-    assertThat(read.get(10, TimeUnit.SECONDS).map(KeyValue::text)).contains("v");
+    assertThat(read.get(30, TimeUnit.SECONDS).map(KeyValue::text)).contains("v");
   }
 
   @Test
@@ -101,12 +102,12 @@ final class FailoverTest {
   @Test
   void serversThatWereNotConfiguredAreFoundThroughTheOthers() {
     cluster.hints = false;
-    try (GrpcClient other = GrpcClient.connect(cluster.node(1).address())) {
+    try (GrpcClient other = clientOf(cluster.node(1).address()).connect()) {
       other.put("k", "w");
 
       cluster.leader = 3;
 
-      assertThat(other.withDeadline(Duration.ofSeconds(20)).put("k", "x")).isEqualTo(3);
+      assertThat(other.put("k", "x")).isEqualTo(3);
     }
   }
 
@@ -134,60 +135,56 @@ final class FailoverTest {
           Long pause = command.hasPut() ? pauses.poll() : null;
           return pause == null
               ? cluster.node(1).serve(command)
-              : FakeNode.refusal(
+              : ScriptedServer.refusal(
                   ErrorCode.RATE_LIMITED, ErrorMetadata.newBuilder().setRetryAfterMs(pause));
         };
 
     CompletableFuture<Long> one = client.async().put("k", "w");
     CompletableFuture<Long> other = client.async().put("l", "w");
 
-    assertThat(one.get(10, TimeUnit.SECONDS)).isPositive();
-    assertThat(other.get(10, TimeUnit.SECONDS)).isPositive();
+    assertThat(one.get(30, TimeUnit.SECONDS)).isPositive();
+    assertThat(other.get(30, TimeUnit.SECONDS)).isPositive();
   }
 
   @Test
-  void aReturnedServerIsReachedAgainWithinAboutASecond() throws Exception {
+  void aServerThatReturnsIsReachedAgain() throws Exception {
     cluster.leader = 0;
-    for (FakeNode node : cluster.nodes.values()) {
+    for (ScriptedServer node : cluster.nodes.values()) {
       node.kill();
     }
-    CompletableFuture<Optional<KeyValue>> read =
-        client.withDeadline(Duration.ofSeconds(20)).async().get(Bytes.of("k"));
-    // Long enough for the pauses between attempts to reach their maximum.
-    assertThatThrownBy(() -> read.get(2, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+    CompletableFuture<Optional<KeyValue>> read = client.async().get(Bytes.of("k"));
+    assertThatThrownBy(() -> read.get(200, TimeUnit.MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
 
     cluster.leader = 2;
-    long start = System.nanoTime();
     cluster.node(2).start();
 
-    assertThat(read.get(10, TimeUnit.SECONDS)).isPresent();
-    assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMillis(1500));
+    assertThat(read.get(30, TimeUnit.SECONDS)).isPresent();
   }
 
   @Test
+  @Tag("slow")
   void readsLeaveASilentServerAndWritesToItEndUnknown() throws Exception {
     try (TcpProxy proxy = TcpProxy.to(cluster.node(1).port());
         GrpcClient through =
-            GrpcClient.connect(
-                proxy.address()
-                    + ","
-                    + cluster.node(2).address()
-                    + ","
-                    + cluster.node(3).address())) {
+            clientOf(
+                    proxy.address()
+                        + ","
+                        + cluster.node(2).address()
+                        + ","
+                        + cluster.node(3).address())
+                .connect()) {
       cluster.internalAddresses = true;
       through.put("k", "v");
       proxy.mode(new LinkMode.Blackhole());
       CompletableFuture<Long> write = through.async().put("k", "w");
       CompletableFuture<Optional<KeyValue>> read = through.async().get(Bytes.of("k"));
       cluster.leader = 2;
-      long start = System.nanoTime();
 
-      assertThat(read.get(10, TimeUnit.SECONDS)).isPresent();
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(2));
+      assertThat(read.get(30, TimeUnit.SECONDS)).isPresent();
       assertThat(through.put("k", "x")).isPositive();
-      assertThatThrownBy(() -> write.get(10, TimeUnit.SECONDS))
+      assertThatThrownBy(() -> write.get(30, TimeUnit.SECONDS))
           .hasCauseInstanceOf(OutcomeUnknownException.class);
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
     }
   }
 
@@ -196,7 +193,7 @@ final class FailoverTest {
     for (int i = 0; i < 20; i++) {
       client.get(Bytes.of("k"), ReadPolicy.EVENTUAL);
     }
-    FakeNode favourite =
+    ScriptedServer favourite =
         cluster.nodes.values().stream()
             .filter(n -> !n.received.isEmpty())
             .findFirst()
@@ -208,7 +205,7 @@ final class FailoverTest {
     assertThat(client.get(Bytes.of("k"), ReadPolicy.EVENTUAL)).isPresent();
   }
 
-  private static void awaitReceived(FakeNode node, int number) {
+  private static void awaitReceived(ScriptedServer node, int number) {
     await().until(() -> node.received.size() >= number);
   }
 }

@@ -1,9 +1,10 @@
 package dengine.client;
 
+import static dengine.client.ScriptedCluster.clientOf;
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;
@@ -37,13 +38,15 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class GrpcClientTest {
 
-  private FakeCluster cluster;
+  private static final Duration SHORT = Duration.ofMillis(100);
+
+  private ScriptedCluster cluster;
   private GrpcClient client;
 
   @BeforeEach
   void connect() throws Exception {
-    cluster = new FakeCluster(3);
-    client = GrpcClient.connect(cluster.endpoints());
+    cluster = new ScriptedCluster(3);
+    client = cluster.connect();
   }
 
   @AfterEach
@@ -111,7 +114,7 @@ final class GrpcClientTest {
 
   @Test
   void aLeaderThatWasNotConfiguredIsFoundByItsAddress() {
-    try (GrpcClient one = GrpcClient.connect(cluster.node(2).address())) {
+    try (GrpcClient one = clientOf(cluster.node(2).address()).connect()) {
       cluster.leader = 3;
 
       one.put("k", "v");
@@ -122,18 +125,18 @@ final class GrpcClientTest {
 
   @Test
   void aServerOfAnotherClusterIsNotUsed() throws Exception {
-    try (FakeCluster other = new FakeCluster(1)) {
+    try (ScriptedCluster other = new ScriptedCluster(1)) {
       other.id = 8;
-      FakeNode stranger = other.node(1);
+      ScriptedServer stranger = other.node(1);
       stranger.kill();
       try (GrpcClient mixed =
-          GrpcClient.connect(cluster.node(1).address() + "," + stranger.address())) {
+          clientOf(cluster.node(1).address() + "," + stranger.address()).connect()) {
         mixed.put("k", "v");
         stranger.start();
         await().until(() -> stranger.sessions.get() >= 2);
         cluster.leader = 0;
 
-        assertThatThrownBy(() -> mixed.withDeadline(Duration.ofMillis(500)).get("k"))
+        assertThatThrownBy(() -> mixed.withDeadline(Duration.ofMillis(200)).get("k"))
             .isInstanceOf(ClusterUnavailableException.class);
         assertThat(stranger.received).isEmpty();
       }
@@ -152,7 +155,7 @@ final class GrpcClientTest {
 
   @Test
   void aCallWaitsForAnElection() throws Exception {
-    FakeNode first = cluster.node(1);
+    ScriptedServer first = cluster.node(1);
     AtomicInteger asked = new AtomicInteger();
     first.behaviour =
         command -> {
@@ -166,7 +169,7 @@ final class GrpcClientTest {
 
     cluster.leader = 3;
 
-    assertThat(write.get(10, TimeUnit.SECONDS)).isEqualTo(1);
+    assertThat(write.get(30, TimeUnit.SECONDS)).isEqualTo(1);
   }
 
   @Test
@@ -180,9 +183,12 @@ final class GrpcClientTest {
   void callsThatPileUpAreSentTogether() {
     client.put("warm", "up");
     List<CompletableFuture<Long>> writes = new ArrayList<>();
-    for (int i = 0; i < 5000; i++) {
-      writes.add(client.async().put("k" + i, "v"));
-    }
+    inCallback(
+        () -> {
+          for (int i = 0; i < 5000; i++) {
+            writes.add(client.async().put("k" + i, "v"));
+          }
+        });
     writes.forEach(CompletableFuture::join);
 
     assertThat(cluster.revision).isEqualTo(5001);
@@ -206,11 +212,11 @@ final class GrpcClientTest {
   @Test
   void aCallWaitsWhileTheServerIsOverloaded() {
     int[] refusals = {3};
-    FakeNode leader = cluster.node(1);
+    ScriptedServer leader = cluster.node(1);
     leader.behaviour =
         command ->
             refusals[0]-- > 0
-                ? FakeNode.refusal(
+                ? ScriptedServer.refusal(
                     ErrorCode.RATE_LIMITED, ErrorMetadata.newBuilder().setRetryAfterMs(20))
                 : leader.serve(command);
     long start = System.nanoTime();
@@ -223,27 +229,23 @@ final class GrpcClientTest {
 
   @Test
   void aDeadlineEndsEachKindOfCall() {
-    FakeNode leader = cluster.node(1);
+    ScriptedServer leader = cluster.node(1);
     leader.behaviour = command -> command.hasLease() ? leader.serve(command) : Reply.newBuilder();
-    cluster.leader = 1;
-    var impatient = client.withDeadline(Duration.ofMillis(300));
+    var impatient = client.withDeadline(SHORT);
 
-    assertThatThrownBy(() -> timed(300, () -> impatient.put("k", "v")))
-        .isInstanceOf(OutcomeUnknownException.class);
-    assertThatThrownBy(() -> timed(300, () -> impatient.get("k")))
-        .isInstanceOf(ClusterUnavailableException.class);
+    // Repeated, because the outcome depends on whether the call was in flight at its deadline.
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(expired(() -> impatient.put("k", "v")))
+                    .isInstanceOf(OutcomeUnknownException.class));
+    assertThat(expired(() -> impatient.get("k"))).isInstanceOf(ClusterUnavailableException.class);
     cluster.leader = 0;
     leader.behaviour = leader::serve;
-    // The outcome of a write that was just sent when its deadline passed is unknown; most are
-    // waiting for a leader then.
-    List<Throwable> outcomes = new ArrayList<>();
-    for (int i = 0; i < 5; i++) {
-      outcomes.add(catchThrowable(() -> timed(300, () -> impatient.put("k", "v"))));
-    }
-    assertThat(outcomes)
-        .anySatisfy(
-            outcome ->
-                assertThat(outcome)
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(expired(() -> impatient.put("k", "v")))
                     .isInstanceOf(ClusterUnavailableException.class)
                     .hasMessageContaining("does not lead"));
     assertThat(cluster.revision).isZero();
@@ -252,18 +254,17 @@ final class GrpcClientTest {
   @Test
   void theServerLearnsHowMuchTimeIsLeft() {
     client.members();
-    client.withDeadline(Duration.ofMillis(700)).put("k", "v");
+    client.withDeadline(Duration.ofSeconds(30)).put("k", "v");
 
     Command command =
         cluster.node(1).received.stream().filter(Command::hasPut).findFirst().orElseThrow();
-    assertThat(command.getTimeoutMs()).isBetween(1, 700);
+    assertThat(command.getTimeoutMs()).isBetween(1, 30_000);
   }
 
   @Test
   void callsBeyondTheLimitAreRefusedAtOnce() {
     cluster.node(1).behaviour = command -> Reply.newBuilder();
-    try (GrpcClient small =
-        GrpcClient.builder(cluster.endpoints()).maxInFlight(10, 1 << 20).connect()) {
+    try (GrpcClient small = clientOf(cluster.endpoints()).maxInFlight(10, 1 << 20).connect()) {
       List<CompletableFuture<Long>> writes = new ArrayList<>();
       for (int i = 0; i < 11; i++) {
         writes.add(small.async().put("k", "v"));
@@ -282,7 +283,7 @@ final class GrpcClientTest {
 
     client.close();
 
-    assertThatThrownBy(() -> write.get(10, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> write.get(30, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(ClosedException.class);
     assertThatThrownBy(() -> client.put("k", "v")).isInstanceOf(ClosedException.class);
@@ -292,7 +293,7 @@ final class GrpcClientTest {
 
   @Test
   void anInterruptedWaitEndsAndSaysWhatIsKnown() throws Exception {
-    FakeNode leader = cluster.node(1);
+    ScriptedServer leader = cluster.node(1);
     leader.behaviour = command -> command.hasLease() ? leader.serve(command) : Reply.newBuilder();
     CompletableFuture<Throwable> outcome = new CompletableFuture<>();
     Thread caller =
@@ -309,31 +310,13 @@ final class GrpcClientTest {
 
     caller.interrupt();
 
-    assertThat(outcome.get(10, TimeUnit.SECONDS)).isInstanceOf(OutcomeUnknownException.class);
+    assertThat(outcome.get(30, TimeUnit.SECONDS)).isInstanceOf(OutcomeUnknownException.class);
   }
 
   @Test
-  void aBlockingCallInACallbackIsRefusedInsteadOfWaitingForItself() throws Exception {
-    cluster.node(1).behaviour =
-        command -> command.hasDelete() ? Reply.newBuilder() : cluster.node(1).serve(command);
-    CompletableFuture<Object> inner = new CompletableFuture<>();
-    CompletableFuture<Void> unused =
-        client
-            .async()
-            .get(Bytes.of("k"))
-            .thenAccept(
-                found -> {
-                  try {
-                    inner.complete(client.delete("k"));
-                  } catch (IllegalStateException e) {
-                    inner.complete(e);
-                  }
-                });
-
-    // Completed before thenAccept, the callback runs here, where blocking is allowed but
-    // unanswered.
-    Object outcome = inner.completeOnTimeout("here", 10, TimeUnit.SECONDS).get();
-    assertThat(outcome).isInstanceOf(IllegalStateException.class);
+  void aBlockingCallInACallbackIsRefusedInsteadOfWaitingForItself() {
+    assertThatThrownBy(() -> inCallback(() -> client.delete("k")))
+        .hasCauseInstanceOf(IllegalStateException.class);
     assertThat(cluster.node(1).received).noneMatch(Command::hasDelete);
   }
 
@@ -343,20 +326,16 @@ final class GrpcClientTest {
     Bytes small = Bytes.wrap(new byte[10_000]);
     Bytes large = Bytes.wrap(new byte[1_000_000]);
     List<CompletableFuture<Long>> writes = new ArrayList<>();
-    // Submitted by the thread that sends, so that all of them are queued together.
-    client
-        .async()
-        .get(Bytes.of("k"))
-        .thenRun(
-            () -> {
-              for (int i = 0; i < 20; i++) {
-                writes.add(client.async().put(Bytes.of("k" + i), i % 10 == 9 ? large : small));
-              }
-            })
-        .join();
+    inCallback(
+        () -> {
+          for (int i = 0; i < 20; i++) {
+            writes.add(client.async().put(Bytes.of("k" + i), i % 10 == 9 ? large : small));
+          }
+        });
     writes.forEach(CompletableFuture::join);
 
-    assertThat(cluster.node(1).messageBytes).allMatch(bytes -> bytes <= FakeNode.MAX_REQUEST_BYTES);
+    assertThat(cluster.node(1).messageBytes)
+        .allMatch(bytes -> bytes <= ScriptedServer.MAX_REQUEST_BYTES);
     assertThat(cluster.node(1).messageSizes).anyMatch(commands -> commands > 1);
   }
 
@@ -374,14 +353,25 @@ final class GrpcClientTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
-  private static void timed(long millis, Runnable call) {
+  /// Returns what a call throws, and checks that it waited for its [#SHORT] deadline.
+  private static Throwable expired(Runnable call) {
     long start = System.nanoTime();
-    try {
-      call.run();
-    } finally {
-      long taken = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-      // A tenth more, and half a second for a busy machine.
-      assertThat(taken).isBetween(millis - 1, millis + millis / 10 + 500);
-    }
+    Throwable failure = catchThrowable(call::run);
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(SHORT);
+    return failure;
+  }
+
+  /// Runs an action in a callback, on the client's own thread, which sends nothing in the meantime.
+  private void inCallback(Runnable action) {
+    ScriptedServer leader = cluster.node(1);
+    CompletableFuture<Void> registered = new CompletableFuture<>();
+    leader.behaviour =
+        command -> {
+          registered.join();
+          return leader.serve(command);
+        };
+    CompletableFuture<Void> done = client.async().get(Bytes.of("k")).thenRun(action);
+    registered.complete(null);
+    done.join();
   }
 }

@@ -1,5 +1,6 @@
 package dengine.client;
 
+import static dengine.client.ScriptedCluster.clientOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,6 @@ import dengine.proto.error.ErrorCode;
 import dengine.proto.error.ErrorMetadata;
 import dengine.proto.v1.LeaseResult;
 import dengine.proto.v1.Reply;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,13 +27,13 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class RefusalsTest {
 
-  private FakeCluster cluster;
+  private ScriptedCluster cluster;
   private GrpcClient client;
 
   @BeforeEach
   void connect() throws Exception {
-    cluster = new FakeCluster(3);
-    client = GrpcClient.connect(cluster.endpoints());
+    cluster = new ScriptedCluster(3);
+    client = cluster.connect();
   }
 
   @AfterEach
@@ -45,7 +45,7 @@ final class RefusalsTest {
   @Test
   void badInputIsNotTriedAgain() {
     cluster.node(1).behaviour =
-        command -> FakeNode.refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
+        command -> ScriptedServer.refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
 
     assertThatThrownBy(() -> client.put("k", "v")).isInstanceOf(InvalidRequestException.class);
     assertThat(cluster.node(1).received).hasSize(1);
@@ -62,7 +62,7 @@ final class RefusalsTest {
     Bytes large = Bytes.wrap(new byte[2 << 20]);
     String permitted = " = 2097152, permitted: 0 to 1000 (limits.max_value_size)";
     cluster.maxValueBytes = 1000;
-    try (GrpcClient limited = GrpcClient.connect(cluster.endpoints())) {
+    try (GrpcClient limited = cluster.connect()) {
       assertThatThrownBy(() -> limited.put(key, large))
           .isInstanceOf(InvalidRequestException.class)
           .hasMessage("value bytes" + permitted);
@@ -82,8 +82,8 @@ final class RefusalsTest {
   void theServerChecksValuesThatFitIntoARequest() {
     cluster.maxValueBytes = 1000;
     cluster.node(1).behaviour =
-        command -> FakeNode.refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
-    try (GrpcClient limited = GrpcClient.connect(cluster.endpoints())) {
+        command -> ScriptedServer.refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
+    try (GrpcClient limited = cluster.connect()) {
       assertThatThrownBy(() -> limited.put(Bytes.of("k"), Bytes.wrap(new byte[1001])))
           .isInstanceOf(InvalidRequestException.class);
     }
@@ -92,9 +92,9 @@ final class RefusalsTest {
 
   @Test
   void aWriteThatMayHaveHappenedIsNeverReportedAsRejected() throws Exception {
-    try (FakeCluster single = new FakeCluster(1);
-        GrpcClient patient = patientClientOf(single)) {
-      FakeNode node = single.node(1);
+    try (ScriptedCluster single = new ScriptedCluster(1);
+        GrpcClient patient = single.connect()) {
+      ScriptedServer node = single.node(1);
       node.behaviour = command -> command.hasLease() ? lease() : node.serve(command);
       while (node.received.stream().allMatch(command -> command.getNumber() == 0)) {
         patient.put("k", "v");
@@ -113,7 +113,7 @@ final class RefusalsTest {
 
   @Test
   void aRenewalIsSentAgainWhenItsServerDies() throws Exception {
-    try (GrpcClient patient = patientClientOf(cluster)) {
+    try (GrpcClient patient = cluster.connect()) {
       CountDownLatch arrived = answerNoMore(cluster.node(1));
       var renewal = patient.async().lease(new LeaseRequest.Renew(List.of(7L)));
       arrived.await();
@@ -126,11 +126,7 @@ final class RefusalsTest {
     }
   }
 
-  private static GrpcClient patientClientOf(FakeCluster servers) {
-    return GrpcClient.builder(servers.endpoints()).deadline(Duration.ofSeconds(40)).connect();
-  }
-
-  private static CountDownLatch answerNoMore(FakeNode node) {
+  private static CountDownLatch answerNoMore(ScriptedServer node) {
     CountDownLatch arrived = new CountDownLatch(1);
     node.behaviour =
         command -> {
@@ -142,12 +138,12 @@ final class RefusalsTest {
 
   @Test
   void theFirstWriteHasANumberAlthoughTheSessionMetAChangeOfTheLeader() throws Exception {
-    try (FakeCluster one = new FakeCluster(1);
-        GrpcClient narrow = GrpcClient.builder(one.endpoints()).maxInFlight(1, 1 << 20).connect()) {
-      FakeNode node = one.node(1);
+    try (ScriptedCluster one = new ScriptedCluster(1);
+        GrpcClient narrow = clientOf(one.endpoints()).maxInFlight(1, 1 << 20).connect()) {
+      ScriptedServer node = one.node(1);
       AtomicInteger asked = new AtomicInteger();
       Reply.Builder later =
-          FakeNode.refusal(ErrorCode.CLUSTER_UNAVAILABLE, ErrorMetadata.newBuilder());
+          ScriptedServer.refusal(ErrorCode.CLUSTER_UNAVAILABLE, ErrorMetadata.newBuilder());
       node.behaviour =
           command ->
               !command.hasLease()

@@ -6,14 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.ClusterUnavailableException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// A cluster that was restored from a backup has the old addresses and a new id.
 @Timeout(60)
+@Tag("slow")
 final class RestoredClusterTest {
 
-  private final FakeCluster cluster = new FakeCluster(2);
+  private final ScriptedCluster cluster = new ScriptedCluster(2);
 
   RestoredClusterTest() throws Exception {}
 
@@ -40,12 +42,12 @@ final class RestoredClusterTest {
 
   @Test
   void aServerOfAnotherClusterInTheListNeverTakesOver() throws Exception {
-    try (FakeCluster other = new FakeCluster(1)) {
+    try (ScriptedCluster other = new ScriptedCluster(1)) {
       other.id = 8;
       other.node(1).kill();
       String both = cluster.endpoints() + "," + other.endpoints();
       try (GrpcClient client = GrpcClient.builder(both).deadline(Duration.ofSeconds(5)).connect()) {
-        client.put("a", "1");
+        client.withDeadline(Duration.ofSeconds(30)).put("a", "1");
         other.node(1).start();
         cluster.node(1).kill();
         cluster.node(2).kill();

@@ -1,5 +1,6 @@
 package dengine.client;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,7 +23,8 @@ import org.junit.jupiter.api.Test;
 /// The errors of a client that no server serves.
 final class UnreachableTest {
 
-  private static final Duration DEADLINE = Duration.ofSeconds(3);
+  /// A call may expire before the first connection attempt has failed, so the tests repeat it.
+  private static final Duration DEADLINE = Duration.ofMillis(100);
 
   @Test
   void aServerWithoutClientServicesIsRecognised() throws IOException {
@@ -32,11 +34,14 @@ final class UnreachableTest {
             .start();
     try (GrpcClient client =
         GrpcClient.builder("127.0.0.1:" + peersOnly.getPort()).deadline(DEADLINE).connect()) {
-      assertThatThrownBy(() -> client.put("k", "v"))
-          .isInstanceOf(ClusterUnavailableException.class)
-          .hasMessageContaining("no node could be reached within 3000 ms")
-          .hasMessageContaining("127.0.0.1:" + peersOnly.getPort())
-          .hasMessageContaining("serves no clients: it is an embedded engine");
+      await()
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.put("k", "v"))
+                      .isInstanceOf(ClusterUnavailableException.class)
+                      .hasMessageContaining("no node could be reached within 100 ms")
+                      .hasMessageContaining("127.0.0.1:" + peersOnly.getPort())
+                      .hasMessageContaining("serves no clients: it is an embedded engine"));
     } finally {
       peersOnly.shutdownNow();
     }
@@ -49,10 +54,13 @@ final class UnreachableTest {
     http.start();
     String address = "127.0.0.1:" + http.getAddress().getPort();
     try (GrpcClient client = GrpcClient.builder(address).deadline(DEADLINE).connect()) {
-      assertThatThrownBy(() -> client.put("k", "v"))
-          .isInstanceOf(ClusterUnavailableException.class)
-          .hasMessageContaining(
-              address + ": answers, but not in gRPC: it may be the address for HTTP");
+      await()
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.put("k", "v"))
+                      .isInstanceOf(ClusterUnavailableException.class)
+                      .hasMessageContaining(
+                          address + ": answers, but not in gRPC: it may be the address for HTTP"));
     } finally {
       http.stop(0);
     }
@@ -62,12 +70,18 @@ final class UnreachableTest {
   void eachServerThatCannotBeReachedIsNamedWithTheReason() throws IOException {
     int free = TestPorts.port();
     try (GrpcClient client = GrpcClient.builder("127.0.0.1:" + free).deadline(DEADLINE).connect()) {
-      assertThatThrownBy(() -> client.put("k", "v"))
-          .isInstanceOf(ClusterUnavailableException.class)
-          .hasMessageContaining("127.0.0.1:" + free + ": UNAVAILABLE");
-      assertThatThrownBy(client.admin()::members)
-          .isInstanceOf(ClusterUnavailableException.class)
-          .hasMessageContaining("Connection refused");
+      await()
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.put("k", "v"))
+                      .isInstanceOf(ClusterUnavailableException.class)
+                      .hasMessageContaining("127.0.0.1:" + free + ": UNAVAILABLE"));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(client.admin()::members)
+                      .isInstanceOf(ClusterUnavailableException.class)
+                      .hasMessageContaining("Connection refused"));
     }
   }
 

@@ -7,11 +7,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker runs callers, the thread that closes the client, and its loop in many different
 /// orders.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedDispatcherTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(50);

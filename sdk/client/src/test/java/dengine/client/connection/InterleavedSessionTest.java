@@ -3,15 +3,11 @@ package dengine.client.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.fixtures.interleaving.ModelThreads;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker runs the thread that dials a server, the loop, and the thread that closes the
@@ -22,11 +18,12 @@ public class InterleavedSessionTest {
   private static final int INVOCATIONS = ModelThreads.invocations(50);
 
   @Test
+  @Tag("slow")
   void aConnectionThatIsDialledWhileTheClientClosesIsShut() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {
-          Channel channel = new Channel();
+          SilentChannel channel = new SilentChannel();
           DiallingLoop loop = new DiallingLoop(channel);
           CallDispatcher dispatcher =
               new CallDispatcher(List.of("here:1"), ClientOptions.DEFAULT, loop);
@@ -36,7 +33,7 @@ public class InterleavedSessionTest {
           loop.execute(dispatcher::close);
           ModelThreads.run(loop.threads, loop::runSteps, loop::lookUp);
           loop.runSteps();
-          if (!channel.shut) {
+          if (!channel.isShutdown()) {
             throw new AssertionError("a connection is left");
           }
         });
@@ -44,7 +41,7 @@ public class InterleavedSessionTest {
 
   @Test
   void aConnectionThatIsDialledJustBeforeTheLoopEndsIsShut() {
-    Channel channel = new Channel();
+    SilentChannel channel = new SilentChannel();
     DiallingLoop loop =
         new DiallingLoop(channel) {
           @Override
@@ -60,7 +57,7 @@ public class InterleavedSessionTest {
     loop.execute(dispatcher::close);
     loop.runSteps();
 
-    assertThat(channel.shut).isTrue();
+    assertThat(channel.isShutdown()).isTrue();
   }
 
   /// Dials on a separate thread, like a name lookup.
@@ -81,67 +78,5 @@ public class InterleavedSessionTest {
     final void lookUp() {
       lookUp.run();
     }
-  }
-
-  /// A channel without a server.
-  private static final class Channel extends ManagedChannel {
-    private volatile boolean shut;
-
-    @Override
-    public ManagedChannel shutdownNow() {
-      shut = true;
-      return this;
-    }
-
-    @Override
-    public ManagedChannel shutdown() {
-      return shutdownNow();
-    }
-
-    @Override
-    public boolean isShutdown() {
-      return shut;
-    }
-
-    @Override
-    public boolean isTerminated() {
-      return shut;
-    }
-
-    @Override
-    public boolean awaitTermination(long timeout, TimeUnit unit) {
-      if (!shut) {
-        throw new AssertionError("waits for what was not shut");
-      }
-      return true;
-    }
-
-    @Override
-    public String authority() {
-      return "here";
-    }
-
-    @Override
-    public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-      return new SilentCall<>();
-    }
-  }
-
-  private static final class SilentCall<Q, R> extends ClientCall<Q, R> {
-
-    @Override
-    public void start(Listener<R> listener, Metadata headers) {}
-
-    @Override
-    public void request(int messages) {}
-
-    @Override
-    public void cancel(String message, Throwable cause) {}
-
-    @Override
-    public void halfClose() {}
-
-    @Override
-    public void sendMessage(Q message) {}
   }
 }

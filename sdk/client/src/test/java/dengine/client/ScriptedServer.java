@@ -31,9 +31,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/// A server that speaks the session protocol without an engine behind it, and misbehaves on
-/// request.
-final class FakeNode implements AutoCloseable {
+/// A server that speaks the session protocol without an engine. Tests script its replies, including
+/// those that real services never send.
+final class ScriptedServer implements AutoCloseable {
 
   static final int MAX_REQUEST_BYTES = 1 << 20;
 
@@ -53,11 +53,11 @@ final class FakeNode implements AutoCloseable {
   /// stops.
   volatile boolean endsInGoodOrder;
 
-  private final FakeCluster cluster;
+  private final ScriptedCluster cluster;
   private final int port = TestPorts.port();
   private Server server;
 
-  FakeNode(int id, FakeCluster cluster) throws IOException {
+  ScriptedServer(int id, ScriptedCluster cluster) throws IOException {
     this.id = id;
     this.cluster = cluster;
     start();
@@ -101,7 +101,7 @@ final class FakeNode implements AutoCloseable {
 
   Reply.Builder notLeader() {
     ErrorMetadata.Builder hints = ErrorMetadata.newBuilder();
-    FakeNode leader = cluster.nodes.get(cluster.leader);
+    ScriptedServer leader = cluster.nodes.get(cluster.leader);
     if (cluster.hints && leader != null) {
       hints.setLeaderId(Integer.toString(leader.id)).setLeaderAddress(cluster.advertised(leader));
     }

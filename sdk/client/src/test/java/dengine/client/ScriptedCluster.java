@@ -3,17 +3,18 @@ package dengine.client;
 import com.google.protobuf.ByteString;
 import dengine.proto.v1.Record;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Several [FakeNode]s over one store, one of which leads.
-final class FakeCluster implements AutoCloseable {
+/// Several [ScriptedServer]s over one store, one of which leads.
+final class ScriptedCluster implements AutoCloseable {
 
   final Map<ByteString, Record> store =
       new TreeMap<>(Comparator.comparing(ByteString::toStringUtf8));
-  final Map<Integer, FakeNode> nodes = new TreeMap<>();
+  final Map<Integer, ScriptedServer> nodes = new TreeMap<>();
   volatile long id = 7;
   volatile int leader = 1;
 
@@ -27,30 +28,39 @@ final class FakeCluster implements AutoCloseable {
   volatile int maxValueBytes;
 
   /// The largest request that servers announce.
-  volatile int maxRequestBytes = FakeNode.MAX_REQUEST_BYTES;
+  volatile int maxRequestBytes = ScriptedServer.MAX_REQUEST_BYTES;
 
   long revision;
 
-  FakeCluster(int size) throws IOException {
+  ScriptedCluster(int size) throws IOException {
     for (int id = 1; id <= size; id++) {
-      nodes.put(id, new FakeNode(id, this));
+      nodes.put(id, new ScriptedServer(id, this));
     }
   }
 
-  FakeNode node(int id) {
+  ScriptedServer node(int id) {
     return nodes.get(id);
   }
 
-  String advertised(FakeNode node) {
+  String advertised(ScriptedServer node) {
     return internalAddresses ? "node-" + node.id + ".invalid:1" : node.address();
   }
 
   String endpoints() {
-    return nodes.values().stream().map(FakeNode::address).collect(Collectors.joining(","));
+    return nodes.values().stream().map(ScriptedServer::address).collect(Collectors.joining(","));
+  }
+
+  GrpcClient connect() {
+    return clientOf(endpoints()).connect();
+  }
+
+  /// The default deadline of five seconds is too short for a busy machine.
+  static GrpcClient.Builder clientOf(String endpoints) {
+    return GrpcClient.builder(endpoints).deadline(Duration.ofSeconds(40));
   }
 
   @Override
   public void close() {
-    nodes.values().forEach(FakeNode::close);
+    nodes.values().forEach(ScriptedServer::close);
   }
 }
