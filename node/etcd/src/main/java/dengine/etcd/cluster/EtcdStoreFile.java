@@ -6,6 +6,7 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.etcd.bolt.BoltWriter;
 import dengine.kv.StateInput;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.lease.StoredDeadline;
 import dengine.proto.etcd.KeyValue;
 import dengine.raft.SnapshotPoint;
 import java.io.IOException;
@@ -93,12 +94,13 @@ final class EtcdStoreFile {
   }
 
   private long lease(long deadline) {
-    if (deadline <= 0) {
-      Long ofSession = sessions.get(-deadline);
+    if (!StoredDeadline.isTime(deadline)) {
+      long lease = StoredDeadline.lease(deadline);
+      Long ofSession = sessions.get(lease);
       if (ofSession != null) {
-        leases.put(-deadline, ofSession);
+        leases.put(lease, ofSession);
       }
-      return -deadline;
+      return lease;
     }
     long left = TimeUnit.MILLISECONDS.toSeconds(deadline - point.time());
     leases.put(TIMED | deadline, Math.max(1, left));

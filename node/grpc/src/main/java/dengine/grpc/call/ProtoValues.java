@@ -7,6 +7,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.api.TimeToLive;
+import dengine.api.expiry.Expiry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,10 +51,13 @@ public final class ProtoValues {
     return Duration.ofMillis(TimeToLive.millis(asked));
   }
 
-  /// Checks a time to live of our own protocol, where numbers below 0 stand for [TimeToLive#KEEP]
-  /// and for leases.
+  /// Checks the encoded [Expiry] of our own protocol, and converts it for the public API.
   public static Duration ttlMillis(long asked) {
-    return asked < 0 ? TimeToLive.ofMillis(asked) : ttl(Duration.ofMillis(asked));
+    return switch (Expiry.decode(asked)) {
+      case Expiry.Never _, Expiry.After _ -> ttl(Duration.ofMillis(asked));
+      case Expiry.Keep _ -> TimeToLive.KEEP;
+      case Expiry.WithLease(long lease) -> TimeToLive.of(lease);
+    };
   }
 
   public static Bytes bytes(ByteString content) {
