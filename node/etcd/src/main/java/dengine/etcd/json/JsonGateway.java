@@ -38,10 +38,6 @@ import org.jspecify.annotations.Nullable;
 /// the client has gone.
 public final class JsonGateway extends ChannelDuplexHandler {
 
-  private static final String VERSION =
-      "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%2$s\",\"storage\":\"%2$s\"}"
-          .formatted(MaintenanceService.RELEASE, MaintenanceService.VERSION);
-
   private final JsonRoutes routes;
   private final BooleanSupplier hasLeader;
   private final BooleanSupplier isDraining;
@@ -149,12 +145,12 @@ public final class JsonGateway extends ChannelDuplexHandler {
         path.equals("/livez")
             || target.parameters().getOrDefault("serializable", List.of()).contains("true");
     switch (path) {
-      case "/version" -> answer(context, HttpResponseStatus.OK, VERSION);
+      case "/version" -> answer(context, HttpResponseStatus.OK, version());
       case "/health", "/readyz", "/livez" -> {
         if (path.equals("/readyz") && isDraining.getAsBoolean()) {
           unhealthy(context, "DRAINING");
         } else if (alone || hasLeader.getAsBoolean()) {
-          answer(context, HttpResponseStatus.OK, "{\"health\":\"true\",\"reason\":\"\"}");
+          answer(context, HttpResponseStatus.OK, health(true, ""));
         } else {
           unhealthy(context, "RAFT NO LEADER");
         }
@@ -164,10 +160,23 @@ public final class JsonGateway extends ChannelDuplexHandler {
   }
 
   private void unhealthy(ChannelHandlerContext context, String reason) {
-    answer(
-        context,
-        HttpResponseStatus.SERVICE_UNAVAILABLE,
-        "{\"health\":\"false\",\"reason\":\"" + reason + "\"}");
+    answer(context, HttpResponseStatus.SERVICE_UNAVAILABLE, health(false, reason));
+  }
+
+  /// etcd sends `health` as a string, not as a boolean.
+  private static String health(boolean healthy, String reason) {
+    JsonObject health = new JsonObject();
+    health.addProperty("health", String.valueOf(healthy));
+    health.addProperty("reason", reason);
+    return health.toString();
+  }
+
+  private static String version() {
+    JsonObject version = new JsonObject();
+    version.addProperty("etcdserver", MaintenanceService.RELEASE);
+    version.addProperty("etcdcluster", MaintenanceService.VERSION);
+    version.addProperty("storage", MaintenanceService.VERSION);
+    return version.toString();
   }
 
   private GatewayCall.Answers answers(ChannelHandlerContext context, Route route) {
@@ -193,7 +202,7 @@ public final class JsonGateway extends ChannelDuplexHandler {
         if (!route.isStream()) {
           return send(context, HttpResponseStatus.OK, only);
         }
-        stream(context, utf8(status.isOk() ? "" : "{\"error\":" + streamError(status) + "}\n"));
+        stream(context, utf8(status.isOk() ? "" : streamError(status) + "\n"));
         ChannelFuture sent = context.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
         end(context);
         return sent;
@@ -235,7 +244,9 @@ public final class JsonGateway extends ChannelDuplexHandler {
     error.addProperty("grpc_code", status.getCode().value());
     error.addProperty("http_code", http(status).code());
     error.addProperty("http_status", http(status).reasonPhrase());
-    return error;
+    JsonObject line = new JsonObject();
+    line.add("error", error);
+    return line;
   }
 
   private static HttpResponseStatus http(Status status) {

@@ -75,6 +75,14 @@ final class JsonGatewayTest {
   }
 
   @Test
+  void versionAndHealthHaveTheFormatOfEtcd() throws Exception {
+    assertThat(http.send(to("/version").build(), BodyHandlers.ofString()).body())
+        .isEqualTo("{\"etcdserver\":\"3.5.13\",\"etcdcluster\":\"3.5.0\",\"storage\":\"3.5.0\"}");
+    assertThat(http.send(to("/livez").build(), BodyHandlers.ofString()).body())
+        .isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
+  }
+
+  @Test
   void whatIsWrongIsSaid() throws Exception {
     HttpResponse<String> noKey = post("/v3/kv/range", "{}");
     assertThat(noKey.statusCode()).isEqualTo(400);

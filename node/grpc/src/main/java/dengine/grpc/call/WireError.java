@@ -1,5 +1,6 @@
 package dengine.grpc.call;
 
+import com.google.gson.JsonObject;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
@@ -169,13 +170,10 @@ public record WireError(
   private Metadata leaderTrailer() {
     Metadata trailers = new Metadata();
     if (metadata.hasLeaderId()) {
-      trailers.put(
-          LEADER_TRAILER,
-          "{\"leader_id\":"
-              + metadata.getLeaderId()
-              + ",\"address\":\""
-              + metadata.getLeaderAddress()
-              + "\"}");
+      JsonObject leader = new JsonObject();
+      leader.addProperty("leader_id", Long.parseLong(metadata.getLeaderId()));
+      leader.addProperty("address", metadata.getLeaderAddress());
+      trailers.put(LEADER_TRAILER, leader.toString());
     }
     return trailers;
   }
