@@ -758,7 +758,7 @@
                 <configuration>
                   <compilerArgs combine.children="append">
                     <!-- Public test classes are not part of a module's interface. -->
-                    <arg>-Xlint:-missing-explicit-ctor</arg>
+                    <arg>-Xlint:-exports,-missing-explicit-ctor</arg>
                     <!-- Tests pass null on purpose, to see it rejected. -->
                     <arg>-Xplugin:ErrorProne ${errorprone.options} -Xep:NullAway:OFF</arg>
                   </compilerArgs>
