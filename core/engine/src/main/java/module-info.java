@@ -6,5 +6,6 @@ module dengine.engine {
   requires transitive dengine.raft;
 
   exports dengine.engine;
+  exports dengine.engine.memory;
   exports dengine.engine.spi;
 }

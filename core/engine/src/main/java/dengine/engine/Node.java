@@ -8,11 +8,13 @@ import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.ForwardedCalls;
 import dengine.engine.loop.LeadershipView;
 import dengine.engine.loop.LifecycleFeed;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.recovery.NodeRecovery;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Clock;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
@@ -47,17 +49,17 @@ import org.jspecify.annotations.Nullable;
 /// with the cause. It never exits the process.
 public final class Node implements AutoCloseable {
 
-  /// Most bytes of commands that callers wait for, unless there is only one. Raft's own limits
-  /// begin when a command has reached the event loop.
-  private static final long MOST_PENDING_BYTES =
-      Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 8);
-
   private final MetaStore.Identity identity;
   private final NodeOptions options;
   private final Clock clock;
   private final Executor carrier;
   private final StorageEngine storage;
   private final EventLoop loop;
+  private final MemoryBudget memory;
+
+  /// The maximum size of all commands that callers are waiting for, unless there is only one.
+  /// Raft's own limits only apply once a command has reached the event loop.
+  private final long maxPendingBytes;
 
   /// Null until this node has heard from a leader.
   private volatile @Nullable Contact firstContact;
@@ -66,7 +68,9 @@ public final class Node implements AutoCloseable {
   private final StateMachine stateMachine;
   private final DataQuota quota;
 
-  Node(NodeParts parts) {
+  Node(NodeParts parts, MemoryBudget memory) {
+    this.memory = memory;
+    this.maxPendingBytes = MemoryShare.PENDING_WRITES.of(memory);
     this.identity = parts.identity();
     this.options = parts.options();
     this.clock = parts.clock();
@@ -221,7 +225,7 @@ public final class Node implements AutoCloseable {
     boolean leads = loop.leadership().role().role() == RoleChange.Kind.LEADER;
     NodeException refusal = leads ? quota.refusal(command) : null;
     long pending = quota.pendingBytes().get();
-    if (pending > 0 && pending + command.length > MOST_PENDING_BYTES) {
+    if (pending > 0 && pending + command.length > maxPendingBytes) {
       refusal = new NodeException.Refused(new Refusal.Overloaded("pendingBytes"));
     }
     PendingCall.Write call =
@@ -381,6 +385,11 @@ public final class Node implements AutoCloseable {
   /// for the machine's disk, but must not block otherwise.
   public void execute(Runnable task) {
     carrier.execute(task);
+  }
+
+  /// The memory that this node sizes its limits for.
+  public MemoryBudget memory() {
+    return memory;
   }
 
   /// The clock by which deadlines pass.

@@ -3,6 +3,7 @@ package dengine.engine;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
@@ -30,6 +31,7 @@ public final class NodeBuilder {
   private @Nullable StateMachine stateMachine;
   private @Nullable Transport transport;
   private NodeOptions options = NodeOptions.DEFAULT;
+  private MemoryBudget memory = MemoryBudget.wholeHeap();
   private Clock clock = Clock.SYSTEM;
   private Execution execution = Execution.THREADS;
   private RandomGenerator random = new java.util.SplittableRandom();
@@ -90,6 +92,13 @@ public final class NodeBuilder {
     return this;
   }
 
+  /// The memory that limits the commands waiting in this node. Default: the whole heap. The state
+  /// machine and the limits in [#options] are sized by the caller.
+  public NodeBuilder memory(MemoryBudget budget) {
+    this.memory = budget;
+    return this;
+  }
+
   /// The source of time. Default: the clock of this machine.
   public NodeBuilder clock(Clock source) {
     this.clock = source;
@@ -142,7 +151,8 @@ public final class NodeBuilder {
                 clock,
                 execution,
                 random,
-                address == null ? membership.member(identity.nodeId()).address() : address));
+                address == null ? membership.member(identity.nodeId()).address() : address),
+            memory);
     node.start();
     return node;
   }

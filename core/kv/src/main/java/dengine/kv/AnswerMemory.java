@@ -1,14 +1,18 @@
 package dengine.kv;
 
-/// The memory that one answer may take. It follows the heap, so it differs between nodes: it may
-/// decide what a caller is told, never what a command does.
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
+
+/// The memory limit for one response. It depends on the node's [MemoryBudget], so it differs
+/// between nodes: it may decide what a caller is told, but never what a command does.
 public final class AnswerMemory {
 
   /// What the objects around a key and its value take, until they are encoded.
   public static final int ENTRY_BYTES = 320;
 
-  /// Most bytes of the keys and values of one answer, each with [#ENTRY_BYTES] more.
-  public static final long MOST = Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 16);
+  /// The maximum size of one response on a node whose [MemoryBudget] is the whole heap. Each entry
+  /// counts as its key, its value and [#ENTRY_BYTES].
+  public static final long MOST = MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap());
 
   private AnswerMemory() {}
 }

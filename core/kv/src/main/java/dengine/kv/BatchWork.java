@@ -1,5 +1,7 @@
 package dengine.kv;
 
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
 
 /// The memory that the transactions of one batch take beyond their own bytes. A few bytes in the
@@ -8,10 +10,23 @@ public final class BatchWork {
 
   private static final int MOST_BYTES = 4 << 20;
 
+  private final long maxResponseBytes;
   private long bytes;
 
-  /// A batch that has done nothing yet.
-  public BatchWork() {}
+  /// A batch that has done nothing yet, on a node that has the whole heap.
+  public BatchWork() {
+    this(MemoryBudget.wholeHeap());
+  }
+
+  /// A batch that has done nothing yet, on a node with this budget.
+  public BatchWork(MemoryBudget memory) {
+    this.maxResponseBytes = MemoryShare.RESPONSE.of(memory);
+  }
+
+  /// The memory limit for the result of one transaction.
+  long maxResponseBytes() {
+    return maxResponseBytes;
+  }
 
   void add(long more) {
     bytes += more;

@@ -11,6 +11,8 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.List;
@@ -55,6 +57,16 @@ public interface KeyValueStore extends StateMachine {
   /// Sets the recorder of all changes; the thread that applies calls it. Call this at most once,
   /// before anything is applied.
   void tell(ChangeRecorder recorder);
+
+  /// Sizes the store's memory limits for a budget. The engine calls this once, before anything is
+  /// applied. By default the budget is ignored.
+  default void limitMemory(MemoryBudget budget) {}
+
+  /// The budget that the store's limits are sized for: the whole heap, unless [#limitMemory] has
+  /// changed it.
+  default MemoryBudget memory() {
+    return MemoryBudget.wholeHeap();
+  }
 
   /// The size limits of requests.
   Limits limits();
@@ -106,7 +118,8 @@ public interface KeyValueStore extends StateMachine {
   /// @throws CompactedException if the history does not reach back so far
   /// @throws InvalidRequestException if the result is too large, or the revision in the future
   default RangeResult query(RangeQuery query) {
-    return collect(new RangeCollector(query));
+    return collect(
+        new RangeCollector(query, Limits.LARGEST_RESPONSE, MemoryShare.RESPONSE.of(memory())));
   }
 
   /// The same with a collector that decides how much of the range is read.

@@ -9,7 +9,9 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MemoryBudget;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.MvccState;
@@ -32,11 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// the old state goes first: until the new one is complete, reads are refused with
 /// [ClusterUnavailableException].
 ///
-/// **Its size** is limited, by default to 40 % of the largest heap: see [#capacity].
+/// **Its size** is limited, by default to 40 % of its [MemoryBudget]: see [#capacity].
 public final class KvStore implements KeyValueStore {
-
-  private static final int HEAP_PERCENT = 40;
-  private static final int HEAP_PERCENT_WHILE_RESTORING = 70;
 
   /// Superseded records that even a small store may keep: it compacts from 4 MiB on.
   private static final long SUPERSEDED_BYTES = 6L << 20;
@@ -46,7 +45,8 @@ public final class KvStore implements KeyValueStore {
   private final long seed;
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
-  private final long limitBytes;
+  private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
+  private volatile long limitBytes;
 
   /// Null while a snapshot is restored for which the old state had to go.
   private volatile @Nullable MvccState state;
@@ -85,13 +85,12 @@ public final class KvStore implements KeyValueStore {
     this.limits = limits;
     this.budget = budget;
     this.seed = seed;
-    this.limitBytes = limits.maxDataBytes() == 0 ? derivedLimit() : limits.maxDataBytes();
+    this.limitBytes = dataLimit(limits, memory);
     state = new MvccState(seed, budget);
   }
 
-  /// What is left serves everything else: superseded records, the log's tail, requests, watches.
-  private static long derivedLimit() {
-    return Runtime.getRuntime().maxMemory() / 100 * HEAP_PERCENT;
+  private static long dataLimit(Limits limits, MemoryBudget memory) {
+    return limits.maxDataBytes() == 0 ? MemoryShare.DATA.of(memory) : limits.maxDataBytes();
   }
 
   /// True: reads and writes touch nothing but memory.
@@ -159,6 +158,7 @@ public final class KvStore implements KeyValueStore {
     fresh.load(new StateInput(snapshot, index, time), index, term, time);
     fresh.recordTo(changes);
     fresh.keepHistory(history);
+    fresh.limitMemory(memory);
     history.restart(index, time);
     state = fresh;
     changes.replaced(index);
@@ -183,16 +183,28 @@ public final class KvStore implements KeyValueStore {
     }
   }
 
-  /// Whether a state of the same size fits into the heap beside the present one.
-  private static boolean hasMemoryForAnother(Footprint size) {
+  /// Whether a state of the same size fits into the budget next to the current one.
+  private boolean hasMemoryForAnother(Footprint size) {
     long both = size.heldBytes() + size.liveBytes() + 2 * size.indexBytes();
-    return both < Runtime.getRuntime().maxMemory() / 100 * HEAP_PERCENT_WHILE_RESTORING;
+    return both < MemoryShare.DATA_DURING_RESTORE.of(memory);
   }
 
   @Override
   public void tell(ChangeRecorder recorder) {
     changes = recorder;
     present().recordTo(recorder);
+  }
+
+  @Override
+  public void limitMemory(MemoryBudget available) {
+    memory = available;
+    limitBytes = dataLimit(limits, available);
+    present().limitMemory(available);
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return memory;
   }
 
   @Override

@@ -47,10 +47,11 @@ final class TransactionRun {
   private long visited;
 
   /// Bytes of memory that are left for the answer; below 0 if it lacks a part.
-  private long memoryLeft = AnswerMemory.MOST;
+  private long memoryLeft;
 
   TransactionRun(TransactionCommand.Steps store, long revision, BatchWork work) {
     this.work = work;
+    this.memoryLeft = work.maxResponseBytes();
     this.store = store;
     this.revision = revision;
   }

@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
 import dengine.api.expiry.Expiry;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
 import dengine.kv.BatchWork;
 import dengine.kv.Command;
@@ -71,7 +72,7 @@ final class BatchWriter {
       new PriorityQueue<>(Comparator.comparing(ExpiringKey::due));
 
   private final ExpiryBudget budget;
-  private final BatchWork work = new BatchWork();
+  private final BatchWork work;
 
   /// Null unless a transaction is being applied.
   private @Nullable DistinctDeadlines deadlinesOfTransaction;
@@ -96,6 +97,7 @@ final class BatchWriter {
       AppliedPosition before,
       Due next,
       ExpiryBudget budget,
+      MemoryBudget memory,
       ChangeRecorder changes,
       VersionHistory history,
       LeaseTable leases) {
@@ -106,6 +108,7 @@ final class BatchWriter {
     this.owner = owner;
     this.next = next;
     this.budget = budget;
+    this.work = new BatchWork(memory);
     latestTime = before.time();
     keys = before.keys();
     liveBytes = before.liveBytes();

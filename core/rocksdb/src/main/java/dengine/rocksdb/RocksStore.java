@@ -10,7 +10,9 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
 import dengine.kv.Command;
@@ -62,10 +64,6 @@ import org.jspecify.annotations.Nullable;
 /// what is on disk. A failed read throws a [StorageException] to its caller.
 public final class RocksStore implements KeyValueStore {
 
-  /// Leases are in memory, with the names of their keys: how much of the heap they may take.
-  private static final int LEASES_PERCENT = 20;
-
-  private final long mostLeasesBytes = Runtime.getRuntime().maxMemory() / 100 * LEASES_PERCENT;
   private final RocksOptions options;
   private final DiskQuota quota;
   private final StateDirectory directory;
@@ -87,6 +85,7 @@ public final class RocksStore implements KeyValueStore {
   /// The first entry of the deadline index.
   private volatile Due nextDue;
 
+  private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
 
@@ -182,7 +181,15 @@ public final class RocksStore implements KeyValueStore {
         current -> {
           BatchWriter writer =
               new BatchWriter(
-                  current, owner, current().applied, nextDue, budget, changes, history, leases);
+                  current,
+                  owner,
+                  current().applied,
+                  nextDue,
+                  budget,
+                  memory,
+                  changes,
+                  history,
+                  leases);
           AppliedPosition applied = writer.apply(batch);
           nextDue = writer.next();
           publish(new ReadSnapshot(current, applied, nextDue, leases));
@@ -203,8 +210,9 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public Capacity capacity() {
     long leasesBytes = current().leasesBytes;
-    if (leasesBytes >= mostLeasesBytes) {
-      return new Capacity(leasesBytes, mostLeasesBytes);
+    long maxLeasesBytes = MemoryShare.ROCKSDB_LEASES.of(memory);
+    if (leasesBytes >= maxLeasesBytes) {
+      return new Capacity(leasesBytes, maxLeasesBytes);
     }
     Capacity recent = quota.recent();
     return recent != null
@@ -288,6 +296,16 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public void tell(ChangeRecorder recorder) {
     changes = recorder;
+  }
+
+  @Override
+  public void limitMemory(MemoryBudget available) {
+    memory = available;
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return memory;
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageException;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
@@ -97,6 +98,7 @@ class DeadlineIndexTest {
             applied,
             next,
             ExpiryBudget.DEFAULT,
+            MemoryBudget.wholeHeap(),
             ChangeRecorder.NOBODY,
             new VersionHistory(VersionHistory.Bounds.NONE),
             new LeaseTable(true));

@@ -13,6 +13,7 @@ import dengine.engine.NodeOptions;
 import dengine.engine.NodeStatus;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
@@ -39,6 +40,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -95,7 +97,8 @@ public final class EmbeddedEngine implements AutoCloseable {
     this.store = store;
     this.gate = gate;
     this.watches = watches;
-    this.rangeReads = RangeReads.of(node::execute, node.clock(), !store.neverWaits());
+    this.rangeReads =
+        RangeReads.of(node::execute, node.clock(), node.memory(), !store.neverWaits());
     this.certificates = certificates;
     this.cluster = new ClusterView(node, config.members(), config.raft().electionTimeout());
     this.shutdown = new EngineShutdown(node);
@@ -289,6 +292,7 @@ public final class EmbeddedEngine implements AutoCloseable {
     private @Nullable StorageEngine storage;
     private @Nullable KeyValueStore store;
     private @Nullable Transport transport;
+    private MemoryBudget memory = MemoryBudget.wholeHeap();
     private Clock clock = Clock.SYSTEM;
     private Execution execution = Execution.THREADS;
     private RandomGenerator random = new SplittableRandom();
@@ -310,6 +314,20 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// It must have the limits of the configuration. The engine closes it.
     public Builder store(KeyValueStore machine) {
       this.store = machine;
+      return this;
+    }
+
+    /// The memory that the engine and its store size their limits for; the whole heap by default.
+    /// Engines in one JVM should each get a part:
+    ///
+    /// ```java
+    /// MemoryBudget each = MemoryBudget.wholeHeap().dividedBy(3);
+    /// EmbeddedEngine first = EmbeddedEngine.builder(config).memory(each).start();
+    /// ```
+    ///
+    /// Limits that the configuration sets explicitly, such as `maxDataBytes`, are not reduced.
+    public Builder memory(MemoryBudget budget) {
+      this.memory = Objects.requireNonNull(budget, "budget");
       return this;
     }
 
@@ -401,6 +419,7 @@ public final class EmbeddedEngine implements AutoCloseable {
           own = listen(config, identity);
           network = own;
         }
+        machine.limitMemory(memory);
         GuardedStore guarded = new GuardedStore(machine);
         Watches watches = watches(located, machine);
         keepHistory(located, machine);
@@ -440,8 +459,9 @@ public final class EmbeddedEngine implements AutoCloseable {
       return new AccessGate(Optional.of(mark));
     }
 
-    private static void keepHistory(EngineConfig located, KeyValueStore machine) {
-      VersionHistory history = new VersionHistory(HeapShares.fit(located.history()));
+    private void keepHistory(EngineConfig located, KeyValueStore machine) {
+      VersionHistory history =
+          new VersionHistory(BudgetedDefaults.fit(located.history(), memory.heapBytes()));
       machine.keepHistory(history);
       if (located.keepsHistory()) {
         history.switchOn();
@@ -452,7 +472,8 @@ public final class EmbeddedEngine implements AutoCloseable {
       Watches watches =
           new Watches(
               "dengine-" + located.nodeId() + "-watch",
-              HeapShares.fit(located.watch()),
+              BudgetedDefaults.fit(located.watch(), memory.heapBytes()),
+              memory,
               machine.revision(),
               clock,
               execution,
@@ -472,12 +493,13 @@ public final class EmbeddedEngine implements AutoCloseable {
               .address(located.self().address())
               .storage(engine)
               .stateMachine(machine)
+              .memory(memory)
               .clock(clock)
               .execution(execution)
               .random(random)
               .options(
                   NodeOptions.DEFAULT
-                      .withRaft(HeapShares.fit(located.raft()))
+                      .withRaft(BudgetedDefaults.fit(located.raft(), memory.heapBytes()))
                       .withPersistence(located.persistence())
                       .withSnapshots(located.snapshots()));
       return network == null ? builder : builder.transport(network);
@@ -486,13 +508,13 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// Listens on the node's address, and has the addresses of the configured members.
     ///
     /// @throws UncheckedIOException if the address cannot be listened on
-    private static GrpcTransport listen(EngineConfig config, MetaStore.Identity identity) {
+    private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity) {
       TransportOptions options =
           TransportOptions.of(config.self().address(), identity.clusterId(), identity.nodeId())
               .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
       GrpcTransport network;
       try {
-        network = GrpcTransport.listen(options, PeerSecurity.of(config.tls()));
+        network = GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
       } catch (IOException failure) {
         throw new UncheckedIOException(failure);
       }

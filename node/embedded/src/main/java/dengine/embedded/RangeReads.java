@@ -2,7 +2,9 @@ package dengine.embedded;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.RateLimitedException;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Clock;
+import dengine.engine.spi.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -33,17 +35,17 @@ final class RangeReads {
     this.large = new Lane(threads, largeAtOnce);
   }
 
-  /// With as many threads as this machine has processors and memory for.
+  /// Uses as many threads as the machine's CPUs and the memory budget allow.
   ///
   /// @param waitsForDisk whether a read may wait, and so leave its processor to another
-  static RangeReads of(Executor threads, Clock clock, boolean waitsForDisk) {
+  static RangeReads of(Executor threads, Clock clock, MemoryBudget memory, boolean waitsForDisk) {
     int processors = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    long gibibytes = Runtime.getRuntime().maxMemory() >> 30;
+    long large = MemoryShare.LARGE_RANGE_READS.of(memory);
     return new RangeReads(
         threads,
         clock,
         waitsForDisk ? Math.max(processors, MOST_LARGE_AT_ONCE) : processors,
-        Math.clamp(Math.min(processors, gibibytes), 1, MOST_LARGE_AT_ONCE));
+        Math.clamp(Math.min(processors, large), 1, MOST_LARGE_AT_ONCE));
   }
 
   /// A lookup, and the executor for it. It fails without looking if its turn comes too late.

@@ -95,9 +95,9 @@ final class HistoryTest {
 
   @Test
   void theHistoryTakesNoMoreThanItsShareOfTheHeap() {
-    assertThat(HeapShares.fit(Bounds.DEFAULT, 256 << 20).bytes()).isEqualTo(8 << 20);
-    assertThat(HeapShares.fit(Bounds.DEFAULT, 64L << 30)).isEqualTo(Bounds.DEFAULT);
+    assertThat(BudgetedDefaults.fit(Bounds.DEFAULT, 256 << 20).bytes()).isEqualTo(8 << 20);
+    assertThat(BudgetedDefaults.fit(Bounds.DEFAULT, 64L << 30)).isEqualTo(Bounds.DEFAULT);
     Bounds chosen = new Bounds(10, 128 << 20, 1000);
-    assertThat(HeapShares.fit(chosen, 256 << 20)).isEqualTo(chosen);
+    assertThat(BudgetedDefaults.fit(chosen, 256 << 20)).isEqualTo(chosen);
   }
 }

@@ -50,7 +50,8 @@ public final class EtcdServer implements AutoCloseable {
                   engine.config().raft().maxMessageBytes(),
                   engine.config().limits().maxRequestBytes());
       GrpcTransport transport =
-          GrpcTransport.listen(options, PeerSecurity.of(engine.config().tls()));
+          GrpcTransport.listen(
+              options, PeerSecurity.of(engine.config().tls()), engine.node().memory());
       // Clients reconnect at once when a node returns, and "not implemented" ends their watches.
       transport.expectServices(true);
       EtcdServices services =

@@ -13,6 +13,7 @@ import dengine.api.Role;
 import dengine.api.Scan;
 import dengine.api.Values;
 import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.kv.CompactCommand;
 import dengine.kv.Footprint;
@@ -483,6 +484,16 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public Optional<LeaseStatus> lease(long id) {
     return inner.lease(id);
+  }
+
+  @Override
+  public void limitMemory(MemoryBudget budget) {
+    inner.limitMemory(budget);
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return inner.memory();
   }
 
   @Override

@@ -9,6 +9,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Values;
 import dengine.api.expiry.Expiry;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.Footprint;
@@ -78,6 +79,11 @@ public final class MvccState {
   public void keepHistory(VersionHistory versions) {
     history = versions;
     writer.keepHistory(versions);
+  }
+
+  /// Limits the results of further transactions to their share of a budget. For the writer thread.
+  public void limitMemory(MemoryBudget memory) {
+    writer.limitMemory(memory);
   }
 
   /// The leases, which any thread may read.

@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
 import dengine.api.expiry.Expiry;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
 import dengine.kv.BatchWork;
 import dengine.kv.CompactCommand;
@@ -51,7 +52,8 @@ final class StoreWriter {
   private final SlabCompactor compactor;
   private final long seed;
   private final ExpiryBudget budget;
-  private BatchWork work = new BatchWork();
+  private MemoryBudget memory = MemoryBudget.wholeHeap();
+  private BatchWork work = new BatchWork(memory);
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
   private final EncodedCommand command = new EncodedCommand();
@@ -102,6 +104,10 @@ final class StoreWriter {
     history = versions;
   }
 
+  void limitMemory(MemoryBudget available) {
+    memory = available;
+  }
+
   LeaseTable leases() {
     return leases;
   }
@@ -114,7 +120,7 @@ final class StoreWriter {
     removed = 0;
     changes.begin(batch.index(0));
     history.begin(batch.index(0), latestTime);
-    work = new BatchWork();
+    work = new BatchWork(memory);
     for (int i = 0; i < batch.size(); i++) {
       long time = batch.time(i);
       leases.begin(batch.term(i), time);

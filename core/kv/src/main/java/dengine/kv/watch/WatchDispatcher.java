@@ -3,7 +3,9 @@ package dengine.kv.watch;
 import dengine.api.Bytes;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Clock;
+import dengine.engine.spi.MemoryBudget;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -29,9 +31,6 @@ final class WatchDispatcher {
 
   /// Most changes to read before other work gets its turn.
   private static final int CHANGES_PER_TURN = 1024;
-
-  /// For the unread events of all watches.
-  private static final int PART_OF_HEAP = 16;
 
   /// How long a watch that a large revision has left behind may go without being read.
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -68,12 +67,17 @@ final class WatchDispatcher {
   private volatile long delivered;
   private volatile long overflows;
 
-  WatchDispatcher(ChangeHistory history, WatchLimits limits, Clock clock, RandomGenerator random) {
+  WatchDispatcher(
+      ChangeHistory history,
+      WatchLimits limits,
+      MemoryBudget memory,
+      Clock clock,
+      RandomGenerator random) {
     this.history = history;
     this.limits = limits;
     this.clock = clock;
     this.random = random;
-    long share = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
+    long share = MemoryShare.WATCH_BUFFERS.of(memory);
     this.unread = new UnreadEvents(Math.max(share, limits.bufferBytes()), this::drop);
   }
 
@@ -393,8 +397,7 @@ final class WatchDispatcher {
   }
 
   private void drop(StoreWatcher watcher) {
-    String why =
-        "the unread events of all watches took more than 1/" + PART_OF_HEAP + " of the heap";
+    String why = "the unread events of all watches took more than 1/16 of the heap";
     if (watcher.watch.drop(last -> overflow(last, why)) && !watcher.hasEnded()) {
       countOverflow();
       remove(watcher);

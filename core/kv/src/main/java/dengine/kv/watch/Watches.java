@@ -11,6 +11,7 @@ import dengine.api.WatchOptions;
 import dengine.api.spi.WatchHandles;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
@@ -48,7 +49,7 @@ public final class Watches implements AutoCloseable {
   private volatile boolean rightsChanged;
   private volatile boolean closed;
 
-  /// No watches yet.
+  /// No watches yet. Their buffers are sized for the whole heap.
   ///
   /// @param name of the worker's thread
   /// @param revision of the store: history begins after it
@@ -60,10 +61,27 @@ public final class Watches implements AutoCloseable {
       Clock clock,
       Execution execution,
       RandomGenerator random) {
+    this(name, limits, MemoryBudget.wholeHeap(), revision, clock, execution, random);
+  }
+
+  /// No watches yet.
+  ///
+  /// @param name the name of the worker's thread
+  /// @param memory limits the unread events of all watches together
+  /// @param revision the store's revision; history begins after it
+  /// @param random varies the time between progress events
+  public Watches(
+      String name,
+      WatchLimits limits,
+      MemoryBudget memory,
+      long revision,
+      Clock clock,
+      Execution execution,
+      RandomGenerator random) {
     this.limits = limits;
     this.execution = execution;
     this.history = new ChangeHistory(limits.historySize(), limits.historyBytes(), revision);
-    this.dispatcher = new WatchDispatcher(history, limits, clock, random);
+    this.dispatcher = new WatchDispatcher(history, limits, memory, clock, random);
     this.worker = execution.worker(name, clock, this::round);
   }
 

@@ -2,9 +2,10 @@ package dengine.etcd.kv;
 
 import dengine.api.RangeResult;
 import dengine.api.TransactionResult;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.call.ResultSize;
-import dengine.kv.AnswerMemory;
 import dengine.kv.Limits;
 import dengine.proto.etcd.RangeRequest;
 import dengine.proto.etcd.RequestOp;
@@ -25,17 +26,22 @@ import org.jspecify.annotations.Nullable;
 /// are no part of it: how far back a node remembers must not decide what a transaction writes.
 final class HistoricalReads {
 
-  static final HistoricalReads NONE = new HistoricalReads();
+  static final HistoricalReads NONE = new HistoricalReads(0);
 
   private final Map<RangeRequest, RangeResult> found = new HashMap<>();
   private final Map<RangeRequest, RuntimeException> failed = new HashMap<>();
+  private final long maxBytes;
   private long bytes;
 
-  private HistoricalReads() {}
+  private HistoricalReads(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
 
   /// Reads the past ranges of both branches.
   static CompletableFuture<HistoricalReads> read(
-      TxnRequest request, Function<RangeRequest, CompletableFuture<RangeResult>> reader) {
+      TxnRequest request,
+      MemoryBudget memory,
+      Function<RangeRequest, CompletableFuture<RangeResult>> reader) {
     List<RangeRequest> wanted = new ArrayList<>();
     collect(request, wanted);
     if (wanted.isEmpty()) {
@@ -44,7 +50,8 @@ final class HistoricalReads {
     if (wanted.size() > Limits.MOST_PARTS) {
       throw EtcdErrors.tooManyOperations();
     }
-    HistoricalReads past = new HistoricalReads();
+    HistoricalReads past =
+        new HistoricalReads(Math.min(Limits.LARGEST_RESPONSE, MemoryShare.RESPONSE.of(memory)));
     return CompletableFuture.allOf(
             wanted.stream()
                 .map(range -> reader.apply(range).handle((r, e) -> past.add(range, r, e)))
@@ -71,7 +78,7 @@ final class HistoricalReads {
       RangeRequest range, @Nullable RangeResult result, @Nullable Throwable failure) {
     if (result != null) {
       bytes += ResultSize.of(result);
-      if (bytes > Math.min(Limits.LARGEST_RESPONSE, AnswerMemory.MOST)) {
+      if (bytes > maxBytes) {
         throw EtcdErrors.tooLarge();
       }
       found.put(range, result);

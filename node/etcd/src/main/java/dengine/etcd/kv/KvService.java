@@ -142,7 +142,8 @@ public final class KvService extends KVGrpc.KVImplBase {
         caller,
         () -> {
           leases.check(who, request);
-          return HistoricalReads.read(request, range -> read(client, range))
+          return HistoricalReads.read(
+                  request, context.node().memory(), range -> read(client, range))
               .thenCompose(past -> transact(client, request, past));
         },
         done -> response(request, done));

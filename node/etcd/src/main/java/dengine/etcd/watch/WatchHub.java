@@ -4,6 +4,8 @@ import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.grpc.service.CoalescingTask;
 import dengine.kv.KeyValueStore;
 import dengine.kv.VersionHistory;
@@ -40,9 +42,6 @@ final class WatchHub {
   /// Most events that are collected for all watches together before any is sent.
   private static final int MOST_COLLECTED = 250_000;
 
-  /// Most bytes of all watches together.
-  private static final long MOST_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
   /// What a watch takes beside its keys.
   private static final int WATCH_BYTES = 500;
 
@@ -50,6 +49,9 @@ final class WatchHub {
   private static final int MOST_COMPACTED = 10_000;
 
   private static final System.Logger LOGGER = System.getLogger(WatchHub.class.getName());
+
+  /// The maximum size of all watches together.
+  private final long maxBytes;
 
   private final KeyValueStore store;
   private final VersionHistory history;
@@ -69,7 +71,8 @@ final class WatchHub {
   private int generation;
 
   /// @param executor runs the task, which may wait for the store's disk
-  WatchHub(KeyValueStore store, Executor executor) {
+  WatchHub(KeyValueStore store, MemoryBudget memory, Executor executor) {
+    this.maxBytes = MemoryShare.ETCD_WATCHES.of(memory);
     this.store = store;
     this.history = store.history();
     this.round = new CoalescingTask(executor, this::round);
@@ -104,7 +107,7 @@ final class WatchHub {
 
   /// Whether there is memory for another watch. For the task.
   boolean hasRoomFor(KeyRange keys) {
-    return bytes + bytesOf(keys) <= MOST_BYTES;
+    return bytes + bytesOf(keys) <= maxBytes;
   }
 
   private static long bytesOf(KeyRange keys) {

@@ -47,7 +47,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
   public WatchService(EtcdContext context, EmbeddedClient engine, int maxCallsPerConnection) {
     this.context = context;
     this.rules = engine::rules;
-    this.hub = new WatchHub(context.store(), context.node()::execute);
+    this.hub = new WatchHub(context.store(), context.node().memory(), context.node()::execute);
     this.limit = new WatchStreamLimit(maxCallsPerConnection);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
+import dengine.engine.spi.MemoryBudget;
 import dengine.etcd.watch.WatchHub.EtcdWatch;
 import dengine.kv.Command;
 import dengine.kv.KvStore;
@@ -54,7 +55,7 @@ final class WatchHubTest {
     store.keepHistory(new VersionHistory(new VersionHistory.Bounds(2, 1 << 20, 1_000_000)));
     store.history().switchOn();
     put("first");
-    hub = new WatchHub(store, Runnable::run);
+    hub = new WatchHub(store, MemoryBudget.wholeHeap(), Runnable::run);
   }
 
   /// One batch, with a revision for each key.

@@ -1,5 +1,7 @@
 package dengine.grpc.call;
 
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
@@ -19,12 +21,6 @@ import org.jspecify.annotations.Nullable;
 /// Any thread.
 public final class RequestMemory {
 
-  /// A request that is being processed exists about four times: as received, as parsed, as written
-  /// to the log, and as sent to peers.
-  private static final int PART_OF_HEAP = 20;
-
-  private static final int PART_OF_BUFFERS = 4;
-
   private static final int SLOWEST_BYTES = 8 << 20;
   private static final int LITTLE_OWN = 16 << 10;
   private static final int LITTLE_MORE = 64 << 10;
@@ -39,18 +35,42 @@ public final class RequestMemory {
   private final Semaphore spareWrites = new Semaphore(2);
   private final long mostHeld;
   private final long mostBuffered;
+  private final long maxEventBytes;
+
+  /// Netty's buffer pool belongs to the whole JVM, so its use is not compared with one budget.
+  private final long maxPooledBytes;
+
   private volatile long countedAt = System.nanoTime() - VALID_NANOS;
   private volatile long buffered;
 
+  /// Limits for a node that has the whole heap.
   public RequestMemory() {
-    this(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
+    this(MemoryBudget.wholeHeap());
   }
 
-  /// @param heap size of the heap in bytes
-  /// @param buffers most bytes that network buffers may take
-  public RequestMemory(long heap, long buffers) {
-    this.mostHeld = heap / PART_OF_HEAP;
-    this.mostBuffered = buffers / PART_OF_BUFFERS;
+  /// Limits for a node with this budget.
+  public RequestMemory(MemoryBudget budget) {
+    this(
+        budget.heapBytes(),
+        MemoryShare.directBytes(budget, PlatformDependent.maxDirectMemory()),
+        PlatformDependent.maxDirectMemory());
+  }
+
+  /// Limits for the given sizes in bytes.
+  ///
+  /// @param heap this node's heap
+  /// @param buffers this node's network buffers
+  /// @param allBuffers the network buffers of the whole JVM
+  public RequestMemory(long heap, long buffers, long allBuffers) {
+    this.mostHeld = MemoryShare.REQUESTS.of(heap);
+    this.mostBuffered = MemoryShare.ARRIVING_REQUESTS.of(buffers);
+    this.maxEventBytes = MemoryShare.EVENTS_IN_FLIGHT.of(buffers);
+    this.maxPooledBytes = MemoryShare.ARRIVING_REQUESTS.of(allBuffers);
+  }
+
+  /// The maximum size of all watch events that were sent but not read yet.
+  public long maxEventBytes() {
+    return maxEventBytes;
   }
 
   /// Counts bytes of requests and answers; negative ones when they are done.
@@ -156,7 +176,7 @@ public final class RequestMemory {
 
   /// Whether half of all network buffers are in use, for whatever.
   public boolean lacksBuffers(ByteBufAllocator allocator) {
-    return buffered(allocator) / 2 > mostBuffered;
+    return buffered(allocator) / 2 > maxPooledBytes;
   }
 
   private long buffered(ByteBufAllocator allocator) {

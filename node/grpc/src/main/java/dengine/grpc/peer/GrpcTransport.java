@@ -1,6 +1,7 @@
 package dengine.grpc.peer;
 
 import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Transport;
 import dengine.grpc.auth.ConnectionTrust;
@@ -105,13 +106,22 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     return listen(options, PeerSecurity.of(NodeTls.OFF));
   }
 
-  /// Listens, and protects the connections.
+  /// Listens, and protects the connections. Request memory is sized for the whole heap.
   ///
   /// @param security closed with the transport, also if it cannot listen
   /// @throws BindException if the address is not available
   public static GrpcTransport listen(TransportOptions options, PeerSecurity security)
       throws IOException {
-    return new GrpcTransport(options, security, new RequestMemory(), PATIENCE);
+    return listen(options, security, MemoryBudget.wholeHeap());
+  }
+
+  /// Listens, protects the connections, and keeps requests within a memory budget.
+  ///
+  /// @param security closed with the transport, also if it cannot listen
+  /// @throws BindException if the address is not available
+  public static GrpcTransport listen(
+      TransportOptions options, PeerSecurity security, MemoryBudget memory) throws IOException {
+    return new GrpcTransport(options, security, new RequestMemory(memory), PATIENCE);
   }
 
   private GrpcServer newServer(Duration patience) throws IOException {

@@ -115,7 +115,8 @@ public final class ClientServices implements AutoCloseable {
     CallerClients deadlines = new CallerClients(client, options, requests);
     UnaryResponder responder = new UnaryResponder(network, memory);
     this.calls = new AdminCalls(admin, options);
-    this.watches = new KeyWatches(maxCallsPerConnection, network, disconnect);
+    this.watches =
+        new KeyWatches(maxCallsPerConnection, memory.maxEventBytes(), network, disconnect);
     this.lifecycleService = new LifecycleService(lifecycle, identity);
     this.sessions =
         new SessionService(

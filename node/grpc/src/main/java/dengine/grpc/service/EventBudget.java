@@ -1,6 +1,5 @@
 package dengine.grpc.service;
 
-import io.netty.util.internal.PlatformDependent;
 import java.util.IdentityHashMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -16,9 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 /// however many watches wait for it, but each copy that is being sent takes network buffers: ten
 /// thousand watches of one large value would need gigabytes. Any thread.
 final class EventBudget {
-
-  /// Part of the network buffers that events may take.
-  private static final int PART_OF_BUFFERS = 8;
 
   /// While others wait for room, a watch must read what it was sent within this time.
   private static final long PATIENCE_NANOS = 10_000_000_000L;
@@ -43,10 +39,6 @@ final class EventBudget {
   /// Ends watches that take memory from others because their clients do not read.
   interface Overdue {
     void endThoseSentBefore(long nanos);
-  }
-
-  EventBudget(Executor network, Overdue overdue) {
-    this(PlatformDependent.maxDirectMemory() / PART_OF_BUFFERS, network, overdue);
   }
 
   EventBudget(long most, Executor network, Overdue overdue) {

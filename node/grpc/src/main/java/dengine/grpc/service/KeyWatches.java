@@ -69,11 +69,16 @@ final class KeyWatches implements AutoCloseable {
   private volatile boolean closed;
 
   /// @param maxCallsPerConnection as the transport was configured
+  /// @param maxEventBytes the limit for events that were sent but not read yet
   /// @param network runs what waited for memory
   /// @param disconnect closes the connection with this remote address
-  KeyWatches(int maxCallsPerConnection, Executor network, Consumer<SocketAddress> disconnect) {
+  KeyWatches(
+      int maxCallsPerConnection,
+      long maxEventBytes,
+      Executor network,
+      Consumer<SocketAddress> disconnect) {
     this.mostPerConnection = Math.max(1, maxCallsPerConnection / 2);
-    this.budget = new EventBudget(network, this::endThoseSentBefore);
+    this.budget = new EventBudget(maxEventBytes, network, this::endThoseSentBefore);
     this.disconnect = disconnect;
   }
 

@@ -2,11 +2,13 @@ package dengine.grpc.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.engine.spi.MemoryBudget;
+import io.netty.util.internal.PlatformDependent;
 import org.junit.jupiter.api.Test;
 
 final class RequestMemoryTest {
 
-  private final RequestMemory memory = new RequestMemory(20 << 20, 1 << 30);
+  private final RequestMemory memory = new RequestMemory(20 << 20, 1 << 30, 1 << 30);
 
   @Test
   void theLessIsLeftTheLessAnyoneMayHave() {
@@ -33,5 +35,19 @@ final class RequestMemoryTest {
     assertThat(memory.isFull()).isTrue();
     memory.process(1 << 20);
     assertThat(memory.isFull()).isFalse();
+  }
+
+  @Test
+  void aSmallerBudgetShrinksTheLimitsForHeapAndDirectMemory() {
+    RequestMemory whole = new RequestMemory(MemoryBudget.wholeHeap());
+
+    RequestMemory half = new RequestMemory(MemoryBudget.wholeHeap().dividedBy(2));
+
+    assertThat(whole.limit()).isEqualTo(MemoryBudget.wholeHeap().heapBytes() / 20);
+    assertThat(whole.mostArriving()).isEqualTo(PlatformDependent.maxDirectMemory() / 4);
+    assertThat(whole.maxEventBytes()).isEqualTo(PlatformDependent.maxDirectMemory() / 8);
+    assertThat(half.limit()).isEqualTo(whole.limit() / 2);
+    assertThat(half.mostArriving()).isEqualTo(whole.mostArriving() / 2);
+    assertThat(half.maxEventBytes()).isEqualTo(whole.maxEventBytes() / 2);
   }
 }

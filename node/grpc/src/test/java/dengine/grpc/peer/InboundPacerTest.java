@@ -49,7 +49,7 @@ final class InboundPacerTest {
           .build();
 
   /// Room for one large request at a time, and for 22 connections that wait.
-  private final RequestMemory memory = new RequestMemory(20 * MIB, 4 * MIB);
+  private final RequestMemory memory = new RequestMemory(20 * MIB, 4 * MIB, 4 * MIB);
 
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final AtomicInteger served = new AtomicInteger();

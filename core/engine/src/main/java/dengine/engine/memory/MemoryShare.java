@@ -1,0 +1,90 @@
+package dengine.engine.memory;
+
+import dengine.engine.spi.MemoryBudget;
+
+/// The table of every limit that is derived from a node's [MemoryBudget]. Each row is a numerator,
+/// a denominator and, for some, a minimum.
+///
+/// The shares are independent upper limits, not reservations. `docs/limits-and-security.md` says
+/// what happens when each is reached.
+public enum MemoryShare {
+
+  /// Keys, values and indexes of the in-memory store. Superseded records may take half as much
+  /// again.
+  DATA(40, 100),
+
+  /// The in-memory store's old and new state together, while it restores a snapshot.
+  DATA_DURING_RESTORE(70, 100),
+
+  /// Leases and the names of their keys, which the RocksDB store keeps on the heap.
+  ROCKSDB_LEASES(20, 100),
+
+  /// Commands that callers are waiting for.
+  PENDING_WRITES(1, 8, 16 << 20),
+
+  /// The result of one query or transaction.
+  RESPONSE(1, 16, 4 << 20),
+
+  /// Unread events in the buffers of all watches.
+  WATCH_BUFFERS(1, 16),
+
+  /// The registrations of all watches opened through etcd's protocol.
+  ETCD_WATCHES(1, 16),
+
+  /// Requests in flight and unread responses on one port. The share is small because a request
+  /// exists about four times: as received, as parsed, in the log, and as sent to peers.
+  REQUESTS(1, 20),
+
+  /// Log entries that have not been applied yet.
+  UNAPPLIED_ENTRIES(1, 32, 4 << 20),
+
+  /// Recent changes, from which a watch can start.
+  WATCH_HISTORY(1, 32, 1 << 20),
+
+  /// Replaced versions, for reads at past revisions.
+  VERSION_HISTORY(1, 32, 1 << 20),
+
+  /// The most recent log entries, cached for replication.
+  LOG_TAIL(1, 64, 1 << 20),
+
+  /// Large range reads that run concurrently. This is a count, not bytes: one per GiB.
+  LARGE_RANGE_READS(1, 1 << 30, 1),
+
+  /// Requests that are still arriving on one port. A share of [#directBytes].
+  ARRIVING_REQUESTS(1, 4),
+
+  /// Watch events that were sent but not read yet. A share of [#directBytes].
+  EVENTS_IN_FLIGHT(1, 8);
+
+  private final int numerator;
+  private final int denominator;
+  private final long minimum;
+
+  MemoryShare(int numerator, int denominator) {
+    this(numerator, denominator, 0);
+  }
+
+  MemoryShare(int numerator, int denominator, long minimum) {
+    this.numerator = numerator;
+    this.denominator = denominator;
+    this.minimum = minimum;
+  }
+
+  /// This share of a budget's heap.
+  public long of(MemoryBudget budget) {
+    return of(budget.heapBytes());
+  }
+
+  /// This share of a number of bytes.
+  public long of(long totalBytes) {
+    return Math.max(minimum, totalBytes / denominator * numerator);
+  }
+
+  /// The direct memory that goes with a budget: the same fraction as the budget is of the heap.
+  ///
+  /// @param jvmDirectBytes the JVM's limit for direct memory
+  public static long directBytes(MemoryBudget budget, long jvmDirectBytes) {
+    double fraction = (double) budget.heapBytes() / MemoryBudget.wholeHeap().heapBytes();
+    return (long) (jvmDirectBytes * fraction);
+  }
+}

@@ -1,0 +1,64 @@
+package dengine.engine.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.engine.spi.MemoryBudget;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class MemoryShareTest {
+
+  private static final long MIB = 1 << 20;
+
+  /// Operators size their heaps by these limits, so changing one is a change in behaviour.
+  @ParameterizedTest
+  @ValueSource(
+      longs = {
+        16 * MIB,
+        64 * MIB,
+        160 * MIB,
+        259_522_560, // what the serial collector reports for -Xmx256m
+        1024 * MIB - 1,
+        1024 * MIB,
+        6000 * MIB + 99,
+        65_536 * MIB,
+        Long.MAX_VALUE // a JVM without a limit
+      })
+  void everyShareHasTheValueOfReleaseZeroTwo(long total) {
+    for (MemoryShare share : MemoryShare.values()) {
+      assertThat(share.of(total)).as(share.name()).isEqualTo(released(share, total));
+    }
+  }
+
+  private static long released(MemoryShare share, long total) {
+    return switch (share) {
+      case DATA -> total / 100 * 40;
+      case DATA_DURING_RESTORE -> total / 100 * 70;
+      case ROCKSDB_LEASES -> total / 100 * 20;
+      case PENDING_WRITES -> Math.max(16 * MIB, total / 8);
+      case RESPONSE -> Math.max(4 * MIB, total / 16);
+      case WATCH_BUFFERS, ETCD_WATCHES -> total / 16;
+      case REQUESTS -> total / 20;
+      case UNAPPLIED_ENTRIES -> Math.max(4 * MIB, total / 32);
+      case WATCH_HISTORY, VERSION_HISTORY -> Math.max(MIB, total / 32);
+      case LOG_TAIL -> Math.max(MIB, total / 64);
+      case LARGE_RANGE_READS -> Math.max(1, total >> 30);
+      case ARRIVING_REQUESTS -> total / 4;
+      case EVENTS_IN_FLIGHT -> total / 8;
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 64 * MIB + 1, 65_536 * MIB - 1, Long.MAX_VALUE})
+  void theWholeHeapComesWithAllDirectMemory(long direct) {
+    assertThat(MemoryShare.directBytes(MemoryBudget.wholeHeap(), direct)).isEqualTo(direct);
+  }
+
+  @Test
+  void aPartOfTheHeapComesWithTheSamePartOfDirectMemory() {
+    MemoryBudget quarter = MemoryBudget.wholeHeap().dividedBy(4);
+
+    assertThat(MemoryShare.directBytes(quarter, 100 * MIB)).isEqualTo(25 * MIB);
+  }
+}
