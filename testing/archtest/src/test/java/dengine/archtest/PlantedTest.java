@@ -1,17 +1,22 @@
 package dengine.archtest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.EvaluationResult;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /// Every rule is shown a mistake made for it: a rule that finds nothing there would guard nothing.
 class PlantedTest {
   private static final String ROOT = "planted";
+  private static final String ETCD = Module.ETCD.packages(ROOT);
+  private static final String KV_TO_LEASE = "planted.etcd.kv -> planted.etcd.lease";
+  private static final String LEASE_TO_KV = "planted.etcd.lease -> planted.etcd.kv";
   private static final JavaClasses PLANTED = new ClassFileImporter().importPackages(ROOT);
 
   @Test
@@ -69,6 +74,56 @@ class PlantedTest {
   void aLoopThroughTwoPackagesIsFound() {
     assertThat(violations(Rules.noLoopLeavesItsPackage(ROOT)))
         .anyMatch(text -> text.contains("engine.here") && text.contains("engine.there"));
+  }
+
+  @Test
+  void aPackageCycleIsFoundEvenIfNoFilesFormALoop() {
+    assertThat(violations(Rules.noLoopLeavesItsPackage(ROOT)))
+        .noneMatch(line -> line.contains("planted.etcd"));
+    assertThat(violations(Rules.noNewPackageCycles(ETCD, Set.of())))
+        .satisfiesExactlyInAnyOrder(
+            line -> assertThat(line).startsWith(KV_TO_LEASE).contains("Put.grant"),
+            line -> assertThat(line).startsWith(LEASE_TO_KV).contains("Grant.keys"));
+  }
+
+  @Test
+  void aKnownPackageCycleIsAcceptedButDoesNotExcuseAnother() {
+    Set<String> known = Set.of(KV_TO_LEASE, LEASE_TO_KV);
+
+    assertThat(violations(Rules.noNewPackageCycles(ETCD, known))).isEmpty();
+    assertThat(violations(Rules.noNewPackageCycles(ROOT + "..", known)))
+        .anyMatch(line -> line.startsWith("planted.engine.here -> planted.engine.there"));
+  }
+
+  @Test
+  void aKnownCycleThatNoLongerExistsIsReported() {
+    String obsolete = "planted.etcd.kv -> planted.etcd.call";
+
+    assertThat(
+            violations(Rules.noNewPackageCycles(ETCD, Set.of(KV_TO_LEASE, LEASE_TO_KV, obsolete))))
+        .containsExactly(obsolete + " is no longer on a cycle: remove the entry");
+  }
+
+  @Test
+  void aDependencyOnAHigherLayerIsFound() {
+    assertThat(violations(Rules.usesNoHigherLayer(ROOT, Layer.SDK)))
+        .anyMatch(line -> line.contains("planted.api.Upward"));
+    assertThat(violations(Rules.usesNoHigherLayer(ROOT, Layer.CORE))).isEmpty();
+  }
+
+  @Test
+  void aPackageOutsideOfAllLayersIsFound() {
+    assertThat(violations(Rules.everyPackageIsInALayer(ROOT)))
+        .singleElement(STRING)
+        .contains("planted.stray.Stray");
+  }
+
+  @Test
+  void readingTheHeapSizeOutsideOfTheBudgetIsFound() {
+    assertThat(violations(Rules.onlyTheMemoryBudgetReadsTheHeapSize(ROOT)))
+        .as("the call and the method reference")
+        .hasSize(2)
+        .allMatch(line -> line.contains("planted.kv.Greedy"));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dengine.archtest;
 
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -9,6 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -43,6 +45,38 @@ class ProductTest {
   @EnumSource
   void aModuleUsesOnlyWhatIsBelowIt(Module module) {
     Rules.usesOnlyWhatIsBelowIt(ROOT, module).check(PRODUCT);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aLayerUsesNoHigherLayer(Layer layer) {
+    Rules.usesNoHigherLayer(ROOT, layer).check(PRODUCT);
+  }
+
+  @Test
+  void everyPackageIsInALayer() {
+    Rules.everyPackageIsInALayer(ROOT).check(PRODUCT);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"GRPC", "ETCD"})
+  void theProtocolModulesHaveNoPackageCycles(Module module) {
+    Rules.noNewPackageCycles(module.packages(ROOT), Set.of()).check(PRODUCT);
+  }
+
+  @Test
+  void theOnlyPackageCyclesAreTheKnownOnes() throws IOException {
+    try (var lines = Files.lines(Path.of("src/test/resources/known-package-cycles.txt"))) {
+      Set<String> known =
+          lines.filter(line -> !line.isBlank() && !line.startsWith("#")).collect(toSet());
+
+      Rules.noNewPackageCycles(ROOT + "..", known).check(PRODUCT);
+    }
+  }
+
+  @Test
+  void onlyTheMemoryBudgetReadsTheHeapSize() {
+    Rules.onlyTheMemoryBudgetReadsTheHeapSize(ROOT).check(PRODUCT);
   }
 
   @Test

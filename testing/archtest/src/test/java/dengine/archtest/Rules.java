@@ -50,6 +50,46 @@ final class Rules {
         .because("arrows between modules go one way");
   }
 
+  /// `testing → node → core → sdk`.
+  static ArchRule usesNoHigherLayer(String root, Layer layer) {
+    return noClasses()
+        .that()
+        .resideInAnyPackage(layer.packages(root))
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(layer.packagesAbove(root))
+        .because("dependencies point from testing to node to core to sdk");
+  }
+
+  /// A package outside of all layers would escape [#usesNoHigherLayer].
+  static ArchRule everyPackageIsInALayer(String root) {
+    return classes()
+        .that()
+        .resideOutsideOfPackage(Module.EXAMPLES.packages(root))
+        .should()
+        .resideInAnyPackage(
+            Arrays.stream(Layer.values())
+                .flatMap(layer -> Arrays.stream(layer.packages(root)))
+                .toArray(String[]::new));
+  }
+
+  /// A limit derived from the heap size would ignore the budget of an engine that shares its JVM.
+  static ArchRule onlyTheMemoryBudgetReadsTheHeapSize(String root) {
+    return noClasses()
+        .that()
+        .resideOutsideOfPackages(Module.packages(root, Module.CHAOS, Module.BENCH))
+        .and()
+        .doNotHaveFullyQualifiedName(root + ".engine.spi.MemoryBudget")
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "the target is Runtime.maxMemory",
+                access ->
+                    access.getTargetOwner().isEquivalentTo(Runtime.class)
+                        && access.getName().equals("maxMemory")))
+        .because("every share of memory is a row in MemoryShare");
+  }
+
   /// The algorithm has no clock, thread, disk, socket or random source of its own, so that one seed
   /// decides a whole run.
   static ArchRule theCoreTouchesNothingOutside(String root) {
@@ -125,6 +165,14 @@ final class Rules {
   /// The class and those nested in it.
   private static String engineMetrics(String root) {
     return Pattern.quote(root + ".embedded.EngineMetrics") + "(\\$.*)?";
+  }
+
+  /// Packages form no cycles, apart from the known ones.
+  ///
+  /// @param packages the packages to check, in ArchUnit's notation
+  /// @param known see [PackageCycles]
+  static ArchRule noNewPackageCycles(String packages, Set<String> known) {
+    return classes().that().resideInAPackage(packages).should(new PackageCycles(known));
   }
 
   /// A file can be understood before those that use it. Loops inside of a package are one idea.

@@ -1,0 +1,5 @@
+package planted.engine.spi;
+
+final class MemoryBudget {
+  final long heap = Runtime.getRuntime().maxMemory();
+}

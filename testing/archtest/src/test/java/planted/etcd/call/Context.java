@@ -1,0 +1,3 @@
+package planted.etcd.call;
+
+public final class Context {}

@@ -1,0 +1,3 @@
+package planted.etcd.kv;
+
+public final class Range {}
