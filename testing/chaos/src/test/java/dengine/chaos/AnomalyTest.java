@@ -2,19 +2,36 @@ package dengine.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.chaos.cluster.ClusterUnderTest;
+import dengine.chaos.cluster.MemoryCluster;
 import dengine.chaos.workload.Anomaly;
+import dengine.testkit.cluster.Cluster;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The proof that the checkers of a chaos run find anomalies.
+/// Proves that the checkers of a chaos run detect injected anomalies, on engines in this JVM.
 @Timeout(300)
+@Tag("slow")
 class AnomalyTest {
 
+  private static final Duration DEADLINE = Duration.ofSeconds(2);
+
   @TempDir Path directory;
+
+  @Test
+  void aRunWithoutAnAnomalyPasses() throws InterruptedException {
+    ChaosReport report = runBriefly(Anomaly.NONE);
+
+    assertThat(report.failures()).as("%s", report.lines()).isEmpty();
+  }
 
   @ParameterizedTest
   @EnumSource(names = {"STALE_READ", "LOST_WRITE", "DOUBLE_WRITE", "REFUSED_WRITE"})
@@ -45,20 +62,25 @@ class AnomalyTest {
     assertThat(report.failures()).anyMatch(failure -> failure.startsWith(kind));
   }
 
+  /// Ends as soon as the clients have done enough to inject the anomaly a dozen times or more.
   private ChaosReport runBriefly(Anomaly anomaly) throws InterruptedException {
     boolean needsFullQuota = anomaly == Anomaly.REFUSED_WRITE;
-    return ChaosRunTest.run(
-        directory,
+    ChaosOptions options =
         ChaosOptions.parse(
-            "--seconds=3",
+            "--seed=1",
+            "--seconds=0",
+            "--max-seconds=120",
             "--min-kills=0",
-            "--min-ops=100",
+            // One put or get in 50 is wrong, and each makes up about a fifth of the operations.
+            "--min-ops=5000",
             "--min-events=0",
             "--min-turns=0",
-            "--min-refusals=" + (needsFullQuota ? 20 : 0),
-            "--max-seconds=" + (needsFullQuota ? 40 : 12),
-            // One operation in 50 is wrong; to judge more of them only takes longer.
-            "--max-ops=20000",
-            "--lie=" + anomaly.name().toLowerCase(Locale.ROOT)));
+            "--min-refusals=" + (needsFullQuota ? 50 : 0),
+            "--lie=" + anomaly.name().toLowerCase(Locale.ROOT));
+    Cluster.Setup setup =
+        Cluster.of(3).config(config -> options.configure(config).withDeadline(DEADLINE));
+    try (ClusterUnderTest cluster = new MemoryCluster(setup.start(directory), DEADLINE)) {
+      return new ChaosRun(cluster, options, Optional.empty()).run();
+    }
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -46,7 +47,7 @@ public final class Nemesis {
   /// Only the thread `kill` uses it.
   private boolean diskWasFilled;
 
-  private volatile boolean running = true;
+  private final CountDownLatch stopped = new CountDownLatch(1);
   private volatile boolean killsRarely;
   private volatile boolean leavesRoom;
 
@@ -109,9 +110,9 @@ public final class Nemesis {
     leavesRoom = true;
   }
 
-  /// Waits until the present faults have ended, and leaves the cluster whole.
+  /// Ends the current faults, and leaves the cluster whole.
   public void stop() throws InterruptedException {
-    running = false;
+    stopped.countDown();
     for (Thread thread : threads) {
       thread.join();
     }
@@ -124,7 +125,7 @@ public final class Nemesis {
   private void repeat(Fault fault, long seed) {
     Random random = new Random(seed);
     try {
-      while (running) {
+      while (isRunning()) {
         awaitAnswers();
         fault.inject(random);
       }
@@ -141,7 +142,7 @@ public final class Nemesis {
   /// Gives up silently after [#MAX_WAIT], and when the nemesis is stopped.
   private void waitUntil(BooleanSupplier condition) throws InterruptedException {
     long end = System.nanoTime() + MAX_WAIT.toNanos();
-    while (running && !condition.getAsBoolean() && System.nanoTime() < end) {
+    while (isRunning() && !condition.getAsBoolean() && System.nanoTime() < end) {
       TimeUnit.MILLISECONDS.sleep(20);
     }
   }
@@ -157,6 +158,9 @@ public final class Nemesis {
       return;
     }
     sleep(random, 800, 2_200);
+    if (!isRunning()) {
+      return;
+    }
     int percent = random.nextInt(100);
     if (percent < 6) {
       counts.add(FaultCounts.Fault.ALL_KILLED);
@@ -182,7 +186,7 @@ public final class Nemesis {
   }
 
   private void fillDisk(FullDisk full) throws InterruptedException {
-    full.fill(() -> running);
+    full.fill(this::isRunning);
     if (full.exitCode().isPresent()) {
       counts.add(FaultCounts.Fault.DISK_FULL);
     }
@@ -191,7 +195,7 @@ public final class Nemesis {
   }
 
   private void fillQuota(GreedyClient client, RandomGenerator random) throws InterruptedException {
-    BooleanSupplier wanted = () -> running && !leavesRoom;
+    BooleanSupplier wanted = () -> isRunning() && !leavesRoom;
     if (client.fill(wanted)) {
       counts.add(FaultCounts.Fault.QUOTA_FULL);
       client.keepFull(wanted);
@@ -203,6 +207,9 @@ public final class Nemesis {
 
   private void pause(RandomGenerator random) throws InterruptedException {
     sleep(random, 2_000, 5_000);
+    if (!isRunning()) {
+      return;
+    }
     if (!cluster.canPause()) {
       counts.add(FaultCounts.Fault.CANNOT_PAUSE);
       return;
@@ -217,6 +224,9 @@ public final class Nemesis {
 
   private void hurtNetwork(RandomGenerator random) throws InterruptedException {
     sleep(random, 1_500, 4_000);
+    if (!isRunning()) {
+      return;
+    }
     int leader = leaderOrAny(random);
     int node = anyNode(random);
     switch (nextNetworkFault(random)) {
@@ -279,8 +289,13 @@ public final class Nemesis {
     return cluster.nodes().get(random.nextInt(cluster.nodes().size()));
   }
 
-  private static void sleep(RandomGenerator random, int fromMillis, int toMillis)
+  private boolean isRunning() {
+    return stopped.getCount() > 0;
+  }
+
+  /// Returns early when the nemesis is stopped.
+  private void sleep(RandomGenerator random, int fromMillis, int toMillis)
       throws InterruptedException {
-    TimeUnit.MILLISECONDS.sleep(random.nextInt(fromMillis, toMillis));
+    var _ = stopped.await(random.nextInt(fromMillis, toMillis), TimeUnit.MILLISECONDS);
   }
 }
