@@ -255,9 +255,9 @@ final class CatchUpCommand implements Callable<Integer> {
     /// sent, another one has to be sent (rule C7), and the run would not show that transfers
     /// resume.
     private void killAndWriteThenPause(int follower, OverwriteWorkload load, double gib) {
-      load.pause(false);
+      load.resume();
       killAndWrite(follower, load, gib);
-      load.pause(true);
+      load.pause();
     }
 
     private void awaitCaughtUp(int node) {

@@ -8,9 +8,9 @@ import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.workload.CrowdMain;
 import dengine.client.GrpcClient;
-import java.io.BufferedReader;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +38,7 @@ import picocli.CommandLine.Option;
 final class CrowdCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration CROWD_START_TIMEOUT = Duration.ofMinutes(30);
   private static final int ALONE_SECONDS = 5;
 
   @Option(names = "--seconds", paramLabel = "N", description = "How long the crowd writes.")
@@ -90,18 +91,16 @@ final class CrowdCommand implements Callable<Integer> {
         return report(alone, alone, 0, 0, failures);
       }
       long term = term(polite);
-      Process crowd = begin(cluster.endpoints(), setup.directory().resolve("crowd.log"));
       long stored;
       Histogram beside;
-      try {
-        BufferedReader counts =
-            new BufferedReader(
-                new InputStreamReader(crowd.getInputStream(), StandardCharsets.UTF_8));
-        long before = count(counts); // it has begun
+      try (ChildProcess crowd =
+          begin(cluster.endpoints(), setup.directory().resolve("crowd.log"))) {
+        if (crowd.nextLine(CROWD_START_TIMEOUT).isEmpty()) {
+          throw new IOException("the crowd did not start");
+        }
+        long before = stored(crowd);
         beside = measure(polite, seconds, failures);
-        stored = last(counts) - before;
-      } finally {
-        crowd.destroyForcibly();
+        stored = stored(crowd) - before;
       }
       failures.addAll(cluster.deaths());
       failures.addAll(withoutMemory(setup));
@@ -166,42 +165,27 @@ final class CrowdCommand implements Callable<Integer> {
     return found;
   }
 
-  private Process begin(String endpoints, Path log) throws IOException {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    return new ProcessBuilder(
-            "nice",
-            "-n",
-            "5",
-            java,
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow",
+  private ChildProcess begin(String endpoints, Path log) {
+    List<String> options =
+        List.of(
             "-Xmx4g",
             "-XX:TieredStopAtLevel=1",
-            "-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file"),
-            "-cp",
-            System.getProperty("java.class.path"),
+            "-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file"));
+    return Launcher.java(
+            options,
             CrowdMain.class.getName(),
             endpoints,
             String.valueOf(clients),
             String.valueOf(watches))
-        .redirectError(ProcessBuilder.Redirect.to(log.toFile()))
+        .through("nice", "-n", "5")
+        .errorsTo(log)
         .start();
   }
 
-  private static long count(BufferedReader counts) throws IOException {
-    String line = counts.readLine();
-    if (line == null) {
-      throw new IOException("the crowd did not begin");
-    }
-    return Long.parseLong(line);
-  }
-
-  private static long last(BufferedReader counts) throws IOException {
-    long latest = count(counts);
-    while (counts.ready()) {
-      latest = count(counts);
-    }
-    return latest;
+  /// Asks the crowd how many values it has stored.
+  private static long stored(ChildProcess crowd) {
+    crowd.send("stored");
+    return Long.parseLong(crowd.awaitLine());
   }
 
   private static long term(GrpcClient client) {

@@ -6,6 +6,7 @@ import dengine.chaos.cluster.ProcessFootprint;
 import dengine.chaos.workload.AcknowledgementGaps;
 import dengine.chaos.workload.BurstWorkload;
 import dengine.client.GrpcClient;
+import dengine.fixtures.load.ClosedLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +80,6 @@ final class SoakCommand implements Callable<Integer> {
     private final Histogram gaps = new Histogram(3);
     private final List<ProcessFootprint> footprints = new ArrayList<>();
     private int kills;
-    private volatile boolean running = true;
 
     Run(ProcessCluster cluster, GrpcClient client) {
       this.cluster = cluster;
@@ -91,12 +91,17 @@ final class SoakCommand implements Callable<Integer> {
       // From the first write on, while the servers are cold: that is when leaders were lost.
       long term = term();
       long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-      Thread steady = Thread.ofPlatform().daemon().name("steady").start(this::writeSteadily);
-      Thread load = Thread.ofPlatform().daemon().name("bursts").start(() -> writeInBursts(end));
-      observe(end);
-      load.join();
-      running = false;
-      steady.join();
+      try (GrpcClient own = GrpcClient.connect(cluster.endpoints());
+          var _ =
+              ClosedLoop.blocking(
+                      1,
+                      Thread.ofPlatform().daemon().name("steady").factory(),
+                      _ -> writeAndPause(own))
+                  .start()) {
+        Thread load = Thread.ofPlatform().daemon().name("bursts").start(() -> writeInBursts(end));
+        observe(end);
+        load.join();
+      }
       List<String> failures = new ArrayList<>(cluster.deaths());
       cluster.awaitAllFollowing(PATIENCE);
       failures.addAll(bursts.lost(client.withDeadline(Duration.ofMinutes(1))));
@@ -149,22 +154,16 @@ final class SoakCommand implements Callable<Integer> {
       return client.leader().orElseThrow().term();
     }
 
-    private void writeSteadily() {
-      try (GrpcClient own = GrpcClient.connect(cluster.endpoints())) {
-        while (running) {
-          long start = System.nanoTime();
-          try {
-            own.put("steady", "small");
-            acknowledgements.acknowledged();
-          } catch (DEngineException failed) {
-            System.out.println("a steady write failed: " + failed);
-          }
-          latencies.recordValue(System.nanoTime() - start);
-          TimeUnit.MILLISECONDS.sleep(STEADY_PAUSE_MILLIS);
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+    private void writeAndPause(GrpcClient own) throws InterruptedException {
+      long start = System.nanoTime();
+      try {
+        own.put("steady", "small");
+        acknowledgements.acknowledged();
+      } catch (DEngineException failed) {
+        System.out.println("a steady write failed: " + failed);
       }
+      latencies.recordValue(System.nanoTime() - start);
+      TimeUnit.MILLISECONDS.sleep(STEADY_PAUSE_MILLIS);
     }
 
     private boolean report(long elections, List<String> failures) {

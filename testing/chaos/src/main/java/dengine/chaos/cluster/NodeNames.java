@@ -35,8 +35,7 @@ final class NodeNames {
     return loopback(from, to, port);
   }
 
-  /// Where a node itself listens. Not on 127.0.0.1: outgoing connections of other processes take
-  /// their local ports there, and could occupy the port of a node that is about to restart.
+  /// Where a node itself listens.
   static InetSocketAddress nodeAddress(int node, int port) {
     return loopback(node, node, port);
   }

@@ -13,12 +13,12 @@ import dengine.chaos.watch.EventStream;
 import dengine.chaos.watch.ServerEventStream;
 import dengine.chaos.watch.WatcherProfile;
 import dengine.client.GrpcClient;
+import dengine.fixtures.TestPorts;
 import dengine.fixtures.network.LinkMode;
+import dengine.fixtures.process.Launcher;
 import dengine.tls.TlsFiles;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -166,7 +166,7 @@ public final class ProcessCluster implements ClusterUnderTest {
   }
 
   private void add(int node) throws IOException {
-    InetSocketAddress address = NodeNames.nodeAddress(node, freePort(node));
+    InetSocketAddress address = NodeNames.nodeAddress(node, TestPorts.port());
     Path hosts = directory.resolve("hosts");
     if (setup.proxies()) {
       for (ServerProcess other : servers.values()) {
@@ -182,8 +182,9 @@ public final class ProcessCluster implements ClusterUnderTest {
         new ServerProcess(
             node,
             address,
-            List.of(setup.launcher().toString(), "server", "--config", config(node).toString()),
-            Map.of("DENGINE_OPTS", options),
+            Launcher.program(
+                    setup.launcher().toString(), "server", "--config", config(node).toString())
+                .environment("DENGINE_OPTS", options),
             log(node)));
   }
 
@@ -230,12 +231,11 @@ public final class ProcessCluster implements ClusterUnderTest {
     return "{ id = %d, address = \"%s\", role = 1, status = 3 }".formatted(node, endpoint(node));
   }
 
-  /// A port that was free a moment ago.
-  private static int freePort(int node) throws IOException {
-    InetAddress own = NodeNames.nodeAddress(node, 0).getAddress();
-    try (ServerSocket socket = new ServerSocket(0, 1, own)) {
-      return socket.getLocalPort();
-    }
+  /// The CPU time of all nodes since their last start.
+  public Duration cpuTime() {
+    return servers.values().stream()
+        .map(ServerProcess::cpuTime)
+        .reduce(Duration.ZERO, Duration::plus);
   }
 
   /// Kills a node that never comes back. Its files stay.

@@ -1,6 +1,8 @@
 package dengine.chaos.cluster;
 
 import dengine.chaos.machine.SystemCommand;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -8,11 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,23 +24,16 @@ final class ServerProcess {
 
   private final int id;
   private final InetSocketAddress address;
-  private final List<String> command;
-  private final Map<String, String> environment;
+  private final Launcher launcher;
   private final Path log;
-  private volatile @Nullable Process process;
+  private volatile @Nullable ChildProcess process;
   private boolean endedByUs;
 
   /// @param log the file that gets the output of all its starts
-  ServerProcess(
-      int id,
-      InetSocketAddress address,
-      List<String> command,
-      Map<String, String> environment,
-      Path log) {
+  ServerProcess(int id, InetSocketAddress address, Launcher launcher, Path log) {
     this.id = id;
     this.address = address;
-    this.command = List.copyOf(command);
-    this.environment = Map.copyOf(environment);
+    this.launcher = launcher.logTo(log);
     this.log = log;
   }
 
@@ -64,26 +56,16 @@ final class ServerProcess {
     if (isRunning()) {
       return;
     }
-    ProcessBuilder builder = new ProcessBuilder(command);
-    builder.environment().putAll(environment);
-    builder
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     endedByUs = false;
-    try {
-      process = builder.start();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot start node " + id + " by " + command, e);
-    }
+    process = launcher.start();
   }
 
   /// Kills it with SIGKILL, if it runs, and waits until it has ended.
   synchronized void kill() {
-    Process running = process;
+    ChildProcess running = process;
     if (running != null && running.isAlive()) {
       endedByUs = true;
-      running.destroyForcibly();
-      awaitStopped(running);
+      running.kill();
     }
   }
 
@@ -91,14 +73,20 @@ final class ServerProcess {
   ///
   /// @return its exit code
   synchronized int stop() {
-    Process present = process;
+    ChildProcess present = process;
     if (present == null) {
       return 0;
     }
     endedByUs = true;
-    signal("CONT");
-    present.destroy();
-    return awaitStopped(present);
+    present.signal("CONT");
+    present.terminate();
+    if (!present.exitsWithin(STOP_PATIENCE)) {
+      String diagnostics = diagnostics();
+      present.kill();
+      throw new IllegalStateException(
+          "node " + id + " did not end within " + STOP_PATIENCE + "; " + diagnostics);
+    }
+    return present.awaitExit();
   }
 
   /// Freezes it.
@@ -113,30 +101,36 @@ final class ServerProcess {
 
   /// The exit code of a process that ended without [#kill], [#stop] or [#awaitEnd].
   synchronized OptionalInt diedWith() {
-    Process present = process;
+    ChildProcess present = process;
     return present == null || present.isAlive() || endedByUs
         ? OptionalInt.empty()
-        : OptionalInt.of(present.exitValue());
+        : OptionalInt.of(present.awaitExit());
   }
 
   /// Makes each write to a file beyond this many bytes fail, as on a broken disk, until the server
   /// is started again. Linux, with `prlimit` of util-linux.
   synchronized void failWritesBeyond(long bytes) {
-    runOnProcess("prlimit", "--fsize=" + bytes, "--pid");
+    SystemCommand.run("prlimit", "--fsize=" + bytes, "--pid", Long.toString(pid()));
   }
 
   /// Changes some of its system calls.
-  synchronized SyscallInjection inject(SyscallInjection.Fault fault, Path log) throws IOException {
+  synchronized SyscallInjection inject(SyscallInjection.Fault fault, Path log) {
     return SyscallInjection.into(pid(), fault, log);
   }
 
   /// The id of the process, which must be running.
   synchronized long pid() {
-    Process present = process;
+    ChildProcess present = process;
     if (present == null || !present.isAlive()) {
       throw new IllegalStateException("node " + id + " does not run");
     }
     return present.pid();
+  }
+
+  /// The CPU time of its current process.
+  Duration cpuTime() {
+    ChildProcess present = process;
+    return present == null ? Duration.ZERO : present.cpuTime();
   }
 
   /// What it takes from this machine.
@@ -161,7 +155,7 @@ final class ServerProcess {
   /// should. Elsewhere than on Linux only the log.
   String diagnostics() {
     StringBuilder text = new StringBuilder("node " + id);
-    Process present = process;
+    ChildProcess present = process;
     if (present == null || !present.isAlive()) {
       text.append(" does not run");
     } else {
@@ -216,54 +210,24 @@ final class ServerProcess {
   /// Waits until it ends by itself.
   ///
   /// @return its exit code
-  int awaitEnd(Duration patience) throws InterruptedException {
-    Process present = process;
+  int awaitEnd(Duration patience) {
+    ChildProcess present = process;
     if (present == null) {
       throw new IllegalStateException("node " + id + " was not started");
     }
-    if (!present.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+    if (!present.exitsWithin(patience)) {
       throw new IllegalStateException("node " + id + " did not end within " + patience);
     }
     synchronized (this) {
       endedByUs = true; // by the fault that the caller waited for
     }
-    return present.exitValue();
+    return present.awaitExit();
   }
 
   private void signal(String name) {
-    runOnProcess("kill", "-" + name);
-  }
-
-  /// Runs a command with the process id as its last argument, if the process lives.
-  private void runOnProcess(String... command) {
-    Process present = process;
-    if (present == null || !present.isAlive()) {
-      return;
-    }
-    // By id, which is safe: the process was alive a moment ago, and only this JVM reaps it.
-    List<String> words = new ArrayList<>(List.of(command));
-    words.add(Long.toString(present.pid()));
-    try {
-      SystemCommand.run(words);
-    } catch (IllegalStateException failed) {
-      if (present.isAlive()) {
-        throw failed;
-      }
-    }
-  }
-
-  private int awaitStopped(Process ending) {
-    try {
-      if (!ending.waitFor(STOP_PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-        ending.destroyForcibly();
-        throw new IllegalStateException(
-            "node " + id + " did not end within " + STOP_PATIENCE + "; " + diagnostics());
-      }
-      return ending.exitValue();
-    } catch (InterruptedException e) {
-      ending.destroyForcibly();
-      Thread.currentThread().interrupt();
-      return -1;
+    ChildProcess present = process;
+    if (present != null) {
+      present.signal(name);
     }
   }
 }

@@ -1,20 +1,20 @@
 package dengine.chaos.cluster;
 
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /// Changes some system calls of a running server with `strace`, until it is closed or the server
 /// ends. The other calls work, but slower.
 public final class SyscallInjection implements AutoCloseable {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-
-  private final Process tracer;
+  private final ChildProcess tracer;
   private final Path log;
 
   /// What happens to which system calls.
@@ -30,15 +30,15 @@ public final class SyscallInjection implements AutoCloseable {
     }
   }
 
-  private SyscallInjection(Process tracer, Path log) {
+  private SyscallInjection(ChildProcess tracer, Path log) {
     this.tracer = tracer;
     this.log = log;
   }
 
   /// @param log the file that strace writes the traced calls to
-  static SyscallInjection into(long pid, Fault fault, Path log) throws IOException {
-    Process tracer =
-        new ProcessBuilder(
+  static SyscallInjection into(long pid, Fault fault, Path log) {
+    ChildProcess tracer =
+        Launcher.program(
                 "strace",
                 "--follow-forks",
                 "--quiet=all",
@@ -46,24 +46,21 @@ public final class SyscallInjection implements AutoCloseable {
                 "--trace=" + fault.calls(),
                 "--inject=" + fault.calls() + ":" + fault.action() + ":when=" + fault.when(),
                 "--attach=" + pid)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(Path.of(log + ".err").toFile()))
+            .logTo(Path.of(log + ".err"))
             .start();
     return new SyscallInjection(tracer, log);
   }
 
   /// Why this JVM cannot change system calls of its child processes; empty if it can.
-  public static Optional<String> whyNot() throws IOException, InterruptedException {
-    Process child = new ProcessBuilder("sleep", "30").start();
+  public static Optional<String> whyNot() throws IOException {
     Path log = Files.createTempFile("strace", ".log");
-    try (SyscallInjection trial =
-        into(child.pid(), new Fault("fdatasync", "error=EIO", "1"), log)) {
-      boolean refused = trial.tracer.waitFor(1, TimeUnit.SECONDS);
+    try (ChildProcess child = Launcher.program("sleep", "30").start();
+        SyscallInjection trial = into(child.pid(), new Fault("fdatasync", "error=EIO", "1"), log)) {
+      boolean refused = trial.tracer.exitsWithin(Duration.ofSeconds(1));
       return refused ? Optional.of("strace cannot attach to a process") : Optional.empty();
-    } catch (IOException absent) {
+    } catch (UncheckedIOException absent) {
       return Optional.of("no strace on the path");
     } finally {
-      child.destroyForcibly();
       Files.delete(log);
       Files.deleteIfExists(Path.of(log + ".err"));
     }
@@ -89,15 +86,8 @@ public final class SyscallInjection implements AutoCloseable {
   /// Detaches strace. The server's calls are unchanged from then on.
   @Override
   public void close() {
-    tracer.destroy();
-    try {
-      if (!tracer.waitFor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-        tracer.destroyForcibly();
-        throw new IllegalStateException("strace did not end within " + PATIENCE);
-      }
-    } catch (InterruptedException e) {
-      tracer.destroyForcibly();
-      Thread.currentThread().interrupt();
+    try (tracer) {
+      tracer.stop();
     }
   }
 }

@@ -1,9 +1,7 @@
 package dengine.chaos.machine;
 
+import dengine.fixtures.process.Launcher;
 import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -24,22 +22,7 @@ public final class SystemCommand {
 
   /// Runs a program, as [#run(String...)] does.
   public static String run(List<String> command) {
-    try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      process.getOutputStream().close();
-      String output =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      int code = process.waitFor();
-      if (code != 0) {
-        throw new IllegalStateException(command + " ended with " + code + ": " + output);
-      }
-      return output;
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot run " + command, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while running " + command, e);
-    }
+    return Launcher.program(command).run().requireSuccess().output().strip();
   }
 
   /// Whether a program is on the path.

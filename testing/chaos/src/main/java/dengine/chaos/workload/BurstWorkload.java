@@ -4,11 +4,14 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.KeyValue;
+import dengine.fixtures.load.ClosedLoop;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
@@ -29,7 +32,8 @@ public final class BurstWorkload {
   private final SplittableRandom random;
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private volatile boolean writing;
+  private final ClosedLoop loop;
+  private final int keys;
 
   /// @param keysOfEach how many keys each writer has; it writes one after the other
   public BurstWorkload(Client client, int writers, int keysOfEach, long seed) {
@@ -38,6 +42,10 @@ public final class BurstWorkload {
     for (int i = 0; i < writers; i++) {
       this.writers.add(new Writer("burst/" + i + "/", keysOfEach));
     }
+    this.keys = writers * keysOfEach;
+    this.loop =
+        ClosedLoop.futures(writers, caller -> this.writers.get(caller.id()).write())
+            .on(ForkJoinPool.commonPool());
   }
 
   /// Writes in bursts until a time has passed.
@@ -48,24 +56,14 @@ public final class BurstWorkload {
     while (until - System.nanoTime() > 0) {
       long most = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime()) + 1;
       int burst = 1 + random.nextInt((int) Math.min(most, LONGEST_BURST_MILLIS));
-      write(burst);
+      loop.run(Duration.ofMillis(burst));
       TimeUnit.MILLISECONDS.sleep((long) burst * (100 - load) / load);
     }
   }
 
-  private void write(int millis) throws InterruptedException {
-    writing = true;
-    List<CompletableFuture<Void>> ends = writers.stream().map(Writer::begin).toList();
-    TimeUnit.MILLISECONDS.sleep(millis);
-    writing = false;
-    CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new)).join();
-  }
-
   /// Writes each key once.
-  public void fill() {
-    writing = true;
-    CompletableFuture.allOf(writers.stream().map(Writer::fill).toArray(CompletableFuture[]::new))
-        .join();
+  public void fill() throws InterruptedException {
+    loop.run(keys);
   }
 
   /// Number of writes that were acknowledged.
@@ -93,7 +91,6 @@ public final class BurstWorkload {
     private final long[] doubtful;
     private int next;
     private long number;
-    private CompletableFuture<Void> end = CompletableFuture.completedFuture(null);
 
     Writer(String prefix, int keys) {
       this.prefix = prefix;
@@ -102,41 +99,23 @@ public final class BurstWorkload {
       this.doubtful = new long[keys];
     }
 
-    CompletableFuture<Void> begin() {
-      end = new CompletableFuture<>();
-      writeOne(Long.MAX_VALUE);
-      return end;
-    }
-
-    CompletableFuture<Void> fill() {
-      end = new CompletableFuture<>();
-      writeOne(acked.length);
-      return end;
-    }
-
-    private void writeOne(long left) {
-      if (!writing || left == 0) {
-        end.complete(null);
-        return;
-      }
+    CompletableFuture<?> write() {
       int key = next;
       next = (next + 1) % acked.length;
       long value = ++number;
       tried[key] = value;
-      var _ =
-          client
-              .put(prefix + key, value + " " + PADDING)
-              .whenCompleteAsync(
-                  (revision, failure) -> {
-                    if (failure == null) {
-                      acked[key] = value;
-                      acknowledged.increment();
-                    } else {
-                      doubtful[key] = value;
-                      failed.increment();
-                    }
-                    writeOne(left - 1);
-                  });
+      return client
+          .put(prefix + key, value + " " + PADDING)
+          .whenComplete(
+              (_, failure) -> {
+                if (failure == null) {
+                  acked[key] = value;
+                  acknowledged.increment();
+                } else {
+                  doubtful[key] = value;
+                  failed.increment();
+                }
+              });
     }
 
     private List<String> lost(Client reader) {

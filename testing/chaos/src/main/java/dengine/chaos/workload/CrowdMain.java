@@ -8,6 +8,7 @@ import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.client.GrpcClient;
 import dengine.client.connection.NettyLoop;
+import dengine.fixtures.load.ClosedLoop;
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.RaftClientServiceGrpc;
 import io.grpc.CallOptions;
@@ -20,13 +21,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ForkJoinPool;
 import java.util.stream.Stream;
 
 /// Greedy clients, as a process of its own: together they have a thousand of the largest values
 /// under way, some scan them all, and neither watches nor the answers to unary reads are read.
-/// Prints how many values were stored, once a second, until its input ends.
+/// It prints a line when it has started, and responds to each line of input with the number of
+/// values stored so far.
 public final class CrowdMain {
 
   /// The crowd writes this many keys: [#FOLDER] and a number from 0.
@@ -39,14 +40,13 @@ public final class CrowdMain {
   private static final int WATCHES_AT_ONCE = 50;
   private static final int THREADS = 4;
   private static final int SCANNERS = 20;
-  private static final int PAUSE_MILLIS = 100;
+  private static final Duration BACKOFF = Duration.ofMillis(100);
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
   private final List<GrpcClient> clients = new ArrayList<>();
   private final List<Watch> watches = new ArrayList<>();
   private final List<ManagedChannel> unread = new ArrayList<>();
   private final Bytes value;
-  private final AtomicLong stored = new AtomicLong();
 
   private CrowdMain() {
     byte[] bytes = new byte[1 << 20];
@@ -64,16 +64,17 @@ public final class CrowdMain {
             .onExit()
             .thenRun(() -> Runtime.getRuntime().halt(1));
     CrowdMain crowd = new CrowdMain();
-    crowd.begin(arguments[0], Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
-    while (System.in.available() == 0) {
-      System.out.println(crowd.stored.get());
-      TimeUnit.SECONDS.sleep(1);
+    ClosedLoop.Run writes =
+        crowd.begin(arguments[0], Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
+    System.out.println("started");
+    while (IO.readln() != null) {
+      System.out.println(writes.totals().succeeded());
     }
     crowd.unread.forEach(ManagedChannel::shutdownNow);
     Runtime.getRuntime().halt(0); // closing thousands of watches in order would take a while
   }
 
-  private void begin(String endpoints, int size, int watched) {
+  private ClosedLoop.Run begin(String endpoints, int size, int watched) {
     // A thread for each would take the processors from the nodes, however low its priority.
     List<NettyLoop> loops =
         Stream.generate(() -> new NettyLoop(DEADLINE, null, "")).limit(THREADS).toList();
@@ -91,9 +92,11 @@ public final class CrowdMain {
         begun.clear();
       }
     }
-    for (int i = 0; i < Math.max(size, WRITES); i++) {
-      write(i);
-    }
+    ClosedLoop.Run writes =
+        ClosedLoop.futures(Math.max(size, WRITES), caller -> write(caller.id()))
+            .on(ForkJoinPool.commonPool())
+            .withBackoff(BACKOFF)
+            .start();
     for (String endpoint : endpoints.split(",", -1)) {
       unread.add(askWithoutReading(endpoint));
     }
@@ -101,6 +104,7 @@ public final class CrowdMain {
       GrpcClient scanner = client(i);
       Thread.ofPlatform().daemon().start(() -> scan(scanner));
     }
+    return writes;
   }
 
   private static ManagedChannel askWithoutReading(String endpoint) {
@@ -121,20 +125,8 @@ public final class CrowdMain {
     return clients.get(number % clients.size());
   }
 
-  private void write(int number) {
-    var _ =
-        client(number)
-            .async()
-            .put(Bytes.of(FOLDER + number % KEYS), value)
-            .whenComplete(
-                (_, refused) -> {
-                  if (refused == null) {
-                    stored.incrementAndGet();
-                  }
-                  CompletableFuture.delayedExecutor(
-                          refused == null ? 0 : PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                      .execute(() -> write(number));
-                });
+  private CompletableFuture<?> write(int number) {
+    return client(number).async().put(Bytes.of(FOLDER + number % KEYS), value);
   }
 
   private static void scan(GrpcClient client) {

@@ -1,36 +1,33 @@
 package dengine.chaos.workload;
 
 import dengine.api.Bytes;
-import dengine.api.DEngineException;
 import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.cluster.TestClient;
+import dengine.fixtures.load.ClosedLoop;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.HdrHistogram.Recorder;
 import org.awaitility.core.ConditionTimeoutException;
 
 /// Clients that overwrite a bounded number of keys with values of one size, each with one write at
-/// a time, until it is closed. The log grows, the state does not. For any number of threads.
+/// a time, until it is closed. The log grows, the state does not. One thread controls it;
+/// any thread may read its counters.
 public final class OverwriteWorkload implements AutoCloseable {
 
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration PAUSE = Duration.ofMillis(20);
 
-  private final List<Thread> threads = new ArrayList<>();
-  private final List<TestClient> clients = new ArrayList<>();
-  private final AtomicLong acknowledged = new AtomicLong();
+  private final List<TestClient> clients;
   private final Recorder latencies = new Recorder(3);
   private final int keys;
   private final int valueBytes;
   private final AtomicLong number = new AtomicLong();
-  private volatile String lastFailure = "none";
-  private volatile boolean paused;
-  private volatile boolean running = true;
+  private final ClosedLoop loop;
+  private volatile ClosedLoop.Run run;
+  private volatile long earlierWrites;
   private volatile long startNanos = System.nanoTime();
   private volatile long startCount;
 
@@ -40,66 +37,68 @@ public final class OverwriteWorkload implements AutoCloseable {
   /// @param p99Millis 99th percentile of the latencies of acknowledged writes
   public record Interval(double perSecond, double p99Millis) {}
 
-  private OverwriteWorkload(int keys, int valueBytes) {
+  private OverwriteWorkload(List<TestClient> clients, int keys, int valueBytes) {
+    this.clients = clients;
     this.keys = keys;
     this.valueBytes = valueBytes;
+    byte[][] values = new byte[clients.size()][valueBytes];
+    for (int i = 0; i < values.length; i++) {
+      new Random(i).nextBytes(values[i]); // incompressible
+    }
+    this.loop =
+        ClosedLoop.blocking(
+                clients.size(),
+                Thread.ofVirtual().name("writer-", 0).factory(),
+                caller -> write(caller, values[caller.id()]))
+            .withBackoff(PAUSE)
+            .withLatencies(latencies::recordValue);
+    this.run = loop.start();
   }
 
-  /// Starts this many clients, each with a connection of its own.
+  /// Starts this many clients, each with its own connection.
   public static OverwriteWorkload start(
       ClusterUnderTest cluster, int clients, int keys, int valueBytes) {
-    OverwriteWorkload workload = new OverwriteWorkload(keys, valueBytes);
-    for (int i = 0; i < clients; i++) {
-      TestClient client = cluster.connect();
-      workload.clients.add(client);
-      Random random = new Random(i);
-      workload.threads.add(
-          Thread.ofVirtual().name("writer-" + i).start(() -> workload.write(client, random)));
-    }
-    return workload;
+    return new OverwriteWorkload(
+        Stream.generate(cluster::connect).limit(clients).toList(), keys, valueBytes);
   }
 
-  private void write(TestClient client, Random random) {
-    byte[] value = new byte[valueBytes];
-    random.nextBytes(value); // cannot be compressed on the way
-    while (running) {
-      if (paused) {
-        LockSupport.parkNanos(PAUSE_NANOS);
-        continue;
-      }
-      Bytes key = Bytes.of("large-%09d".formatted(number.getAndIncrement() % keys));
-      value[random.nextInt(valueBytes)]++;
-      long start = System.nanoTime();
-      try {
-        client.put(key, Bytes.of(value));
-        latencies.recordValue(System.nanoTime() - start);
-        acknowledged.incrementAndGet();
-      } catch (DEngineException tryAgain) {
-        lastFailure = tryAgain.toString();
-        LockSupport.parkNanos(PAUSE_NANOS);
-      }
-    }
+  private void write(ClosedLoop.Caller caller, byte[] value) {
+    Bytes key = Bytes.of("large-%09d".formatted(number.getAndIncrement() % keys));
+    value[caller.random(valueBytes)]++;
+    clients.get(caller.id()).put(key, Bytes.of(value));
   }
 
-  /// Stops the clients for a while, or lets them go on.
-  public void pause(boolean whether) {
-    paused = whether;
+  /// Stops the clients, and waits for the writes in flight.
+  public void pause() {
+    run.close();
+  }
+
+  /// Restarts the clients if they are paused.
+  public void resume() {
+    if (run.activeCallers() == 0) {
+      earlierWrites = acknowledged();
+      run = loop.start();
+    }
   }
 
   /// The exception of the last write that failed, or `none`.
   public String lastFailure() {
-    return lastFailure;
+    return run.totals().lastFailure();
+  }
+
+  private long acknowledged() {
+    return earlierWrites + run.totals().succeeded();
   }
 
   /// Bytes of the values of all acknowledged writes.
   public long bytes() {
-    return acknowledged.get() * valueBytes;
+    return acknowledged() * valueBytes;
   }
 
   /// Ends an interval and begins the next one.
   public Interval takeInterval() {
     long now = System.nanoTime();
-    long count = acknowledged.get();
+    long count = acknowledged();
     double seconds = (now - startNanos) / 1e9;
     double p99 = latencies.getIntervalHistogram().getValueAtPercentile(99) / 1e6;
     Interval interval = new Interval((count - startCount) / seconds, p99);
@@ -114,20 +113,13 @@ public final class OverwriteWorkload implements AutoCloseable {
     try {
       Await.await(more + " more bytes to be written", patience).until(() -> bytes() >= enough);
     } catch (ConditionTimeoutException tooSlow) {
-      throw new IllegalStateException("the last failed write: " + lastFailure, tooSlow);
+      throw new IllegalStateException("the last failed write: " + lastFailure(), tooSlow);
     }
   }
 
   @Override
   public void close() {
-    running = false;
-    try {
-      for (Thread thread : threads) {
-        thread.join();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    run.close();
     clients.forEach(TestClient::close);
   }
 }
