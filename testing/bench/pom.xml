@@ -32,13 +32,9 @@
     </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
-      <artifactId>dengine-rocksdb</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.dengine</groupId>
       <artifactId>dengine-client</artifactId>
     </dependency>
-    <!-- Real server processes, for failover and restart. -->
+    <!-- Real server processes, for the benchmarks that need them. -->
     <dependency>
       <groupId>io.dengine</groupId>
       <artifactId>dengine-chaos</artifactId>

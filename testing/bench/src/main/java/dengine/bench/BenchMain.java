@@ -3,20 +3,11 @@ package dengine.bench;
 import dengine.bench.etcd.EtcdCommand;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Report;
-import dengine.bench.suite.ExpiryCost;
+import dengine.bench.suite.EmbeddedThroughput;
 import dengine.bench.suite.FailoverCommand;
-import dengine.bench.suite.GrpcThroughput;
 import dengine.bench.suite.HeapUsage;
-import dengine.bench.suite.IdleCpu;
-import dengine.bench.suite.LocalReads;
-import dengine.bench.suite.LogPreallocation;
-import dengine.bench.suite.QuorumReads;
 import dengine.bench.suite.RestartCommand;
-import dengine.bench.suite.SecurityCost;
-import dengine.bench.suite.SingleNodeWrites;
-import dengine.bench.suite.SnapshotCost;
-import dengine.bench.suite.ThreeNodeWrites;
-import dengine.bench.suite.WatchCost;
+import dengine.bench.suite.ServerThroughput;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +22,7 @@ import picocli.CommandLine.ScopeType;
 /// What `testing/bench/run` starts: one subcommand for each benchmark. See `docs/performance.md`.
 @Command(
     name = "testing/bench/run",
-    description = "Measures this engine, each time against what the machine can do without it.",
+    description = "Measures throughput, latency, memory and recovery times.",
     scope = ScopeType.INHERIT,
     showDefaultValues = true,
     exitCodeOnInvalidInput = BenchMain.EXIT_USAGE,
@@ -53,22 +44,14 @@ public final class BenchMain {
     void run(BenchOptions options, Report report) throws Exception;
   }
 
-  /// The benchmarks that `all` runs, in this order. `P…` are rows of the goals in
-  /// `docs/performance.md`.
+  /// The benchmarks that `all` runs, in this order.
   private enum Benchmark {
-    SINGLE("P1, P2: durable writes of one node, vs raw syncs.", SingleNodeWrites::run),
-    THREE(
-        "P3-P6, P19: writes of three nodes, vs one and vs a bare data path.", ThreeNodeWrites::run),
-    LOCAL_READS("P7: lease and eventual reads, vs a map.", LocalReads::run),
-    QUORUM_READS("P8, P9, P19: linearizable reads, vs hand-offs and writes.", QuorumReads::run),
-    GRPC("P10, P11: clients over gRPC, vs empty calls.", GrpcThroughput::run),
-    FILES("P14: preallocated log files, vs growing ones.", LogPreallocation::run),
-    MEMORY("P15, P17, P18: collector pauses, heap and garbage.", HeapUsage::run),
-    SNAPSHOT("P21: write latency during a snapshot, vs before.", SnapshotCost::run),
-    EXPIRY("P22: write latency while a million keys expire, vs before.", ExpiryCost::run),
-    WATCH("P23: writes with 10,000 watchers, vs none.", WatchCost::run),
-    SECURITY("P24: calls with TLS and users, vs without.", SecurityCost::run),
-    IDLE("P20: processor time of three idle nodes.", IdleCpu::run);
+    SINGLE("Durable writes on one node, vs raw group commit.", EmbeddedThroughput::singleNode),
+    THREE("Writes on three nodes, vs one node.", EmbeddedThroughput::threeNodes),
+    QUORUM_READS("Linearizable reads on three nodes, vs writes.", EmbeddedThroughput::quorumReads),
+    GRPC("Three servers: the session stream vs unary calls.", ServerThroughput::protocols),
+    MEMORY("GC pauses, heap per key and garbage per call.", HeapUsage::run),
+    SECURITY("Three servers: with TLS and users, vs without.", ServerThroughput::security);
 
     private final String description;
 
@@ -122,7 +105,7 @@ public final class BenchMain {
   public static void main(String[] arguments) {
     CommandLine commandLine = new CommandLine(new BenchMain());
     List<Benchmark> all = List.of(Benchmark.values());
-    add(commandLine, "all", "Every benchmark below: about fifteen minutes.", all, arguments);
+    add(commandLine, "all", "Every benchmark below.", all, arguments);
     for (Benchmark each : all) {
       add(commandLine, each.command(), each.description, List.of(each), arguments);
     }

@@ -1,22 +1,26 @@
 package dengine.bench.cluster;
 
 import dengine.bench.measure.BenchOptions;
-import dengine.bench.measure.Side;
+import dengine.bench.measure.Comparison;
+import dengine.bench.measure.Sample;
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Persistence;
+import dengine.fixtures.TestPorts;
+import dengine.fixtures.load.ClosedLoop;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import dengine.raft.RaftOptions;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// One or three nodes of this engine. Node 1 leads and runs in this process.
@@ -61,7 +65,8 @@ public final class BenchCluster implements AutoCloseable {
   /// Three nodes that communicate over loopback. The followers are processes of their own.
   public static BenchCluster three(BenchOptions options, Durability durability) throws IOException {
     Path dir = Files.createTempDirectory(options.dir(), "bench");
-    String addresses = freeAddresses(3);
+    String addresses =
+        Stream.generate(TestPorts::address).limit(3).collect(Collectors.joining(","));
     List<ChildProcess> children = new ArrayList<>();
     List<EmbeddedEngine> others = new ArrayList<>();
     for (int id = 2; id <= 3; id++) {
@@ -81,6 +86,13 @@ public final class BenchCluster implements AutoCloseable {
     return benchCluster;
   }
 
+  /// Starts a JVM with the options that `bin/dengine` gives a server.
+  public static ChildProcess startJvm(List<String> options, Class<?> main, String... arguments) {
+    List<String> all = new ArrayList<>(options);
+    all.add("-XX:+UseCompactObjectHeaders");
+    return Launcher.java(all, main.getName(), arguments).inheritErrors().start();
+  }
+
   static EngineConfig config(
       int id, String addresses, Path dir, Durability durability, Duration election) {
     List<MemberAddress> members = new ArrayList<>();
@@ -93,43 +105,22 @@ public final class BenchCluster implements AutoCloseable {
         .withPersistence(durability.persistence());
   }
 
-  /// Addresses with ports that are free now, separated by commas.
-  public static String freeAddresses(int number) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      List<String> addresses = new ArrayList<>();
-      for (int i = 0; i < number; i++) {
-        ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        sockets.add(socket);
-        addresses.add("127.0.0.1:" + socket.getLocalPort());
-      }
-      return String.join(",", addresses);
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
-    }
-  }
-
-  public EmbeddedEngine leader() {
-    return leader;
-  }
-
   public EmbeddedClient client() {
     return leader.client();
   }
 
-  /// Processor time that the followers' processes have used.
-  public Duration followersCpu() {
-    return children.stream().map(ChildProcess::cpu).reduce(Duration.ZERO, Duration::plus);
-  }
-
-  /// The same load, but each run waits until node 1 leads.
-  public Side.Load led(Side.Load load) {
+  /// A side of a comparison. Each slot first waits until node 1 leads. CPU time is that of all
+  /// nodes and the callers.
+  public Comparison.Load load(ClosedLoop loop) {
     return time -> {
       lead();
-      return load.run(time);
+      return Sample.of(loop, time, this::cpuTime);
     };
+  }
+
+  private Duration cpuTime() {
+    Duration own = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
+    return children.stream().map(ChildProcess::cpuTime).reduce(own, Duration::plus);
   }
 
   /// Waits until node 1 leads. Another leader is asked to transfer its leadership.
@@ -141,7 +132,8 @@ public final class BenchCluster implements AutoCloseable {
         throw new IOException("node 1 does not become leader");
       }
       for (ChildProcess childProcess : children) {
-        childProcess.ask("yield");
+        childProcess.send("yield");
+        childProcess.awaitLine();
       }
       others.forEach(NodeMain::yieldTo1);
       leader.waitReady(PATIENCE);
@@ -152,9 +144,7 @@ public final class BenchCluster implements AutoCloseable {
   public void close() throws IOException {
     leader.close();
     others.forEach(EmbeddedEngine::close);
-    for (ChildProcess childProcess : children) {
-      childProcess.close();
-    }
+    children.forEach(ChildProcess::close);
     delete(dir);
   }
 

@@ -2,6 +2,7 @@ package dengine.bench.cluster;
 
 import dengine.api.DEngineException;
 import dengine.embedded.EmbeddedEngine;
+import dengine.fixtures.process.ChildProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -15,20 +16,18 @@ public final class NodeMain {
 
   private NodeMain() {}
 
-  public static ChildProcess start(
-      int id, String addresses, Path dir, BenchCluster.Durability durability, Duration election)
-      throws IOException {
+  static ChildProcess start(
+      int id, String addresses, Path dir, BenchCluster.Durability durability, Duration election) {
     ChildProcess childProcess =
-        ChildProcess.start(
+        BenchCluster.startJvm(
             List.of("-Xmx2g"),
             NodeMain.class,
-            List.of(
-                Integer.toString(id),
-                addresses,
-                dir.toString(),
-                durability.name(),
-                election.toString()));
-    childProcess.line();
+            Integer.toString(id),
+            addresses,
+            dir.toString(),
+            durability.name(),
+            election.toString());
+    childProcess.awaitLine();
     return childProcess;
   }
 

@@ -2,6 +2,7 @@ package dengine.bench.etcd;
 
 import com.google.protobuf.ByteString;
 import dengine.bench.measure.Payload;
+import dengine.fixtures.load.ClosedLoop;
 import dengine.proto.etcd.Compare;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.LeaseGrantRequest;
@@ -26,9 +27,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -53,13 +52,8 @@ record EtcdCalls(Channel channel, Duration deadline) {
   }
 
   /// Makes a call for each number below `count`, up to a thousand at a time.
-  static void each(int count, IntFunction<CompletableFuture<?>> call) {
-    for (int from = 0; from < count; from += 1000) {
-      IntStream.range(from, Math.min(count, from + 1000))
-          .mapToObj(call)
-          .toList()
-          .forEach(CompletableFuture::join);
-    }
+  static void each(int count, IntFunction<CompletableFuture<?>> call) throws InterruptedException {
+    ClosedLoop.futures(1000, caller -> call.apply((int) caller.sequence())).fill(count);
   }
 
   CompletableFuture<?> put(int key) {
@@ -71,19 +65,18 @@ record EtcdCalls(Channel channel, Duration deadline) {
   }
 
   /// Stores so many further keys, by some transactions at a time.
-  void fill(int keys) {
-    Queue<CompletableFuture<?>> underWay = new ArrayDeque<>();
-    for (int from = 0; from < keys; from += PUTS_TOGETHER) {
-      TxnRequest.Builder request = TxnRequest.newBuilder();
-      for (int key = from; key < Math.min(keys, from + PUTS_TOGETHER); key++) {
-        request.addSuccessBuilder().setRequestPut(putRequest(text("m" + (1_000_000 + key)), VALUE));
-      }
-      underWay.add(call(KVGrpc.getTxnMethod(), request.build()));
-      if (underWay.size() == FILLERS) {
-        underWay.remove().join();
-      }
+  void fill(int keys) throws InterruptedException {
+    ClosedLoop.futures(
+            FILLERS, caller -> putTogether((int) caller.sequence() * PUTS_TOGETHER, keys))
+        .fill(Math.ceilDiv(keys, PUTS_TOGETHER));
+  }
+
+  private CompletableFuture<?> putTogether(int from, int keys) {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    for (int key = from; key < Math.min(keys, from + PUTS_TOGETHER); key++) {
+      request.addSuccessBuilder().setRequestPut(putRequest(text("m" + (1_000_000 + key)), VALUE));
     }
-    underWay.forEach(CompletableFuture::join);
+    return call(KVGrpc.getTxnMethod(), request.build());
   }
 
   /// A linearizable read of one key.

@@ -6,7 +6,9 @@ import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Payload;
 import dengine.chaos.cluster.Await;
-import java.io.IOException;
+import dengine.fixtures.load.ClosedLoop;
+import dengine.fixtures.process.Launcher;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -78,11 +81,13 @@ public final class EtcdCommand implements Callable<Integer> {
     String launcher = System.getProperty("dengine.launcher", "bin/dengine");
     try (var etcd = new ServerCluster(new ServerProgram.Etcd(binary), nodes, directory);
         var ours = new ServerCluster(new ServerProgram.Dengine(launcher), nodes, directory)) {
-      Turns turns = new Turns(options, ours, etcd);
-      turns.both().forEach(cluster -> EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put));
-      System.out.println(Turns.HEADING);
+      ClusterPair clusters = new ClusterPair(options, ours, etcd);
+      for (ServerCluster cluster : clusters.both()) {
+        EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put);
+      }
+      System.out.println(ClusterPair.HEADING);
       for (Work each : work.stream().distinct().sorted().toList()) {
-        measure(each, turns);
+        measure(each, clusters);
       }
     }
     // After a failure the logs stay.
@@ -90,32 +95,35 @@ public final class EtcdCommand implements Callable<Integer> {
     return 0;
   }
 
-  private boolean isInstalled() throws InterruptedException {
+  private boolean isInstalled() {
     try {
-      return new ProcessBuilder(binary, "--version").inheritIO().start().waitFor() == 0;
-    } catch (IOException missing) {
+      Launcher.Result version = Launcher.program(binary, "--version").run();
+      System.out.print(version.output());
+      return version.exitCode() == 0;
+    } catch (UncheckedIOException missing) {
       return false;
     }
   }
 
-  private void measure(Work kind, Turns turns) throws Exception {
+  private void measure(Work kind, ClusterPair clusters) throws Exception {
     switch (kind) {
-      case PUT -> atLeader(turns, "put", EtcdCalls::put, 1000, 100, 1);
-      case GET -> atLeader(turns, "get", EtcdCalls::get, 1000, 100, 1);
+      case PUT -> atLeader(clusters, "put", EtcdCalls::put, 1000, 100, 1);
+      case GET -> atLeader(clusters, "get", EtcdCalls::get, 1000, 100, 1);
       case FOLLOWERS ->
-          turns.async(
+          async(
+              clusters,
               "get at all " + nodes + " nodes, 1000 in flight",
               1000,
               cluster -> key -> new EtcdCalls(cluster.channel(key % nodes)).get(key));
-      case TXN -> atLeader(turns, "transaction", EtcdCalls::transaction, 100);
-      case SCAN -> atLeader(turns, "range of 10,000 keys", (calls, _) -> calls.scan(), 1);
-      case WATCH -> watches(turns);
-      case LOCK -> lock(turns);
-      case LEASE -> leases(turns);
-      case FAILOVER -> failover(turns);
-      case RECOVERY -> recovery(turns);
-      case IDLE -> idle(turns);
-      case LARGE -> largeValues(turns);
+      case TXN -> atLeader(clusters, "transaction", EtcdCalls::transaction, 100);
+      case SCAN -> atLeader(clusters, "range of 10,000 keys", (calls, _) -> calls.scan(), 1);
+      case WATCH -> watches(clusters);
+      case LOCK -> lock(clusters);
+      case LEASE -> leases(clusters);
+      case FAILOVER -> failover(clusters);
+      case RECOVERY -> recovery(clusters);
+      case IDLE -> idle(clusters);
+      case LARGE -> largeValues(clusters);
     }
   }
 
@@ -124,13 +132,14 @@ public final class EtcdCommand implements Callable<Integer> {
   }
 
   private static void atLeader(
-      Turns turns,
+      ClusterPair clusters,
       String name,
       BiFunction<EtcdCalls, Integer, CompletableFuture<?>> call,
       int... inFlight)
       throws Exception {
     for (int callers : inFlight) {
-      turns.async(
+      async(
+          clusters,
           name + ", " + callers + " in flight",
           callers,
           cluster -> {
@@ -140,34 +149,53 @@ public final class EtcdCommand implements Callable<Integer> {
     }
   }
 
-  private static void largeValues(Turns turns) throws Exception {
+  /// @param calls for a cluster, the call that takes a random number below [EtcdCalls#KEYS]
+  private static void async(
+      ClusterPair clusters,
+      String name,
+      int callers,
+      Function<ServerCluster, IntFunction<CompletableFuture<?>>> calls)
+      throws Exception {
+    clusters.compare(
+        name,
+        cluster -> {
+          IntFunction<CompletableFuture<?>> call = calls.apply(cluster);
+          return ClosedLoop.futures(callers, caller -> call.apply(caller.random(EtcdCalls.KEYS)));
+        });
+  }
+
+  private static void largeValues(ClusterPair clusters) throws Exception {
     for (int kib : new int[] {64, 1024}) {
       ByteString value = ByteString.copyFrom(Payload.random(kib << 10));
       atLeader(
-          turns, "put of " + kib + " KiB", (calls, key) -> calls.put("v" + key % 16, value), 8);
+          clusters, "put of " + kib + " KiB", (calls, key) -> calls.put("v" + key % 16, value), 8);
     }
   }
 
-  private static void watches(Turns turns) throws Exception {
+  private static void watches(ClusterPair clusters) throws Exception {
     for (int count : new int[] {10_000, 100, 1}) {
-      try (var ours = leader(turns.ours()).watch(count);
-          var etcd = leader(turns.etcd()).watch(count)) {
-        turns.blocking(
-            "put delivered to " + count + " watches", _ -> ours.deliver(), _ -> etcd.deliver());
+      try (var ours = leader(clusters.ours()).watch(count);
+          var etcd = leader(clusters.etcd()).watch(count)) {
+        clusters.compare(
+            "put delivered to " + count + " watches",
+            cluster -> {
+              EtcdCalls.Watchers watchers = cluster == clusters.ours() ? ours : etcd;
+              return ClosedLoop.blocking(1, Thread::new, _ -> watchers.deliver());
+            });
       }
     }
   }
 
   /// Each contender needs a lease of its own: the lease is its identity.
-  private static void lock(Turns turns) throws Exception {
+  private static void lock(ClusterPair clusters) throws Exception {
     List<Integer> leases =
         IntStream.rangeClosed(1, LOCK_CONTENDERS).map(i -> LEASES + i).boxed().toList();
-    for (ServerCluster cluster : turns.both()) {
+    for (ServerCluster cluster : clusters.both()) {
       leases.forEach(lease -> leader(cluster).grant(lease).join());
     }
     Queue<Integer> free = new ConcurrentLinkedQueue<>(leases);
     atLeader(
-        turns,
+        clusters,
         "lock hand-over",
         (calls, _) -> {
           int lease = free.remove();
@@ -176,8 +204,8 @@ public final class EtcdCommand implements Callable<Integer> {
         LOCK_CONTENDERS);
   }
 
-  private static void leases(Turns turns) throws Exception {
-    for (ServerCluster cluster : turns.both()) {
+  private static void leases(ClusterPair clusters) throws Exception {
+    for (ServerCluster cluster : clusters.both()) {
       int node = cluster.leader();
       EtcdCalls calls = new EtcdCalls(cluster.channel(node));
       long before = cluster.liveHeap(node);
@@ -186,15 +214,15 @@ public final class EtcdCommand implements Callable<Integer> {
       System.out.println("    " + cluster.name() + ": " + each + " bytes of heap per lease");
     }
     atLeader(
-        turns,
+        clusters,
         "renewal of 1000 of 100,000 leases",
         (calls, key) -> calls.renew(1 + key % (LEASES / 1000) * 1000L, 1000),
         4);
   }
 
   /// Kills the leader once for each slot, writes at another node, and starts the first one again.
-  private void failover(Turns turns) throws IOException {
-    for (ServerCluster cluster : turns.both()) {
+  private void failover(ClusterPair clusters) {
+    for (ServerCluster cluster : clusters.both()) {
       double[] gaps = new double[options.slots()];
       double[] starts = new double[options.slots()];
       for (int i = 0; i < gaps.length; i++) {
@@ -214,8 +242,8 @@ public final class EtcdCommand implements Callable<Integer> {
   }
 
   /// A follower misses the writing of all keys and catches up; then it is killed, and stopped.
-  private void recovery(Turns turns) throws IOException {
-    for (ServerCluster cluster : turns.both()) {
+  private void recovery(ClusterPair clusters) throws InterruptedException {
+    for (ServerCluster cluster : clusters.both()) {
       int follower = (cluster.leader() + 1) % nodes;
       cluster.kill(follower);
       long start = System.nanoTime();
@@ -238,18 +266,18 @@ public final class EtcdCommand implements Callable<Integer> {
     }
   }
 
-  private static double secondsToRestart(ServerCluster cluster, int node) throws IOException {
+  private static double secondsToRestart(ServerCluster cluster, int node) {
     cluster.restart(node);
     return secondsUntil(System.nanoTime(), cluster, node, calls -> calls.get(0));
   }
 
-  private void idle(Turns turns) throws InterruptedException {
+  private void idle(ClusterPair clusters) throws InterruptedException {
     Thread.sleep(options.warmUp());
     Duration time = options.slot().multipliedBy(options.slots());
-    List<Duration> before = turns.both().stream().map(ServerCluster::processorTime).toList();
+    List<Duration> before = clusters.both().stream().map(ServerCluster::processorTime).toList();
     Thread.sleep(time);
     for (int i = 0; i < before.size(); i++) {
-      ServerCluster cluster = turns.both().get(i);
+      ServerCluster cluster = clusters.both().get(i);
       double share =
           100.0 * cluster.processorTime().minus(before.get(i)).toNanos() / time.toNanos();
       System.out.printf(

@@ -1,6 +1,9 @@
 package dengine.bench.etcd;
 
 import dengine.chaos.cluster.Await;
+import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import dengine.proto.etcd.MaintenanceGrpc;
 import dengine.proto.etcd.StatusRequest;
 import dengine.proto.etcd.StatusResponse;
@@ -9,18 +12,15 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// The processes of one [ServerProgram] on loopback, and a connection to each. Nodes are numbered
 /// from 0. The benchmark's thread starts and kills them; any thread may use the connections.
@@ -32,17 +32,15 @@ final class ServerCluster implements AutoCloseable {
   private final Path directory;
   private final List<String> clients;
   private final List<String> peers;
-  private final List<Process> processes = new CopyOnWriteArrayList<>();
+  private final List<ChildProcess> processes = new ArrayList<>();
   private final List<ManagedChannel> channels;
 
   ServerCluster(ServerProgram program, int nodes, Path parent) throws IOException {
     this.program = program;
     this.directory = Files.createDirectories(parent.resolve(program.name()));
-    List<String> addresses = freeAddresses(2 * nodes);
-    this.clients = addresses.subList(0, nodes);
-    this.peers = addresses.subList(nodes, 2 * nodes);
+    this.clients = Stream.generate(TestPorts::address).limit(nodes).toList();
+    this.peers = Stream.generate(TestPorts::address).limit(nodes).toList();
     this.channels = clients.stream().map(ServerCluster::connect).toList();
-    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "end-servers"));
     for (int node = 0; node < nodes; node++) {
       processes.add(launch(node));
     }
@@ -72,9 +70,7 @@ final class ServerCluster implements AutoCloseable {
 
   /// The processor time of all nodes since their last start.
   Duration processorTime() {
-    return processes.stream()
-        .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))
-        .reduce(Duration.ZERO, Duration::plus);
+    return processes.stream().map(ChildProcess::cpuTime).reduce(Duration.ZERO, Duration::plus);
   }
 
   long liveHeap(int node) throws IOException {
@@ -82,23 +78,22 @@ final class ServerCluster implements AutoCloseable {
   }
 
   void kill(int node) {
-    processes.get(node).destroyForcibly().onExit().join();
+    processes.get(node).kill();
   }
 
   /// Ends a node in good order.
   void stop(int node) {
-    processes.get(node).destroy();
-    processes.get(node).onExit().join();
+    processes.get(node).stop();
   }
 
-  void restart(int node) throws IOException {
+  void restart(int node) {
     processes.set(node, launch(node));
   }
 
   @Override
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
-    IntStream.range(0, processes.size()).forEach(this::kill);
+    processes.forEach(ChildProcess::close);
   }
 
   private boolean leads(int node) {
@@ -114,11 +109,10 @@ final class ServerCluster implements AutoCloseable {
     }
   }
 
-  private Process launch(int node) throws IOException {
+  private ChildProcess launch(int node) {
     Path data = directory.resolve("node-" + (node + 1));
-    return new ProcessBuilder(program.command(node, data, clients, peers))
-        .redirectErrorStream(true)
-        .redirectOutput(Redirect.appendTo(Path.of(data + ".log").toFile()))
+    return Launcher.program(program.command(node, data, clients, peers))
+        .logTo(Path.of(data + ".log"))
         .start();
   }
 
@@ -128,20 +122,5 @@ final class ServerCluster implements AutoCloseable {
         .disableRetry()
         .maxInboundMessageSize(64 << 20)
         .build();
-  }
-
-  /// All sockets are open at once, so that no port is chosen twice.
-  private static List<String> freeAddresses(int number) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      while (sockets.size() < number) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1")));
-      }
-      return sockets.stream().map(socket -> "127.0.0.1:" + socket.getLocalPort()).toList();
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dengine.bench.etcd;
 
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -44,10 +45,9 @@ sealed interface ServerProgram {
 
     @Override
     public long liveHeap(long pid, String address) throws IOException {
-      String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-      Process histogram =
-          new ProcessBuilder(jcmd, Long.toString(pid), "GC.class_histogram").start();
-      return number("Total +\\d+ +(\\d+)", histogram.getInputStream());
+      Launcher histogram =
+          Launcher.program(Launcher.jdkTool("jcmd"), Long.toString(pid), "GC.class_histogram");
+      return number("Total +\\d+ +(\\d+)", histogram.run().output());
     }
   }
 
@@ -77,7 +77,10 @@ sealed interface ServerProgram {
     @Override
     public long liveHeap(long pid, String address) throws IOException {
       URI profile = URI.create("http://" + address + "/debug/pprof/heap?gc=1&debug=1");
-      return number("# HeapAlloc = (\\d+)", profile.toURL().openStream());
+      try (InputStream text = profile.toURL().openStream()) {
+        return number(
+            "# HeapAlloc = (\\d+)", new String(text.readAllBytes(), StandardCharsets.UTF_8));
+      }
     }
   }
 
@@ -87,14 +90,11 @@ sealed interface ServerProgram {
         .collect(Collectors.joining(","));
   }
 
-  private static long number(String pattern, InputStream text) throws IOException {
-    try (text) {
-      Matcher found =
-          Pattern.compile(pattern).matcher(new String(text.readAllBytes(), StandardCharsets.UTF_8));
-      if (!found.find()) {
-        throw new IOException("the server's report of its heap has no line like " + pattern);
-      }
-      return Long.parseLong(found.group(1));
+  private static long number(String pattern, String text) throws IOException {
+    Matcher found = Pattern.compile(pattern).matcher(text);
+    if (!found.find()) {
+      throw new IOException("the server's report of its heap has no line like " + pattern);
     }
+    return Long.parseLong(found.group(1));
   }
 }

@@ -9,75 +9,43 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// Collects the results and prints them as Markdown tables: ratios with their goals, and absolute
-/// figures.
+/// Collects results and prints them as Markdown tables.
 public final class Report {
 
   private final String command;
-  private final List<String> goals = new ArrayList<>();
-  private final List<String> absolutes = new ArrayList<>();
+  private final List<String> comparisons = new ArrayList<>();
+  private final List<String> figures = new ArrayList<>();
 
   public Report(String command) {
     this.command = command;
   }
 
-  /// Adds a goal that is met if the ratio of two sides is at least this much.
-  ///
-  /// @param goal its number and what is compared
-  /// @param prototype what a bare prototype of the data path reached on such a machine
-  public void atLeast(
-      String goal,
-      Comparison comparison,
-      String ours,
-      String reference,
-      double wanted,
-      String prototype) {
-    double ratio = comparison.ratio(ours, reference);
-    add(
-        goal,
-        number(ratio),
-        ">= " + number(wanted),
-        prototype,
-        ratio >= wanted,
-        rate(comparison.median(ours)) + " / " + rate(comparison.median(reference)));
-  }
-
-  /// The same for two figures that were not measured in turn.
-  public void atLeast(String goal, double ours, double reference, double wanted, String prototype) {
-    double ratio = ours / reference;
-    add(
-        goal,
-        number(ratio),
-        ">= " + number(wanted),
-        prototype,
-        ratio >= wanted,
-        rate(ours) + " / " + rate(reference));
-  }
-
-  /// Adds a goal that is met if a figure is at most this much.
-  public void atMost(
-      String goal, double value, String unit, double wanted, String prototype, String how) {
-    add(goal, number(value) + unit, "<= " + number(wanted) + unit, prototype, value <= wanted, how);
-  }
-
-  private void add(
-      String goal, String value, String wanted, String prototype, boolean met, String both) {
-    String line =
-        "| %s | %s | %s | %s | %s | %s | %.1f |"
-            .formatted(goal, value, wanted, met ? "met" : "**missed**", prototype, both, load());
-    goals.add(line);
-    System.out.println("  " + line);
-  }
-
-  /// Adds absolute figures of this machine, which have no goal.
-  public void absolute(String what, Comparison comparison) {
+  /// Adds a row for each side. Ratios refer to the first side.
+  public void add(String what, Comparison comparison) {
     for (String side : comparison.sides()) {
-      absolute(what + ", " + side, rate(comparison.median(side)) + "/s");
+      String row =
+          "| %s: %s | %s | %s | %s | %s | %.1f |"
+              .formatted(
+                  what,
+                  side,
+                  rate(comparison.median(side, Sample::perSecond)),
+                  number(comparison.ratio(side, comparison.sides().getFirst())),
+                  number(comparison.median(side, Sample::cpuMicros)),
+                  number(comparison.median(side, Sample::p99Millis)),
+                  load());
+      comparisons.add(row);
+      System.out.println(
+          "  "
+              + row
+              + " "
+              + comparison.samples(side).stream().map(slot -> rate(slot.perSecond())).toList());
     }
   }
 
-  public void absolute(String what, String figure) {
-    absolutes.add("| %s | %s | %.1f |".formatted(what, figure, load()));
+  /// Adds a single figure.
+  public void add(String what, double value, String unit) {
+    figures.add("| %s | %s %s | %.1f |".formatted(what, number(value), unit, load()));
+    System.out.println("  " + figures.getLast());
   }
 
   /// Prints all of it, and writes it to a file if one is given.
@@ -87,16 +55,16 @@ public final class Report {
     lines.add("");
     lines.add("Machine: " + machine() + ". Load: the one-minute average when the row was made.");
     lines.add("");
-    if (!goals.isEmpty()) {
-      lines.add("| goal | measured | wanted | | prototype | ours / reference | load |");
-      lines.add("|---|---|---|---|---|---|---|");
-      lines.addAll(goals);
+    if (!comparisons.isEmpty()) {
+      lines.add("| median of | per second | ratio | CPU, us each | p99, ms | load |");
+      lines.add("|---|---|---|---|---|---|");
+      lines.addAll(comparisons);
       lines.add("");
     }
-    if (!absolutes.isEmpty()) {
-      lines.add("| absolute figures of this machine | median | load |");
+    if (!figures.isEmpty()) {
+      lines.add("| figure | value | load |");
       lines.add("|---|---|---|");
-      lines.addAll(absolutes);
+      lines.addAll(figures);
       lines.add("");
     }
     System.out.println();
@@ -132,6 +100,8 @@ public final class Report {
   }
 
   private static String number(double value) {
-    return String.format(Locale.ROOT, value >= 20 ? "%.0f" : "%.2f", value);
+    return Double.isNaN(value)
+        ? "-"
+        : String.format(Locale.ROOT, value >= 20 ? "%.0f" : "%.2f", value);
   }
 }

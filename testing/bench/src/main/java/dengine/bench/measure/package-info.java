@@ -1,4 +1,4 @@
-/// How benchmarks measure: loads, sides that take turns, and the report with its goals.
+/// How benchmarks measure: loads, sides that take turns, and the report.
 @NullMarked
 package dengine.bench.measure;
 

@@ -5,6 +5,7 @@ import dengine.api.RejectedException;
 import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.client.GrpcClient;
+import dengine.fixtures.load.ClosedLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -35,7 +36,6 @@ public final class FailoverCommand implements Callable<Integer> {
 
   private final AtomicLong lastAcknowledged = new AtomicLong();
   private final AtomicLong unknown = new AtomicLong();
-  private volatile boolean running = true;
 
   /// Prints each gap, the median and the largest.
   @Override
@@ -43,18 +43,23 @@ public final class FailoverCommand implements Callable<Integer> {
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties();
     try (ProcessCluster cluster = ProcessCluster.start(setup.withJvmOptions("-Xmx512m"))) {
       cluster.awaitServing(PATIENCE);
-      Thread writer = Thread.ofPlatform().daemon().name("writer").start(() -> write(cluster));
       Histogram gaps = new Histogram(3);
-      for (int kill = 1; kill <= kills; kill++) {
-        cluster.awaitAllFollowing(PATIENCE);
-        TimeUnit.MILLISECONDS.sleep(MILLIS_BETWEEN_KILLS);
-        int leader = cluster.awaitLeader(PATIENCE);
-        long gap = gapAfterKilling(cluster, leader);
-        gaps.recordValue(gap);
-        System.out.printf("kill %d: leader was node %d, gap %.0f ms%n", kill, leader, gap / 1e6);
+      try (GrpcClient client =
+              GrpcClient.builder(cluster.endpoints())
+                  .deadline(ProcessCluster.CLIENT_DEADLINE)
+                  .connect();
+          var _ =
+              ClosedLoop.blocking(1, Thread::new, caller -> write(client, caller.sequence()))
+                  .start()) {
+        for (int kill = 1; kill <= kills; kill++) {
+          cluster.awaitAllFollowing(PATIENCE);
+          TimeUnit.MILLISECONDS.sleep(MILLIS_BETWEEN_KILLS);
+          int leader = cluster.awaitLeader(PATIENCE);
+          long gap = gapAfterKilling(cluster, leader);
+          gaps.recordValue(gap);
+          System.out.printf("kill %d: leader was node %d, gap %.0f ms%n", kill, leader, gap / 1e6);
+        }
       }
-      running = false;
-      writer.join();
       System.out.printf(
           "kills %d, gap median %.0f ms, maximum %.0f ms, writes of unknown outcome %d%n",
           kills, gaps.getValueAtPercentile(50) / 1e6, gaps.getMaxValue() / 1e6, unknown.get());
@@ -76,21 +81,14 @@ public final class FailoverCommand implements Callable<Integer> {
     return next - last;
   }
 
-  private void write(ProcessCluster cluster) {
-    try (GrpcClient client =
-        GrpcClient.builder(cluster.endpoints())
-            .deadline(ProcessCluster.CLIENT_DEADLINE)
-            .connect()) {
-      for (long number = 0; running; number++) {
-        try {
-          client.put("failover", "v" + number);
-          lastAcknowledged.set(System.nanoTime());
-        } catch (RejectedException tryAgain) {
-          // Nothing was written; the next attempt follows.
-        } catch (DEngineException lost) {
-          unknown.incrementAndGet();
-        }
-      }
+  private void write(GrpcClient client, long number) {
+    try {
+      client.put("failover", "v" + number);
+      lastAcknowledged.set(System.nanoTime());
+    } catch (RejectedException tryAgain) {
+      // Nothing was written; the next attempt follows.
+    } catch (DEngineException lost) {
+      unknown.incrementAndGet();
     }
   }
 }

@@ -1,13 +1,11 @@
 package dengine.bench.suite;
 
-import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.bench.cluster.BenchCluster;
 import dengine.bench.measure.BenchOptions;
-import dengine.bench.measure.ClosedLoop;
 import dengine.bench.measure.Payload;
-import dengine.bench.measure.PutBatch;
-import dengine.bench.measure.Side;
+import dengine.bench.measure.StoreLoads;
+import dengine.fixtures.load.ClosedLoop;
 import dengine.kv.KvStore;
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
@@ -39,15 +37,12 @@ final class HeapMain {
 
   /// A million keys in an engine, then updates for a while.
   private static void engine(Duration time, Path dir) throws Exception {
-    BenchOptions options =
-        BenchOptions.parse("--dir", dir.toString(), "--keys", Integer.toString(KEYS));
-    Bytes[] keys = Payload.keys(KEYS);
+    BenchOptions options = BenchOptions.parse("--dir", dir.toString());
     try (BenchCluster node = BenchCluster.single(options, BenchCluster.Durability.PAGE_CACHE)) {
-      LocalReads.fill(node.client(), keys).run(Duration.ZERO);
-      AsyncClient client = node.client().async();
+      StoreLoads loads = new StoreLoads(node.client(), KEYS);
+      loads.fill();
       beginUpdates();
-      updateUntilPaused(
-          time, ClosedLoop.futures(1000, KEYS, key -> client.put(keys[key], Payload.VALUE)));
+      updateUntilPaused(time, loads.asyncPuts(1000));
     }
   }
 
@@ -60,15 +55,19 @@ final class HeapMain {
     }
     beginUpdates();
     updateUntilPaused(
-        time, ClosedLoop.platform(1, KEYS, key -> map.put(keys[key], Payload.VALUE.toByteArray())));
+        time,
+        ClosedLoop.blocking(
+            1,
+            Thread::new,
+            caller -> map.put(keys[caller.random(KEYS)], Payload.VALUE.toByteArray())));
   }
 
   /// Runs updates until the collector has paused several times.
-  private static void updateUntilPaused(Duration time, Side.Load updates) throws Exception {
+  private static void updateUntilPaused(Duration time, ClosedLoop updates) throws Exception {
     long before = collections();
-    double rate = updates.run(time);
+    double rate = updates.run(time).perSecond();
     for (int i = 1; i < MOST_ROUNDS && collections() - before < PAUSES; i++) {
-      rate = updates.run(time);
+      rate = updates.run(time).perSecond();
     }
     System.out.println(rate);
   }

@@ -1,4 +1,4 @@
-/// The benchmarks, one class for each command of `testing/bench/run`.
+/// The benchmarks behind the commands of `testing/bench/run`.
 @NullMarked
 package dengine.bench.suite;
 

@@ -1,12 +1,11 @@
 package dengine.bench.peers;
 
+import dengine.bench.measure.Comparison;
 import dengine.bench.peers.nodes.Side;
-import dengine.bench.peers.nodes.Slot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -115,10 +114,10 @@ public final class PeersMain implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws Exception {
     checkFlags();
     try (Workspace workspace = Workspace.in(dir)) {
-      measure(warmUp(workspace)).print();
+      new Results(sides, loads, measure(workspace)).print();
       return 0;
     } catch (IOException failure) {
       System.err.println("peers: " + failure.getMessage());
@@ -156,34 +155,15 @@ public final class PeersMain implements Callable<Integer> {
     }
   }
 
-  private List<SideProcess> warmUp(Workspace workspace) throws IOException, InterruptedException {
-    List<SideProcess> processes = new ArrayList<>();
+  private Comparison measure(Workspace workspace) throws Exception {
+    Comparison comparison = new Comparison();
     for (Side side : sides) {
-      System.err.println("warming up " + side);
       SideProcess process = workspace.start(side);
       for (int inFlight : loads) {
-        process.run(inFlight, duration(warmUpSeconds / loads.size()));
-      }
-      process.suspend();
-      processes.add(process);
-    }
-    return processes;
-  }
-
-  private Results measure(List<SideProcess> processes) throws IOException, InterruptedException {
-    Results results = new Results(sides, loads);
-    for (int round = 1; round <= slots; round++) {
-      System.err.println("round " + round + " of " + slots);
-      for (SideProcess process : processes) {
-        process.resume();
-        for (int inFlight : loads) {
-          Slot slot = process.run(inFlight, duration(slotSeconds));
-          results.add(process.side(), inFlight, slot);
-        }
-        process.suspend();
+        comparison.add(Results.name(side, inFlight), time -> process.run(inFlight, time));
       }
     }
-    return results;
+    return comparison.run(duration(warmUpSeconds / loads.size()), slots, duration(slotSeconds));
   }
 
   private static Duration duration(double seconds) {

@@ -2,35 +2,30 @@ package dengine.bench.peers;
 
 import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Report;
+import dengine.bench.measure.Sample;
 import dengine.bench.peers.nodes.Side;
-import dengine.bench.peers.nodes.Slot;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.stream.DoubleStream;
-import java.util.stream.IntStream;
 
-/// The slots of all rounds, and their Markdown table.
+/// The Markdown table of a finished comparison.
 final class Results {
-
-  private record Row(Side side, int inFlight) {}
 
   private final List<Side> sides;
   private final List<Side> ourSides;
   private final List<Integer> loads;
-  private final Map<Row, List<Slot>> slots = new HashMap<>();
+  private final Comparison comparison;
 
-  Results(List<Side> sides, List<Integer> loads) {
+  Results(List<Side> sides, List<Integer> loads, Comparison comparison) {
+    this.comparison = comparison;
     this.sides = sides;
     this.ourSides = sides.stream().filter(Side::isOurs).toList();
     this.loads = loads;
   }
 
-  /// Adds the slot of the next round.
-  void add(Side side, int inFlight, Slot slot) {
-    slots(side, inFlight).add(slot);
+  /// The name of a side under one load, within the comparison.
+  static String name(Side side, int inFlight) {
+    return side + ", " + inFlight;
   }
 
   void print() {
@@ -56,29 +51,20 @@ final class Results {
   }
 
   private List<String> cells(Side side, int inFlight) {
-    double[] rates = rates(side, inFlight);
-    var range = DoubleStream.of(rates).summaryStatistics();
+    String name = name(side, inFlight);
+    var range =
+        comparison.samples(name).stream().mapToDouble(Sample::perSecond).summaryStatistics();
     List<String> cells = new ArrayList<>();
     cells.add(Integer.toString(inFlight));
     cells.add(side.toString());
-    cells.add(Report.rate(Comparison.median(rates)));
+    cells.add(Report.rate(comparison.median(name, Sample::perSecond)));
     cells.add(Report.rate(range.getMin()) + " - " + Report.rate(range.getMax()));
-    ourSides.forEach(ours -> cells.add(ours == side ? "" : ratio(rates(ours, inFlight), rates)));
-    cells.add(Long.toString(slots(side, inFlight).stream().mapToLong(Slot::failed).sum()));
+    ourSides.forEach(ours -> cells.add(ours == side ? "" : ratio(name(ours, inFlight), name)));
+    cells.add(Long.toString(comparison.samples(name).stream().mapToLong(Sample::failed).sum()));
     return cells;
   }
 
-  private static String ratio(double[] ours, double[] theirs) {
-    double[] ratios =
-        IntStream.range(0, ours.length).mapToDouble(round -> ours[round] / theirs[round]).toArray();
-    return String.format(Locale.ROOT, "%.2f", Comparison.median(ratios));
-  }
-
-  private double[] rates(Side side, int inFlight) {
-    return slots(side, inFlight).stream().mapToDouble(Slot::perSecond).toArray();
-  }
-
-  private List<Slot> slots(Side side, int inFlight) {
-    return slots.computeIfAbsent(new Row(side, inFlight), _ -> new ArrayList<>());
+  private String ratio(String ours, String theirs) {
+    return String.format(Locale.ROOT, "%.2f", comparison.ratio(ours, theirs));
   }
 }

@@ -66,7 +66,7 @@ final class AeronNodes implements Nodes {
                 .ingressChannel(INGRESS)
                 .ingressEndpoints(ingresses.toString())
                 .egressChannel(udp(0))
-                .messageTimeoutNs(Load.PATIENCE.toNanos())
+                .messageTimeoutNs(SlotRunner.PATIENCE.toNanos())
                 .egressListener((_, _, buffer, offset, _, _) -> answered(buffer.getLong(offset))));
   }
 
@@ -163,7 +163,7 @@ final class AeronNodes implements Nodes {
     do {
       idle.idle(client.pollEgress());
       result = client.offer(command, 0, Writes.COMMAND_BYTES);
-    } while (AeronService.isTemporary(result) && !Load.hasPassed(Load.PATIENCE, start));
+    } while (AeronService.isTemporary(result) && !SlotRunner.hasPassed(SlotRunner.PATIENCE, start));
     return result;
   }
 
@@ -180,10 +180,10 @@ final class AeronNodes implements Nodes {
 
   /// Answers arrive only while the client polls for them.
   @Override
-  public boolean acquire(Semaphore room, int permits, Duration patience) {
+  public boolean acquire(Semaphore room, Duration patience) {
     long start = System.nanoTime();
-    while (!room.tryAcquire(permits)) {
-      if (Load.hasPassed(patience, start)) {
+    while (!room.tryAcquire()) {
+      if (SlotRunner.hasPassed(patience, start)) {
         return false;
       }
       idle.idle(client.pollEgress());

@@ -42,9 +42,8 @@ interface Nodes {
   /// For each node, a number that is the same on nodes that have applied the same writes.
   List<Long> applied();
 
-  /// Takes permits that answers release. False if they did not come in time.
-  default boolean acquire(Semaphore room, int permits, Duration patience)
-      throws InterruptedException {
-    return room.tryAcquire(permits, patience.toNanos(), TimeUnit.NANOSECONDS);
+  /// Takes a permit, which a completed write releases. False if none came in time.
+  default boolean acquire(Semaphore room, Duration patience) throws InterruptedException {
+    return room.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

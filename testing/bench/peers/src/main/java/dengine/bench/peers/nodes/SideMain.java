@@ -20,7 +20,7 @@ public final class SideMain {
     System.setOut(System.err); // the engines print, too
     try {
       Nodes nodes = start(Side.valueOf(arguments[0]), Path.of(arguments[1]), Path.of(arguments[2]));
-      serve(new Load(nodes), answers);
+      serve(new SlotRunner(nodes), answers);
       Runtime.getRuntime().halt(0);
     } catch (Throwable failure) {
       failure.printStackTrace(System.err);
@@ -40,11 +40,11 @@ public final class SideMain {
     };
   }
 
-  private static void serve(Load load, PrintStream answers) throws Exception {
+  private static void serve(SlotRunner runner, PrintStream answers) throws Exception {
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       String[] fields = line.split(" ", 2);
-      answers.println(load.slot(Integer.parseInt(fields[0]), Duration.parse(fields[1])).line());
+      answers.println(runner.slot(Integer.parseInt(fields[0]), Duration.parse(fields[1])).line());
     }
   }
 }

@@ -4,8 +4,8 @@ package dengine.bench.peers.nodes;
 ///
 /// @param perSecond writes that succeeded
 /// @param failed writes that failed or were never answered
-/// @param firstFailure what the engine said about the first of them; empty if there was none
-public record Slot(double perSecond, long failed, String firstFailure) {
+/// @param lastFailure what the engine said about the last of them
+public record Slot(double perSecond, long failed, String lastFailure) {
 
   /// Tells the line from other output.
   public static final String PREFIX = "slot ";
@@ -17,6 +17,6 @@ public record Slot(double perSecond, long failed, String firstFailure) {
   }
 
   String line() {
-    return PREFIX + perSecond + " " + failed + " " + firstFailure.replaceAll("\\R", " ");
+    return PREFIX + perSecond + " " + failed + " " + lastFailure.replaceAll("\\R", " ");
   }
 }

@@ -1,6 +1,7 @@
-package dengine.bench.measure;
+package dengine.bench.suite;
 
 import dengine.api.Bytes;
+import dengine.bench.measure.Payload;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.Command;
 
@@ -8,15 +9,7 @@ import dengine.kv.Command;
 ///
 /// @param first log index before the first entry
 /// @param from index of the first key; the keys repeat after the last one
-/// @param time cluster time of all of them
-/// @param longestTtl times to live are spread evenly up to so many milliseconds; 0 for none
-public record PutBatch(Bytes[] keys, long first, int from, int size, long time, long longestTtl)
-    implements StateMachine.Batch {
-
-  /// Keys that do not expire.
-  public PutBatch(Bytes[] keys, long first, int from, int size) {
-    this(keys, first, from, size, 1, 0);
-  }
+record PutBatch(Bytes[] keys, long first, int from, int size) implements StateMachine.Batch {
 
   @Override
   public long index(int i) {
@@ -30,7 +23,7 @@ public record PutBatch(Bytes[] keys, long first, int from, int size, long time, 
 
   @Override
   public long time(int i) {
-    return time;
+    return 1;
   }
 
   @Override
@@ -41,11 +34,7 @@ public record PutBatch(Bytes[] keys, long first, int from, int size, long time, 
   @Override
   public byte[] command(int i) {
     int key = (from + i) % keys.length;
-    return new Command.Put(keys[key], Payload.VALUE, ttl(key)).encode();
-  }
-
-  private long ttl(int key) {
-    return longestTtl == 0 ? 0 : 1 + Long.remainderUnsigned(key * 0x9e3779b97f4a7c15L, longestTtl);
+    return new Command.Put(keys[key], Payload.VALUE).encode();
   }
 
   @Override

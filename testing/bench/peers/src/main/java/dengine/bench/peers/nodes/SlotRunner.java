@@ -1,17 +1,19 @@
 package dengine.bench.peers.nodes;
 
+import dengine.fixtures.load.ClosedLoop;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The load of every side: the main thread keeps a number of writes in flight.
-final class Load {
+/// Runs the slots of one side. The main thread starts every write, because Aeron's client must be
+/// used and polled by a single thread.
+final class SlotRunner {
 
   /// The longest wait for an answer, a leader or a follower.
   static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -19,33 +21,23 @@ final class Load {
   private static final Duration LEAD_IN = Duration.ofMillis(500);
   private static final Duration POLL = Duration.ofMillis(5);
 
-  /// The answers of one run of writes. Each makes room for the next write.
-  private static final class Window implements Nodes.Answers {
-    final Semaphore room;
-    final AtomicLong failed = new AtomicLong();
-    final AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
-
-    Window(int inFlight) {
-      room = new Semaphore(inFlight);
-    }
-
+  private record Completion(BiConsumer<@Nullable Object, @Nullable Throwable> done)
+      implements Nodes.Answers {
     @Override
     public void succeeded() {
-      room.release();
+      done.accept(null, null);
     }
 
     @Override
     public void failed(Object why) {
-      firstFailure.compareAndSet(null, why);
-      failed.incrementAndGet();
-      room.release();
+      done.accept(null, why instanceof Throwable failure ? failure : new Exception(why.toString()));
     }
   }
 
   private final Nodes nodes;
   private long written;
 
-  Load(Nodes nodes) {
+  SlotRunner(Nodes nodes) {
     this.nodes = nodes;
   }
 
@@ -68,30 +60,40 @@ final class Load {
       leadIn = write(inFlight, LEAD_IN);
     } while (leadIn.failed() > 0 && !hasPassed(PATIENCE, start));
     if (leadIn.failed() > 0) {
-      throw new TimeoutException("writes keep failing: " + leadIn.firstFailure());
+      throw new TimeoutException("writes keep failing: " + leadIn.lastFailure());
     }
   }
 
   /// Counts until the last answer has come.
   private Slot write(int inFlight, Duration time) throws Exception {
-    Window window = new Window(inFlight);
-    long sent = 0;
-    long failuresSeen = 0;
+    Queue<Runnable> due = new ConcurrentLinkedQueue<>();
+    Semaphore ready = new Semaphore(0);
+    ClosedLoop.Run run =
+        ClosedLoop.async(
+                inFlight, (_, done) -> nodes.put(Writes.key(written++), new Completion(done)))
+            .on(
+                caller -> {
+                  due.add(caller);
+                  ready.release();
+                })
+            .start();
     long start = System.nanoTime();
-    while (!hasPassed(time, start) && nodes.acquire(window.room, 1, PATIENCE)) {
-      if (window.failed.get() > failuresSeen) {
-        failuresSeen = window.failed.get();
+    long failuresSeen = 0;
+    while (run.activeCallers() > 0 && nodes.acquire(ready, PATIENCE)) {
+      if (hasPassed(time, start)) {
+        run.stop();
+      } else if (run.failed() > failuresSeen) {
+        failuresSeen = run.failed();
         await("a leader", nodes::findLeader);
       }
-      nodes.put(Writes.key(written++), window);
-      sent++;
+      due.remove().run();
     }
-    boolean allAnswered = nodes.acquire(window.room, inFlight, PATIENCE);
-    double seconds = (System.nanoTime() - start) / 1e9;
-    long unanswered = allAnswered ? 0 : inFlight - window.room.availablePermits();
-    long failed = window.failed.get() + unanswered;
-    String why = Objects.toString(window.firstFailure.get(), allAnswered ? "" : "no answer");
-    return new Slot((sent - failed) / seconds, failed, why);
+    ClosedLoop.Totals totals = run.totals();
+    long unanswered = run.activeCallers();
+    return new Slot(
+        totals.perSecond(),
+        totals.failed() + unanswered,
+        unanswered > 0 ? "no response" : totals.lastFailure());
   }
 
   private static void await(String what, Callable<Boolean> holds) throws Exception {
