@@ -23,17 +23,13 @@ final class ClientPort implements AutoCloseable {
     transport.expectServices(true);
   }
 
-  /// @param address on loopback; with port 0 a free one
+  /// @param address on loopback
   static ClientPort listen(long clusterId, int node, String address) {
     try {
       return new ClientPort(GrpcTransport.listen(TransportOptions.of(address, clusterId, node)));
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }
-  }
-
-  String address() {
-    return transport.address();
   }
 
   void serve(EmbeddedEngine engine) {

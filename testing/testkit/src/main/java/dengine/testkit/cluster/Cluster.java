@@ -93,6 +93,7 @@ public final class Cluster implements AutoCloseable {
   private final MemoryNetwork network = new MemoryNetwork();
   private final ShiftedClock clock = new ShiftedClock();
   private final Map<Integer, ClientPort> ports = new ConcurrentHashMap<>();
+  private final List<ReservedPort> reserved = new ArrayList<>();
   private final List<MemberAddress> members = new ArrayList<>();
   private final Map<Integer, Running> running = new ConcurrentHashMap<>();
 
@@ -102,9 +103,9 @@ public final class Cluster implements AutoCloseable {
     for (int id = 1; id <= setup.size; id++) {
       String address = "node-" + id + ":0";
       if (setup.hasPorts) {
-        ClientPort port = ClientPort.listen(CLUSTER_ID, id, "127.0.0.1:0");
-        ports.put(id, port);
-        address = port.address();
+        reserved.add(ReservedPort.reserve());
+        address = reserved.getLast().address();
+        ports.put(id, ClientPort.listen(CLUSTER_ID, id, address));
       }
       members.add(MemberAddress.voter(id, address));
     }
@@ -305,5 +306,6 @@ public final class Cluster implements AutoCloseable {
       stop(node);
     }
     List.copyOf(ports.keySet()).forEach(this::closePort); // of nodes that did not start
+    reserved.forEach(ReservedPort::close);
   }
 }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void anAcknowledgedWriteSurvivesTheLeader() {
     try (Cluster cluster = Cluster.of(3).start(directory)) {
       for (int round = 0; round < 5; round++) {

@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -171,6 +172,7 @@ final class EtcdEndpointsTest {
   }
 
   @Test
+  @Tag("slow")
   void aRenewalThatIsLostWithTheLeaderIsSentToTheNextOne() throws Exception {
     int leader = cluster.awaitLeader();
     ManagedChannel follower = channels.get(leader % 3);
@@ -187,6 +189,7 @@ final class EtcdEndpointsTest {
   }
 
   @Test
+  @Tag("slow")
   void aWatchThatRequiresALeaderEndsAtANodeThatIsCutOff() throws Exception {
     Metadata required = new Metadata();
     required.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");

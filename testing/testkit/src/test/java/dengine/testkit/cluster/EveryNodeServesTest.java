@@ -28,6 +28,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +101,7 @@ final class EveryNodeServesTest {
 
   /// Each count that was confirmed is there, and none that was refused.
   @Test
+  @Tag("slow")
   void nothingIsLostOrDoneTwiceWhileLeadersDie() throws Exception {
     try (Cluster cluster = Cluster.of(3).start(directory);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -28,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,7 @@ final class LeasesTest {
   }
 
   @Test
+  @Tag("slow")
   void aKeptLeaseSurvivesItsLeaderAndEndsWithItsOwner() {
     try (Cluster cluster = Cluster.of(3).withPorts().start(directory);
         GrpcClient client = connect(cluster)) {
@@ -112,6 +114,7 @@ final class LeasesTest {
 
   /// Its keys may be gone by then, and others may have taken them.
   @Test
+  @Tag("slow")
   void anOwnerThatIsCutOffHearsInTimeThatHisLeaseMayBeOver() throws InterruptedException {
     try (Cluster cluster = Cluster.of(3).withPorts().start(directory);
         GrpcClient client =

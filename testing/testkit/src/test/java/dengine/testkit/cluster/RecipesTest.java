@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +122,7 @@ final class RecipesTest {
   /// The holder is paused for longer than its time to live, as by a suspended machine: it is the
   /// last to know, and still does no harm.
   @Test
+  @Tag("slow")
   void aHolderThatWasCutOffLosesTheLockAndCannotWrite() throws Exception {
     int cut = follower();
     int other = 6 - cut - cluster.awaitLeader();
@@ -146,6 +148,7 @@ final class RecipesTest {
   }
 
   @Test
+  @Tag("slow")
   void aLockOutlivesLeadersAndPassesOnWhenItsHolderDies() {
     GrpcClient dying = GrpcClient.connect(cluster.endpoints());
     Holding held = DistributedLock.of(dying, "lock").withTimeToLive(Duration.ofSeconds(4)).lock();
@@ -166,6 +169,7 @@ final class RecipesTest {
   /// A holder may lose the lock while leaders die, but never believes to have it beside another
   /// one.
   @Test
+  @Tag("slow")
   void noTwoBelieveToHoldALockWhileLeadersDie() throws Exception {
     AtomicReference<Holding> present = new AtomicReference<>();
     AtomicInteger turns = new AtomicInteger();
@@ -299,6 +303,7 @@ final class RecipesTest {
   }
 
   @Test
+  @Tag("slow")
   void instancesComeAndGoAndComeBack() throws Exception {
     BlockingQueue<List<ServiceInstance>> heard = new LinkedBlockingQueue<>();
     ServiceInstance one = new ServiceInstance("b/1", "10.0.0.1:80");

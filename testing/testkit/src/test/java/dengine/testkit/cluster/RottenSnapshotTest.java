@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// expire in every seed) that a leader led in vain when the only one who heard it needed that
 /// snapshot: nothing could be committed without it, and without that no other snapshot was taken.
 @Timeout(120)
+@Tag("slow")
 class RottenSnapshotTest {
 
   @TempDir Path directory;

@@ -7,12 +7,14 @@ import dengine.api.KeyValue;
 import dengine.api.Scan;
 import dengine.client.GrpcClient;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Linearizable reads that follower servers answer.
 @Timeout(120)
+@Tag("slow")
 final class SpreadReadsTest {
 
   @TempDir Path directory;

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,6 +104,7 @@ class SwapClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void aSwapWhoseLeaderDiesHappenedWhollyOrNotAtAll() {
     try (Cluster cluster = Cluster.of(3).start(directory)) {
       for (int round = 0; round < 3; round++) {

@@ -29,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -125,6 +126,7 @@ final class TransactionsTest {
   /// Money moves between accounts while leaders die. None is lost or made, and no reader ever sees
   /// it on its way.
   @Test
+  @Tag("slow")
   void transfersNeverChangeTheSum() throws Exception {
     try (Cluster cluster = Cluster.of(3).start(directory);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LinearizabilityCheckerTest {
@@ -22,11 +23,13 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
+  @Tag("slow")
   void itAgreesWithBruteForceWhenManyOutcomesAreUnknown() {
     agreesWithBruteForce(new RandomHistory(4, 7, 1, 3, 0.6, false), 6_000);
   }
 
   @Test
+  @Tag("slow")
   void itAgreesWithBruteForceWhenValuesAreUnique() {
     agreesWithBruteForce(new RandomHistory(3, 8, 1, 0, 0.3, false), 4_000);
   }
@@ -77,6 +80,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
+  @Tag("slow")
   void twoHundredThousandOperationsAreDecided() {
     RandomHistory shape = new RandomHistory(64, 200_000, 32, 0, 0.002, false);
     List<Operation> history = shape.make(new Random(SEED));
@@ -98,6 +102,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
+  @Tag("slow")
   void oneWrongAnswerAmongManyIsFoundAndExplained() {
     RandomHistory shape = new RandomHistory(16, 20_000, 8, 0, 0.005, false);
     List<Operation> history = shape.make(new Random(SEED));

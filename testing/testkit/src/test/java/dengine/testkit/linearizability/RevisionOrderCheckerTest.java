@@ -6,6 +6,7 @@ import dengine.fixtures.TestSeed;
 import java.util.List;
 import java.util.Random;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RevisionOrderCheckerTest {
@@ -27,6 +28,7 @@ class RevisionOrderCheckerTest {
   }
 
   @Test
+  @Tag("slow")
   void whatPassesIsLinearizable() {
     RandomHistory shape = new RandomHistory(3, 7, 2, 0, 0, true);
     int flagged = 0;
@@ -48,6 +50,7 @@ class RevisionOrderCheckerTest {
   }
 
   @Test
+  @Tag("slow")
   void twoHundredThousandOperationsAreDecided() {
     RandomHistory shape = new RandomHistory(64, 200_000, 32, 0, 0.002, true);
 

@@ -15,6 +15,7 @@ import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// The proof that the simulation finds mistakes in the engine.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class PlantedBugTest {
 
   private static final int MOST_SEEDS_PER_BUG = 500;

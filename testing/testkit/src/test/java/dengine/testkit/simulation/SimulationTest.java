@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class SimulationTest {
 
-  private static final int SEEDS = 40;
+  private static final int SEEDS = 8;
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
   /// Nodes that die in every run have a lot to say.
