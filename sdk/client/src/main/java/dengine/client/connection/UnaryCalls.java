@@ -1,6 +1,7 @@
 package dengine.client.connection;
 
 import com.google.protobuf.ByteString;
+import dengine.api.expiry.Expiry;
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.ClientResponse;
 import dengine.proto.client.ClientResult;
@@ -73,12 +74,12 @@ record UnaryCalls(Channel channel, Consumer<Reply> answer) {
     return false;
   }
 
-  private static @Nullable ClientWriteRequest write(Command command) {
+  static @Nullable ClientWriteRequest write(Command command) {
     WriteCommand.Builder write = WriteCommand.newBuilder();
     switch (command.getOperationCase()) {
       case PUT -> {
         Put put = command.getPut();
-        if (put.getTtlMs() % MILLIS_PER_SECOND != 0) {
+        if (!fitsInSeconds(Expiry.decode(put.getTtlMs()))) {
           return null;
         }
         write.setInsert(
@@ -91,7 +92,7 @@ record UnaryCalls(Channel channel, Consumer<Reply> answer) {
           write.setDelete(WriteCommand.Delete.newBuilder().setKey(command.getDelete().getKey()));
       case COMPARE_AND_SWAP -> {
         CompareAndSwap swap = command.getCompareAndSwap();
-        if (swap.getTtlMs() != 0) {
+        if (!(Expiry.decode(swap.getTtlMs()) instanceof Expiry.Never)) {
           return null;
         }
         WriteCommand.CompareAndSwap.Builder same =
@@ -108,6 +109,11 @@ record UnaryCalls(Channel channel, Consumer<Reply> answer) {
       }
     }
     return ClientWriteRequest.newBuilder().setCommand(write).build();
+  }
+
+  private static boolean fitsInSeconds(Expiry expiry) {
+    return expiry instanceof Expiry.Never
+        || (expiry instanceof Expiry.After after && after.millis() % MILLIS_PER_SECOND == 0);
   }
 
   private static @Nullable ClientReadRequest read(Command command) {
