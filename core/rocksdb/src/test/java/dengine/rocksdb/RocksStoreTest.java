@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@SuppressWarnings("JUnitMethodInvoked") // two tests are overridden only to tag them
 class RocksStoreTest extends KeyValueStoreConformance {
 
   @TempDir Path directory;
