@@ -1,8 +1,6 @@
 package dengine.chaos.cluster;
 
 import dengine.api.WatchOptions;
-import dengine.chaos.watch.EventStream;
-import dengine.chaos.watch.WatcherProfile;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

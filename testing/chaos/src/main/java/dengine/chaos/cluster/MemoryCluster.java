@@ -9,8 +9,6 @@ import dengine.api.QuotaExceededException;
 import dengine.api.RejectedException;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
-import dengine.chaos.watch.EventStream;
-import dengine.chaos.watch.WatcherProfile;
 import dengine.testkit.cluster.Cluster;
 import dengine.testkit.cluster.MemoryNetwork;
 import java.time.Duration;

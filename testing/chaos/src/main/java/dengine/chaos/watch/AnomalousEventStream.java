@@ -2,6 +2,7 @@ package dengine.chaos.watch;
 
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
+import dengine.chaos.cluster.EventStream;
 import dengine.chaos.workload.Anomaly;
 import java.time.Duration;
 import java.util.Optional;

@@ -6,11 +6,13 @@ import dengine.api.DEngineException;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
+import dengine.chaos.cluster.EventStream;
 import dengine.chaos.cluster.TestClient;
+import dengine.chaos.cluster.WatcherProfile;
+import dengine.chaos.cluster.WatcherProfile.Protocol;
 import dengine.chaos.watch.WatchHistory.End;
 import dengine.chaos.watch.WatchHistory.Outcomes;
 import dengine.chaos.watch.WatchHistory.Session;
-import dengine.chaos.watch.WatcherProfile.Protocol;
 import dengine.chaos.workload.HistoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,7 +99,7 @@ final class RecordingWatcher {
 
   /// The expected outcomes that have happened less often than this.
   List<String> missing(int least) {
-    return profile.missing(outcomes, least);
+    return profile.missing(outcomes::count, least);
   }
 
   /// Makes it read without pauses, and stay at its server, from now on.

@@ -2,6 +2,8 @@ package dengine.chaos.watch;
 
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
+import dengine.chaos.cluster.WatcherProfile;
+import dengine.chaos.cluster.WatcherProfile.Outcome;
 import java.util.List;
 import java.util.Optional;
 
@@ -71,14 +73,6 @@ record WatchHistory(
 
     /// The stream ended orderly, but without [WatchEvent.Canceled].
     SILENT
-  }
-
-  /// What can happen to a watcher.
-  public enum Outcome {
-    RESUMED,
-    ANEW,
-    OVERFLOW,
-    BROKEN
   }
 
   /// How often what happened to a watcher.

@@ -96,7 +96,8 @@ public record WatchVerdict(
       failures.add("only " + events + " events of watches, wanted " + minEvents);
     }
     histories.forEach(
-        history -> failures.addAll(history.profile().missing(history.outcomes(), minOutcomes)));
+        history ->
+            failures.addAll(history.profile().missing(history.outcomes()::count, minOutcomes)));
     return failures;
   }
 }

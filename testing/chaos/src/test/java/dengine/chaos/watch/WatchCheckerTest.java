@@ -29,6 +29,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.Bytes;
 import dengine.api.KeyValue;
 import dengine.api.WatchEvent;
+import dengine.chaos.cluster.WatcherProfile;
 import dengine.chaos.watch.WatchHistory.End;
 import dengine.chaos.watch.WatchVerdict.Kind;
 import dengine.testkit.linearizability.Answer;

@@ -30,13 +30,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
 import dengine.api.WatchEvent;
+import dengine.chaos.cluster.WatcherProfile;
+import dengine.chaos.cluster.WatcherProfile.Outcome;
+import dengine.chaos.cluster.WatcherProfile.Protocol;
+import dengine.chaos.cluster.WatcherProfile.Scope;
 import dengine.chaos.watch.WatchHistory.End;
-import dengine.chaos.watch.WatchHistory.Outcome;
 import dengine.chaos.watch.WatchHistory.Outcomes;
 import dengine.chaos.watch.WatchHistory.Session;
 import dengine.chaos.watch.WatchVerdict.Kind;
-import dengine.chaos.watch.WatcherProfile.Protocol;
-import dengine.chaos.watch.WatcherProfile.Scope;
 import dengine.testkit.linearizability.Answer;
 import dengine.testkit.linearizability.Operation;
 import java.util.List;

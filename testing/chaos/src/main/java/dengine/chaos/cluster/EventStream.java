@@ -1,4 +1,4 @@
-package dengine.chaos.watch;
+package dengine.chaos.cluster;
 
 import dengine.api.Watch;
 import dengine.api.WatchEvent;

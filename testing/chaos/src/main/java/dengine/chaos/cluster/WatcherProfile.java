@@ -1,10 +1,9 @@
-package dengine.chaos.watch;
+package dengine.chaos.cluster;
 
 import dengine.api.Bytes;
-import dengine.chaos.watch.WatchHistory.Outcome;
-import dengine.chaos.watch.WatchHistory.Outcomes;
 import java.util.List;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 
 /// How one watcher behaves during a run.
 ///
@@ -35,7 +34,7 @@ public record WatcherProfile(
   /// @param previous whether events carry previous values
   public record Scope(Bytes key, boolean prefix, boolean previous) {
 
-    boolean covers(Bytes other) {
+    public boolean covers(Bytes other) {
       return prefix ? other.startsWith(key) : other.equals(key);
     }
 
@@ -66,7 +65,7 @@ public record WatcherProfile(
     }
 
     /// Whether a watch can begin where another one ended.
-    boolean resumes() {
+    public boolean resumes() {
       return resumes;
     }
 
@@ -76,52 +75,60 @@ public record WatcherProfile(
     }
   }
 
+  /// What can happen to a watcher.
+  public enum Outcome {
+    RESUMED,
+    ANEW,
+    OVERFLOW,
+    BROKEN
+  }
+
   public WatcherProfile {
     expected = Set.copyOf(expected);
   }
 
   /// Reads all the time, by a client.
-  static WatcherProfile client(Scope scope) {
+  public static WatcherProfile client(Scope scope) {
     return new WatcherProfile(scope, Protocol.CLIENT, false, 0, 0, 0, 0, Set.of());
   }
 
   /// Reads from one server, and resumes at another one when the stream breaks or after this many
   /// changes.
-  WatcherProfile atOneServer(Protocol other, int changes, Outcome... outcomes) {
+  public WatcherProfile atOneServer(Protocol other, int changes, Outcome... outcomes) {
     return new WatcherProfile(
         scope, other, repeatsLast, buffer, pause, changes, away, Set.of(outcomes));
   }
 
   /// Asks for the last revision once more.
-  WatcherProfile repeatingLast() {
+  public WatcherProfile repeatingLast() {
     return new WatcherProfile(scope, protocol, true, buffer, pause, stay, away, expected);
   }
 
   /// Reads nothing while this many changes happen, again and again, with a buffer that is too
   /// small.
-  WatcherProfile slow(int events, int changes) {
+  public WatcherProfile slow(int events, int changes) {
     return new WatcherProfile(
         scope, protocol, repeatsLast, events, changes, stay, away, Set.of(Outcome.OVERFLOW));
   }
 
   /// Misses this many changes every second time that it left.
-  WatcherProfile away(int changes) {
+  public WatcherProfile away(int changes) {
     return new WatcherProfile(scope, protocol, repeatsLast, buffer, pause, stay, changes, expected);
   }
 
-  boolean isSlow() {
+  public boolean isSlow() {
     return pause > 0;
   }
 
   /// The expected outcomes that happened less often than this.
-  List<String> missing(Outcomes outcomes, int least) {
+  public List<String> missing(ToIntFunction<Outcome> count, int least) {
     return expected.stream()
         .sorted()
-        .filter(outcome -> outcomes.count(outcome) < least)
+        .filter(outcome -> count.applyAsInt(outcome) < least)
         .map(
             outcome ->
                 "watch of %s: %s happened %d times, wanted %d"
-                    .formatted(this, outcome, outcomes.count(outcome), least))
+                    .formatted(this, outcome, count.applyAsInt(outcome), least))
         .toList();
   }
 

@@ -1,4 +1,4 @@
-package dengine.chaos.watch;
+package dengine.chaos.cluster;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A watch at one server over a connection of its own, as an application has it that knows the gRPC
 /// protocol and not our client.
-public final class ServerEventStream implements EventStream {
+final class ServerEventStream implements EventStream {
 
   /// The longest time until a watch has begun.
   private static final Duration BEGIN_PATIENCE = Duration.ofSeconds(2);
@@ -86,7 +86,7 @@ public final class ServerEventStream implements EventStream {
   }
 
   /// Begins a watch at a server, `host:port`. Fails as [dengine.api.Client#watch] does.
-  public static EventStream open(String endpoint, WatcherProfile profile, WatchOptions options) {
+  static EventStream open(String endpoint, WatcherProfile profile, WatchOptions options) {
     ManagedChannel channel = channel(endpoint, profile.isSlow());
     int prefetch = profile.isSlow() ? 1 : PREFETCH;
     WatcherProfile.Scope scope = profile.scope();
