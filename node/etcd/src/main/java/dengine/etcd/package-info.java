@@ -1,5 +1,5 @@
-/// etcd's third protocol, translated to the client interface of a node: etcd's clients work on the
-/// same data and port as ours.
+/// The etcd v3 API, translated to a node's client interface: etcd's clients work on the same data
+/// and port as ours. The subpackages hold the services and are internal.
 @NullMarked
 package dengine.etcd;
 

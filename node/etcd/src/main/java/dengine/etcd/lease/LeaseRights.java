@@ -12,7 +12,9 @@ import java.util.stream.Stream;
 /// somebody else would keep its owner from renewing and ending it.
 public record LeaseRights(KeyValueStore store, Supplier<AccessRules> rules) {
 
-  /// @throws dengine.api.PermissionDeniedException if the caller may not use the lease
+  /// Checks that the caller may use a lease.
+  ///
+  /// @throws dengine.api.PermissionDeniedException if the caller may not
   public void check(Caller who, long lease) {
     AccessRules now = rules.get();
     if (lease == 0 || now.isAdministrator(who)) {

@@ -1,5 +1,5 @@
-/// What operators and new nodes ask for: members, snapshots, status, the lifecycle of a node, and
-/// joining a cluster.
+/// The services for operators and new nodes: members, users and roles, snapshots, status, a node's
+/// lifecycle, and joining a cluster.
 @NullMarked
 package dengine.grpc.admin;
 

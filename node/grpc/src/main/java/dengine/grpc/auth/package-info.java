@@ -1,4 +1,4 @@
-/// Who calls over the network, and whether he may.
+/// Authenticates and authorizes callers on the network.
 @NullMarked
 package dengine.grpc.auth;
 

@@ -1,4 +1,4 @@
-/// What every service needs of a gRPC call: its deadline, its errors, its limits, and conversions
+/// What every service needs for a gRPC call: errors, limits, memory accounting, and conversions
 /// between protobuf messages and the API's types.
 @NullMarked
 package dengine.grpc.call;

@@ -1,4 +1,5 @@
-/// The protocol between nodes: one server per node, and one outgoing stream to each peer.
+/// The protocol between nodes: one outgoing stream to each peer, and the streams that arrive from
+/// them.
 @NullMarked
 package dengine.grpc.peer;
 
