@@ -14,6 +14,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 /// Every `dengine` command line that the manual shows is one that the command accepts.
@@ -28,6 +29,7 @@ final class DocumentedCommandsTest {
     CommandContext context =
         new CommandContext(
             InputStream.nullInputStream(), System.out, System.err, Map.of(), new Shell());
+    CommandLine parser = Cli.parser(context);
     List<String> shown = new ArrayList<>();
     List<String> refused = new ArrayList<>();
 
@@ -36,7 +38,7 @@ final class DocumentedCommandsTest {
         String arguments = found.group(1).strip();
         shown.add(arguments);
         try {
-          Cli.parser(context).parseArgs(arguments.split(" +"));
+          parser.parseArgs(arguments.split(" +"));
         } catch (ParameterException wrong) {
           refused.add(document + ": " + arguments + ": " + wrong.getMessage());
         }

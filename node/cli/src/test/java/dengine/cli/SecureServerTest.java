@@ -107,8 +107,13 @@ final class SecureServerTest {
 
   @Test
   void withoutTheRightFilesTheMessageSaysWhatIsWrong() {
-    assertThat(shell.run("get", "k", "-t", "1s")).isEqualTo(5);
-    assertThat(shell.err).contains("takes TLS only, and this client connects in the clear");
+    shell.runUntil(
+        code -> {
+          assertThat(code).isEqualTo(5);
+          assertThat(shell.err).contains("takes TLS only, and this client connects in the clear");
+        },
+        "get",
+        "k");
 
     assertThat(shell.run("get", "k", "--tls-ca", file("none.crt"))).isEqualTo(78);
     assertThat(shell.err).isEqualTo("dengine: " + file("none.crt") + ": no such file\n");
@@ -147,8 +152,12 @@ final class SecureServerTest {
     }
     command.removeIf(String::isEmpty);
 
-    assertThat(shell.run(command.toArray(String[]::new))).isEqualTo(3);
-    assertThat(shell.err).contains(why).contains(remedy).hasLineCount(1);
+    shell.runUntil(
+        code -> {
+          assertThat(code).isEqualTo(3);
+          assertThat(shell.err).contains(why).contains(remedy).hasLineCount(1);
+        },
+        command.toArray(String[]::new));
   }
 
   @Test

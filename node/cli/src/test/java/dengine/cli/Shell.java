@@ -1,5 +1,7 @@
 package dengine.cli;
 
+import static dengine.fixtures.TestWaits.await;
+
 import dengine.api.Admin;
 import dengine.api.Client;
 import dengine.api.ClusterMember;
@@ -23,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.IntConsumer;
 
 /// Runs commands in this process against a store in memory, and keeps their output.
 public final class Shell implements Connector {
@@ -82,6 +85,14 @@ public final class Shell implements Connector {
     out = stdout.toString(StandardCharsets.UTF_8);
     err = stderr.toString(StandardCharsets.UTF_8);
     return code;
+  }
+
+  /// Runs a command that only fails at its timeout, with a short one. Repeats it until the checks
+  /// pass, because on a busy machine the timeout may end before the server has responded.
+  public void runUntil(IntConsumer checks, String... arguments) {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    all.addAll(List.of("--timeout", "300ms"));
+    await().untilAsserted(() -> checks.accept(run(all.toArray(String[]::new))));
   }
 
   @Override

@@ -1,8 +1,8 @@
 package dengine.cli;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Auth;
 import dengine.api.Bytes;
@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,7 +81,7 @@ final class UsersTest {
   private GrpcClient client(String user, char[] password) {
     return GrpcClient.builder(server.address())
         .user(user, password)
-        .deadline(Duration.ofSeconds(10))
+        .deadline(Duration.ofSeconds(30))
         .connect();
   }
 
@@ -188,15 +189,13 @@ final class UsersTest {
   }
 
   @Test
+  @Tag("slow")
   void clientGoesOnWhenItsUserIsLetIn() {
     try (GrpcClient ada = client("ada", SECRET)) {
       refuses(() -> ada.get("k"), "wrong user or password");
       root.admin().auth().addUser("ada", SECRET);
       root.admin().auth().grant("ada", Role.ADMIN);
-      await()
-          .atMost(LONG)
-          .ignoreException(PermissionDeniedException.class)
-          .until(() -> ada.put("k", "v") > 0);
+      await().ignoreException(PermissionDeniedException.class).until(() -> ada.put("k", "v") > 0);
     }
   }
 
@@ -294,7 +293,6 @@ final class UsersTest {
     Auth auth = server.engine().admin().auth();
 
     await()
-        .atMost(LONG)
         .until(
             () ->
                 auth.users().stream()

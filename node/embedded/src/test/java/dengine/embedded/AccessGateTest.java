@@ -1,7 +1,7 @@
 package dengine.embedded;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dengine.kv.access.CallerAware;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ final class AccessGateTest {
     try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
       engine.waitReady(LONG);
       assertThat(serves(engine)).isTrue();
-      await().atMost(LONG).until(() -> Files.exists(folder.resolve("ACCESS")));
+      await().until(() -> Files.exists(folder.resolve("ACCESS")));
     }
     AccessMark mark = new AccessMark(folder);
     assertThat(mark.read()).isZero();

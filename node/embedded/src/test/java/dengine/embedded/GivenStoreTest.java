@@ -21,7 +21,7 @@ class GivenStoreTest {
 
     try (EmbeddedEngine engine =
         EmbeddedEngine.builder(EngineConfig.of(directory)).store(store).start()) {
-      engine.waitReady(Duration.ofSeconds(20));
+      engine.waitReady(Duration.ofSeconds(30));
       engine.client().put("key", "value");
 
       assertThat(engine.store()).isSameAs(store);

@@ -9,6 +9,7 @@ import dengine.api.ReadPolicy;
 import dengine.engine.NodeException;
 import dengine.engine.spi.StateMachine;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.TestWaits;
 import dengine.kv.Limits;
 import dengine.raft.RaftOptions;
 import dengine.raft.Refusal;
@@ -17,8 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ final class LargeValuesTest {
   }
 
   @Test
+  @Tag("slow")
   void theLargestValueIsWrittenReplicatedAndFoundAgain() {
     List<MemberAddress> members =
         IntStream.rangeClosed(1, 3)
@@ -86,9 +88,7 @@ final class LargeValuesTest {
 
   private void requireEverywhere(byte[] value, long revision) {
     for (EmbeddedEngine engine : engines) {
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> engine.node().appliedIndex() >= revision);
+      TestWaits.await().until(() -> engine.node().appliedIndex() >= revision);
       assertThat(engine.client().get(Bytes.of("k"), ReadPolicy.EVENTUAL).orElseThrow().value())
           .isEqualTo(Bytes.wrap(value));
     }

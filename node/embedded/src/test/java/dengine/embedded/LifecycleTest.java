@@ -38,7 +38,7 @@ final class LifecycleTest {
 
   @AfterEach
   void stop() {
-    engines.forEach(EmbeddedEngine::close);
+    StableCluster.stop(engines);
   }
 
   @Test
@@ -79,7 +79,7 @@ final class LifecycleTest {
 
   @Test
   void everyMemberReportsTheLeaderItsAddressAndItsTerm() {
-    startThree();
+    StableCluster.start(folder, engines, config -> config);
     Leader first = engines.getFirst().lifecycle().waitReady(LONG);
     EmbeddedEngine leading = engines.get(first.id() - 1);
 

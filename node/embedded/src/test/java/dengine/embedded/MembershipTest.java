@@ -16,6 +16,8 @@ import dengine.api.Replacement;
 import dengine.api.Snapshot;
 import dengine.api.SnapshotFailedException;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.TestWaits;
+import dengine.raft.RaftOptions;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
 import java.io.ByteArrayOutputStream;
@@ -33,8 +35,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,12 +47,18 @@ final class MembershipTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
+  /// For tests that wait for an election timeout to pass.
+  private static final RaftOptions FAILOVER =
+      RaftOptions.DEFAULT.withTiming(Duration.ofSeconds(2), Duration.ofMillis(100));
+
   @TempDir Path folder;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
+  private RaftOptions timing = StableCluster.TIMING;
+
   @AfterEach
   void stop() {
-    engines.forEach(EmbeddedEngine::close);
+    StableCluster.stop(engines);
   }
 
   @Test
@@ -83,7 +91,9 @@ final class MembershipTest {
   }
 
   @Test
+  @Tag("slow")
   void afterGrowingTheFirstNodeMayGoAndComeBack() throws Exception {
+    timing = FAILOVER;
     EngineConfig alone = alone(1);
     EmbeddedEngine first = start(alone);
     first.waitReady(LONG);
@@ -107,15 +117,16 @@ final class MembershipTest {
   }
 
   private static EmbeddedEngine leaderOf(EmbeddedEngine... some) {
-    return Awaitility.await()
-        .atMost(LONG)
+    return TestWaits.await()
         .until(
             () -> Stream.of(some).filter(EmbeddedEngine::isLeader).findFirst(), Optional::isPresent)
         .orElseThrow();
   }
 
   @Test
+  @Tag("slow")
   void aDeadNodeIsReplacedInOneCall() throws Exception {
+    timing = FAILOVER;
     EmbeddedEngine first = start(alone(1));
     first.waitReady(LONG);
     BlockingQueue<ClusterMembership> seen = watch(first);
@@ -135,7 +146,9 @@ final class MembershipTest {
   }
 
   @Test
+  @Tag("slow")
   void theLeaderAloneKnowsWhoIsSilent() throws Exception {
+    timing = FAILOVER;
     EmbeddedEngine first = start(alone(1));
     first.waitReady(LONG);
     BlockingQueue<ClusterMembership> seen = watch(first);
@@ -148,7 +161,8 @@ final class MembershipTest {
     third.close();
     awaitThat(() -> silence(first, 3).orElseThrow() != 0);
 
-    assertThat(silence(first, 3).orElseThrow()).isGreaterThan(2 * 400);
+    assertThat(silence(first, 3).orElseThrow())
+        .isGreaterThan(2 * FAILOVER.electionTimeout().toMillis());
     assertThat(silence(first, 1)).hasValue(0);
     assertThat(silence(first, 2)).hasValue(0);
     assertThat(silence(second, 3)).isEmpty();
@@ -242,7 +256,7 @@ final class MembershipTest {
         EngineConfig.joining(
             2,
             TestPorts.address(),
-            new Join(List.of("127.0.0.1:1"), false, 0, Duration.ofSeconds(2)),
+            new Join(List.of("127.0.0.1:1"), false, 0, Duration.ofMillis(300)),
             dir(2));
 
     assertThatThrownBy(() -> EmbeddedEngine.start(config))
@@ -303,13 +317,12 @@ final class MembershipTest {
   }
 
   private static void awaitThat(Callable<Boolean> condition) {
-    Awaitility.await().atMost(LONG).until(condition);
+    TestWaits.await().until(condition);
   }
 
   /// A leader that was just elected refuses changes until it knows which members answer.
   private static long removeOnceMembersAnswer(EmbeddedEngine leader, Integer... ids) {
-    return Awaitility.await()
-        .atMost(LONG)
+    return TestWaits.await()
         .until(() -> removeIfReady(leader, ids), OptionalLong::isPresent)
         .orElseThrow();
   }
@@ -353,7 +366,7 @@ final class MembershipTest {
   }
 
   private EmbeddedEngine start(EngineConfig config) {
-    EmbeddedEngine engine = EmbeddedEngine.start(config);
+    EmbeddedEngine engine = EmbeddedEngine.start(config.withRaft(timing).withDeadline(LONG));
     synchronized (engines) {
       engines.add(engine);
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Leader;
 import dengine.engine.NodeStatus;
-import dengine.fixtures.TestPorts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
@@ -30,19 +29,12 @@ final class PeerLagsTest {
 
   @AfterEach
   void stop() {
-    engines.forEach(EmbeddedEngine::close);
+    StableCluster.stop(engines);
   }
 
   @Test
   void peersComeAndGoWithTheReadingOfMeters() throws Exception {
-    List<MemberAddress> members =
-        List.of(
-            MemberAddress.voter(1, TestPorts.address()),
-            MemberAddress.voter(2, TestPorts.address()),
-            MemberAddress.voter(3, TestPorts.address()));
-    for (int id = 1; id <= 3; id++) {
-      engines.add(EmbeddedEngine.start(EngineConfig.of(id, members, folder.resolve("node-" + id))));
-    }
+    StableCluster.start(folder, engines, config -> config);
     Leader leader = engines.getFirst().waitReady(LONG);
     int first = leader.id();
     EmbeddedEngine leading = engines.get(first - 1);

@@ -7,13 +7,11 @@ import dengine.api.Bytes;
 import dengine.api.LeaseStatus;
 import dengine.api.Leases;
 import dengine.api.QuotaExceededException;
-import dengine.fixtures.TestPorts;
 import dengine.kv.Limits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,7 +30,7 @@ final class QuotaTest {
 
   @AfterEach
   void stop() {
-    engines.forEach(EmbeddedEngine::close);
+    StableCluster.stop(engines);
   }
 
   @Test
@@ -76,25 +74,9 @@ final class QuotaTest {
 
   @Test
   void aFollowerWithLessRoomThanTheLeaderCounts() throws Exception {
-    List<MemberAddress> members =
-        List.of(
-            MemberAddress.voter(1, TestPorts.address()),
-            MemberAddress.voter(2, TestPorts.address()),
-            MemberAddress.voter(3, TestPorts.address()));
-    for (int id = 1; id <= 3; id++) {
-      EngineConfig config =
-          EngineConfig.builder(folder.resolve("node-" + id))
-              .node(id, members)
-              .limits(id == 3 ? SMALL : Limits.DEFAULT)
-              .build();
-      engines.add(EmbeddedEngine.start(config));
-    }
-    int first = engines.getFirst().waitReady(LONG).id();
-    if (first == 3) {
-      engines.get(2).transferLeadership(1);
-    }
-    EmbeddedEngine leader = engines.get(first == 3 ? 0 : first - 1);
-    Awaitility.await().atMost(LONG).until(leader::isLeader);
+    StableCluster.start(
+        folder, engines, config -> config.self().id() == 3 ? config.withLimits(SMALL) : config);
+    EmbeddedEngine leader = engines.getFirst();
 
     assertThat(fill(leader)).isBetween(4, 12);
     assertThatThrownBy(() -> leader.client().put(Bytes.of("more"), LARGE))

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class SingleNodeTest {
 
-  private static final Duration SOON = Duration.ofSeconds(10);
+  private static final Duration SOON = Duration.ofSeconds(30);
 
   @TempDir Path dir;
 
@@ -41,12 +41,13 @@ final class SingleNodeTest {
   @Test
   void aReadAtLeastAtARevisionFindsWhatWasWrittenThere() {
     try (EmbeddedEngine engine = EmbeddedEngine.start(dir.resolve("data"))) {
-      engine.waitReady(Duration.ofSeconds(20));
+      engine.waitReady(Duration.ofSeconds(30));
       long written = engine.client().put("k", "v");
 
       assertThat(engine.client().atLeast(written).get(Bytes.of("k"), ReadPolicy.EVENTUAL))
           .isPresent();
-      Client future = engine.newClient().atLeast(written + 1000);
+      Client future =
+          engine.newClient().withDeadline(Duration.ofMillis(100)).atLeast(written + 1000);
       assertThatThrownBy(() -> future.get(Bytes.of("k"), ReadPolicy.EVENTUAL))
           .isInstanceOf(ClusterUnavailableException.class);
     }

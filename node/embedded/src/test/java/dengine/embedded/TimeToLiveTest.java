@@ -8,11 +8,11 @@ import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.ReadPolicy;
 import dengine.api.Swap;
+import dengine.fixtures.TestWaits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class TimeToLiveTest {
 
-  private static final Duration SOON = Duration.ofSeconds(10);
+  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Bytes KEY = Bytes.of("session");
   private static final Bytes VALUE = Bytes.of("mine");
 
@@ -103,8 +103,6 @@ final class TimeToLiveTest {
   }
 
   private static void awaitGone(EmbeddedEngine engine) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> engine.client().get(KEY, ReadPolicy.LINEARIZABLE).isEmpty());
+    TestWaits.await().until(() -> engine.client().get(KEY, ReadPolicy.LINEARIZABLE).isEmpty());
   }
 }

@@ -1,8 +1,8 @@
 package dengine.embedded;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class WatchTest {
 
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Bytes A = Bytes.of("/a/1");
   private static final Bytes B = Bytes.of("/b/1");
   private static final Bytes ONE = Bytes.of("1");
@@ -320,7 +320,6 @@ final class WatchTest {
       engine.client().watch(B).revision();
 
       await()
-          .atMost(SOON)
           .ignoreException(RateLimitedException.class)
           .untilAsserted(
               () -> {
@@ -396,9 +395,9 @@ final class WatchTest {
     assertThatThrownBy(watch::next).isInstanceOf(IllegalStateException.class);
     long put = engine.client().put(A, ONE);
 
-    assertThat(seen.poll(20, TimeUnit.SECONDS)).isEqualTo(put(put, A, ONE));
+    assertThat(seen.poll(30, TimeUnit.SECONDS)).isEqualTo(put(put, A, ONE));
     engine.close();
-    assertThat(seen.poll(20, TimeUnit.SECONDS)).isInstanceOf(WatchEvent.Canceled.class);
+    assertThat(seen.poll(30, TimeUnit.SECONDS)).isInstanceOf(WatchEvent.Canceled.class);
   }
 
   private static WatchEvent.Put put(long revision, Bytes key, Bytes value) {

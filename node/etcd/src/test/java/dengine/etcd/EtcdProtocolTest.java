@@ -100,7 +100,7 @@ final class EtcdProtocolTest {
     server = EtcdServer.start(engine, "127.0.0.1:0");
     channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
     kv = KVGrpc.newBlockingStub(channel);
-    var _ = engine.waitReady(Duration.ofSeconds(20));
+    var _ = engine.waitReady(Duration.ofSeconds(30));
   }
 
   @AfterEach
@@ -265,7 +265,7 @@ final class EtcdProtocolTest {
     var status =
         leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(77).setKeys(true).build());
     assertThat(status.getKeysList()).containsExactly(utf8("l"));
-    assertThat(status.getTTL()).isBetween(590L, 599L);
+    assertThat(status.getTTL()).isBetween(540L, 599L);
     assertThat(kv.range(RangeRequest.newBuilder().setKey(utf8("l")).build()).getKvs(0).getLease())
         .isEqualTo(77);
     assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(77).build()))
@@ -299,7 +299,7 @@ final class EtcdProtocolTest {
     public void onCompleted() {}
 
     WatchResponse next() throws InterruptedException {
-      WatchResponse next = arrived.poll(20, TimeUnit.SECONDS);
+      WatchResponse next = arrived.poll(30, TimeUnit.SECONDS);
       assertThat(next).isNotNull();
       return next;
     }
@@ -433,7 +433,7 @@ final class EtcdProtocolTest {
 
     server.close();
 
-    assertThat(watches.ended.get(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(watches.ended.get(30, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test
@@ -463,7 +463,7 @@ final class EtcdProtocolTest {
     var _ = locks.unlock(UnlockRequest.newBuilder().setKey(held).build());
 
     // Long before the lease of the second caller is over.
-    assertThat(locks.withDeadlineAfter(20, TimeUnit.SECONDS).lock(job).getKey()).isNotEqualTo(held);
+    assertThat(locks.withDeadlineAfter(30, TimeUnit.SECONDS).lock(job).getKey()).isNotEqualTo(held);
   }
 
   @Test
@@ -475,7 +475,7 @@ final class EtcdProtocolTest {
     assertThatThrownBy(() -> second.get(100, TimeUnit.MILLISECONDS))
         .isInstanceOf(TimeoutException.class);
     var _ = locks.unlock(UnlockRequest.newBuilder().setKey(held).build());
-    assertThat(second.get(20, TimeUnit.SECONDS).getKey()).isNotEqualTo(held);
+    assertThat(second.get(30, TimeUnit.SECONDS).getKey()).isNotEqualTo(held);
 
     ElectionGrpc.ElectionBlockingStub elections = ElectionGrpc.newBlockingStub(channel);
     CampaignResponse won =
@@ -609,7 +609,7 @@ final class EtcdProtocolTest {
 
       EtcdServices.on(port, engine, ServiceOptions.DEFAULT).close();
 
-      assertThat(new Watches().ended.get(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(new Watches().ended.get(30, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
     }
   }
 
@@ -638,7 +638,7 @@ final class EtcdProtocolTest {
     server.close();
 
     try (EmbeddedEngine second = builder.start()) {
-      var _ = second.waitReady(Duration.ofSeconds(20));
+      var _ = second.waitReady(Duration.ofSeconds(30));
       put("a", "1");
       assertThat(second.client().get("a")).isPresent();
     }

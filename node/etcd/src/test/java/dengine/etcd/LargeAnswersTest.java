@@ -1,7 +1,7 @@
 package dengine.etcd;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
@@ -64,7 +64,7 @@ final class LargeAnswersTest {
     engine = EmbeddedEngine.start(directory);
     server = EtcdServer.start(engine, "127.0.0.1:0");
     channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
-    var _ = engine.waitReady(Duration.ofSeconds(20));
+    var _ = engine.waitReady(Duration.ofSeconds(30));
     Client client = engine.client().withDeadline(Duration.ofSeconds(30));
     lease = client.leases().grant(Duration.ofHours(1)).id();
     IntStream.range(0, KEYS)
@@ -129,7 +129,6 @@ final class LargeAnswersTest {
     Duration first = engine.client().leases().list().getFirst().remaining();
 
     await()
-        .atMost(Duration.ofSeconds(3))
         .untilAsserted(
             () ->
                 assertThat(engine.client().leases().list())

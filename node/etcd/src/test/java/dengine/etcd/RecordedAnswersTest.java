@@ -63,7 +63,7 @@ final class RecordedAnswersTest {
     Iterator<String> lines = recorded().iterator();
     try (EmbeddedEngine engine = EmbeddedEngine.start(directory);
         EtcdServer server = EtcdServer.start(engine, "127.0.0.1:0")) {
-      var _ = engine.waitReady(Duration.ofSeconds(20));
+      var _ = engine.waitReady(Duration.ofSeconds(30));
       channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
       writes.add(firstRevision());
       for (int number = 1; lines.hasNext(); number++) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.NodeState;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.TestWaits;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -33,8 +34,8 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,15 +83,23 @@ final class HttpEndpointsTest {
       start(id, three(id, addresses));
     }
     servers.forEach(server -> server.engine().waitReady(LONG));
-    int leader = servers.getFirst().engine().waitReady(LONG).id();
-    servers.get(leader - 1).engine().lifecycle().await(NodeState::isLeader, LONG);
 
-    for (int id = 1; id <= 3; id++) {
-      StandaloneEngine server = servers.get(id - 1);
-      assertThat(get(server, "/primary").statusCode()).isEqualTo(id == leader ? 200 : 503);
-      assertThat(get(server, "/replica").statusCode()).isEqualTo(id == leader ? 503 : 200);
-      assertThat(get(server, "/readyz").statusCode()).isEqualTo(200);
-    }
+    // Repeated if the leader changes between the probes.
+    TestWaits.await()
+        .untilAsserted(
+            () -> {
+              int leader = leader();
+              for (int id = 1; id <= 3; id++) {
+                StandaloneEngine server = servers.get(id - 1);
+                assertThat(get(server, "/primary").statusCode())
+                    .isEqualTo(id == leader ? 200 : 503);
+                assertThat(get(server, "/replica").statusCode())
+                    .isEqualTo(id == leader ? 503 : 200);
+                assertThat(get(server, "/readyz").statusCode()).isEqualTo(200);
+              }
+            });
+
+    int leader = leader();
 
     for (int id = 1; id <= 3; id++) {
       if (id != leader) {
@@ -105,12 +114,13 @@ final class HttpEndpointsTest {
   }
 
   @Test
+  @Tag("slow")
   void aDrainedNodeIsNeitherReadyNorAReplicaAndLeadershipComesToRest() throws Exception {
     List<String> addresses = List.of(TestPorts.address(), TestPorts.address(), TestPorts.address());
     for (int id = 1; id <= 3; id++) {
       start(id, three(id, addresses));
     }
-    int first = servers.getFirst().engine().waitReady(LONG).id();
+    int first = leader();
     // Of successors that are equally good, this one is the last choice.
     StandaloneEngine inService = servers.get(first == 3 ? 1 : 2);
     List<StandaloneEngine> drained = servers.stream().filter(s -> !s.equals(inService)).toList();
@@ -129,8 +139,8 @@ final class HttpEndpointsTest {
     inService.engine().admin().drain(true);
 
     AtomicLong term = new AtomicLong();
-    Awaitility.await("an end of the elections")
-        .atMost(Duration.ofSeconds(30))
+    TestWaits.await()
+        .alias("an end of the elections")
         .during(Duration.ofSeconds(2))
         .until(
             () -> {
@@ -141,6 +151,10 @@ final class HttpEndpointsTest {
     inService.engine().waitReady(LONG);
     assertThat(get(inService, "/readyz").statusCode()).isEqualTo(200);
     assertThat(etcdsProbe(inService, "/readyz")).isEqualTo(200);
+  }
+
+  private int leader() {
+    return servers.getFirst().engine().waitReady(LONG).id();
   }
 
   private int etcdsProbe(StandaloneEngine server, String path) throws Exception {
@@ -195,7 +209,7 @@ final class HttpEndpointsTest {
     StandaloneEngine server = start(1, config(1));
     URI uri = uri(server, "/");
     try (Socket client = new Socket(uri.getHost(), uri.getPort())) {
-      client.setSoTimeout(10_000);
+      client.setSoTimeout(30_000);
       for (String request : List.of("GET /livez", "DELETE /livez", "GET /none")) {
         client
             .getOutputStream()
@@ -260,7 +274,7 @@ final class HttpEndpointsTest {
 
   private static String statusOfPieces(Socket client) throws IOException {
     client.setTcpNoDelay(true);
-    client.setSoTimeout(10_000);
+    client.setSoTimeout(30_000);
     for (byte one : "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII)) {
       client.getOutputStream().write(one);
     }

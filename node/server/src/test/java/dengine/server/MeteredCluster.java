@@ -57,7 +57,7 @@ final class MeteredCluster implements AutoCloseable {
   static MeteredCluster start(Path folder) {
     StandaloneEngine leader = StandaloneEngine.start(config(folder, 1).build());
     try {
-      leader.engine().waitReady(Duration.ofSeconds(20));
+      leader.engine().waitReady(Duration.ofSeconds(30));
       StandaloneEngine peer =
           StandaloneEngine.start(config(folder, 2).set("cluster.join", leader.address()).build());
       return new MeteredCluster(leader, peer);

@@ -1,7 +1,7 @@
 package dengine.server;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterMember;
@@ -40,14 +40,13 @@ final class MovedClusterTest {
     List<String> moved = free.subList(3, 6);
     start(free.subList(0, 3));
     await()
-        .atMost(LONG)
         .ignoreExceptionsInstanceOf(DEngineException.class)
         .until(() -> leader().engine().client().put("before", "the move") > 0);
     stop();
 
     start(moved);
 
-    await().atMost(LONG).untilAsserted(() -> servers.forEach(server -> knows(server, moved)));
+    await().untilAsserted(() -> servers.forEach(server -> knows(server, moved)));
   }
 
   private static void knows(StandaloneEngine server, List<String> addresses) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class StandaloneEngineTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG = Duration.ofSeconds(30);
 
   @TempDir Path folder;
 

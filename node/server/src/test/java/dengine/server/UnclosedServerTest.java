@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.embedded.LossReport;
 import dengine.engine.Node;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.TestWaits;
 import dengine.fixtures.process.Launcher;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -25,7 +26,6 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -167,8 +167,7 @@ final class UnclosedServerTest {
   }
 
   private LogRecord afterCollection() {
-    Awaitility.await()
-        .atMost(LONG)
+    TestWaits.await()
         .until(
             () -> {
               System.gc();

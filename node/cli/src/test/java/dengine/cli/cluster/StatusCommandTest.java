@@ -87,7 +87,7 @@ final class StatusCommandTest {
     shell.store.failure = new ClusterUnavailableException("no node answered");
     shell.reports.remove(1);
 
-    assertThat(shell.run("status", "-e", "h:1,h:3")).isEqualTo(5);
+    assertThat(shell.run("status", "-e", "h:1,h:3", "-t", "1ms")).isEqualTo(5);
 
     assertThat(shell.endpoints).containsExactly("h:1", "h:3");
     assertThat(shell.out).contains("follower").contains("unreachable (down)");
@@ -103,22 +103,22 @@ final class StatusCommandTest {
     shell.reports.clear();
     shell.reports.add(node(1, NodeReport.Standing.FOUNDING));
     shell.reports.add(new NodeReport.Unreachable("h:2", "down"));
-    assertThat(shell.run("status", "-e", "h:1,h:2")).isEqualTo(5);
+    assertThat(shell.run("status", "-e", "h:1,h:2", "-t", "1ms")).isEqualTo(5);
     assertThat(shell.out).contains("1     h:1      waits for all members ");
     assertThat(shell.err)
         .contains("1 of 2 answer, the cluster starts when all its members are running");
 
     shell.reports.clear();
     shell.reports.add(node(3, NodeReport.Standing.REMOVED));
-    assertThat(shell.run("status", "-e", "h:3")).isEqualTo(5);
+    assertThat(shell.run("status", "-e", "h:3", "-t", "1ms")).isEqualTo(5);
     assertThat(shell.out).contains("3     h:3      removed from the cluster ");
     assertThat(shell.err).contains("none of them is still a member: ask a member of the cluster");
-    shell.run("status", "-e", "h:3", "-o", "json");
+    shell.run("status", "-e", "h:3", "-t", "1ms", "-o", "json");
     assertThat(shell.out).contains("\"role\":\"learner\",\"standing\":\"removed\"");
 
     shell.reports.clear();
     shell.reports.add(node(4, NodeReport.Standing.JOINING));
-    assertThat(shell.run("status", "-e", "h:4")).isEqualTo(5);
+    assertThat(shell.run("status", "-e", "h:4", "-t", "1ms")).isEqualTo(5);
     assertThat(shell.out).contains("4     h:4      waits to be added ");
     assertThat(shell.err).contains("none of them belongs to a cluster yet");
   }
@@ -129,7 +129,7 @@ final class StatusCommandTest {
     shell.reports.remove(1);
     shell.reports.add(node(4, NodeReport.Standing.FOUNDING));
 
-    assertThat(shell.run("status", "-e", "h:1,h:3,h:4")).isEqualTo(5);
+    assertThat(shell.run("status", "-e", "h:1,h:3,h:4", "-t", "1ms")).isEqualTo(5);
 
     assertThat(shell.out).contains("4     h:4      waits for all members ");
     assertThat(shell.err).contains("2 of 3 answer, a leader needs a majority of the voters");

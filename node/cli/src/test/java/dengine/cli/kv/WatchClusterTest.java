@@ -17,12 +17,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Watches on a cluster whose servers restart one after the other.
 @Timeout(120)
+@Tag("slow")
 final class WatchClusterTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);

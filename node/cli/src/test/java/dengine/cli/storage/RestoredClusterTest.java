@@ -11,6 +11,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.TestWaits;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -26,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,7 +79,7 @@ final class RestoredClusterTest {
         next(memberships, now -> standing(now) == ClusterMember.Standing.VOTER && !now.isJoint());
     assertThat(incarnation(after)).isNotEqualTo(lost).isNotZero();
     EmbeddedEngine third = engines.get(3);
-    Awaitility.await().atMost(LONG).until(() -> third.node().appliedIndex() >= revision);
+    TestWaits.await().until(() -> third.node().appliedIndex() >= revision);
     assertThat(third.client().get(Bytes.of("after"), ReadPolicy.EVENTUAL)).isPresent();
   }
 
@@ -128,8 +128,7 @@ final class RestoredClusterTest {
   }
 
   private int leader() {
-    return Awaitility.await()
-        .atMost(LONG)
+    return TestWaits.await()
         .until(
             () -> engines.values().stream().filter(EmbeddedEngine::isLeader).findFirst(),
             Optional::isPresent)

@@ -44,7 +44,7 @@ final class JsonGatewayTest {
   void start() {
     engine = EmbeddedEngine.start(directory);
     server = EtcdServer.start(engine, "127.0.0.1:0");
-    var _ = engine.waitReady(Duration.ofSeconds(20));
+    var _ = engine.waitReady(Duration.ofSeconds(30));
   }
 
   @AfterEach

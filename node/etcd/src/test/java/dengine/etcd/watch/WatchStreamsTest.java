@@ -80,7 +80,7 @@ final class WatchStreamsTest {
                 "127.0.0.1:0", 1, 1, 1 << 20, 4 << 20, CALLS, time, time, time, time));
     services = EtcdServices.on(port, engine, ServiceOptions.DEFAULT);
     channel = NettyChannelBuilder.forTarget(port.address()).usePlaintext().build();
-    var _ = engine.waitReady(Duration.ofSeconds(20));
+    var _ = engine.waitReady(Duration.ofSeconds(30));
   }
 
   @AfterEach
@@ -94,7 +94,7 @@ final class WatchStreamsTest {
   private record Stream(BlockingClientCall<WatchRequest, WatchResponse> call) {
 
     void send(WatchRequest.Builder request) throws Exception {
-      var _ = call.write(request.build(), 10, TimeUnit.SECONDS);
+      var _ = call.write(request.build(), 30, TimeUnit.SECONDS);
     }
 
     WatchResponse create(WatchCreateRequest.Builder request) throws Exception {
@@ -108,7 +108,7 @@ final class WatchStreamsTest {
 
     /// Null if the stream has ended well.
     WatchResponse next() throws Exception {
-      return call.read(10, TimeUnit.SECONDS);
+      return call.read(30, TimeUnit.SECONDS);
     }
   }
 

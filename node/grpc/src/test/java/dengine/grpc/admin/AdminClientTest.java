@@ -1,5 +1,6 @@
 package dengine.grpc.admin;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,7 @@ import dengine.api.ClusterMember;
 import dengine.api.ClusterMember.Standing;
 import dengine.api.ClusterMembership;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.MembershipChangeRefusedException;
 import dengine.api.MembershipChangeRefusedException.Reason;
@@ -28,6 +30,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
@@ -173,16 +176,23 @@ final class AdminClientTest {
     follower.admin.failsAlways = true;
     leader.admin.failure = new MembershipChangeRefusedException(Reason.CHANGE_IN_PROGRESS, "busy");
     follower.admin.failure = leader.admin.failure;
+    // The calls are repeated, because the first response may arrive after so short a deadline.
     Admin impatient = admin.withDeadline(Duration.ofMillis(300));
 
-    assertThatThrownBy(() -> impatient.demote(3))
-        .isInstanceOf(MembershipChangeRefusedException.class)
-        .hasMessage("busy");
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> impatient.demote(3))
+                    .isInstanceOf(MembershipChangeRefusedException.class)
+                    .hasMessage("busy"));
     leader.admin.failure = new NotLeaderException(0, "");
     follower.admin.failure = leader.admin.failure;
-    assertThatThrownBy(() -> impatient.demote(3))
-        .isInstanceOf(ClusterUnavailableException.class)
-        .hasMessageContaining("no server did it within 300 ms", "knows no leader");
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> impatient.demote(3))
+                    .isInstanceOf(ClusterUnavailableException.class)
+                    .hasMessageContaining("no server did it within 300 ms", "knows no leader"));
   }
 
   @Test
@@ -224,7 +234,7 @@ final class AdminClientTest {
 
     leader.transport.close();
 
-    assertThatThrownBy(() -> change.get(20, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> change.get(30, TimeUnit.SECONDS))
         .hasCauseInstanceOf(OutcomeUnknownException.class);
     assertThat(follower.admin.asked).isEmpty();
     leader.admin.gate.countDown();
@@ -255,7 +265,7 @@ final class AdminClientTest {
       each.remove(List.of(2));
     }
 
-    Replacement done = replacing.get(20, TimeUnit.SECONDS);
+    Replacement done = replacing.get(30, TimeUnit.SECONDS);
     assertThat(done.complete()).isTrue();
     assertThat(done.membership().member(2)).isEmpty();
   }
@@ -264,7 +274,11 @@ final class AdminClientTest {
   void aReplacementThatTakesLongerGoesOn() {
     client.put("k", "v");
 
-    Replacement going = admin.withDeadline(Duration.ofMillis(500)).replace(2, 9, "h:9");
+    Admin impatient = admin.withDeadline(Duration.ofMillis(200));
+    Replacement going =
+        await()
+            .ignoreExceptionsInstanceOf(DEngineException.class)
+            .until(() -> impatient.replace(2, 9, "h:9"), Objects::nonNull);
 
     assertThat(going.complete()).isFalse();
     assertThatThrownBy(() -> admin.replace(0, 9, "h:9")).hasMessageContaining("old id = 0");
@@ -276,13 +290,13 @@ final class AdminClientTest {
     BlockingQueue<Long> indexes = new LinkedBlockingQueue<>();
     client.put("k", "v");
     Admin.Watching watching = admin.watchMembership(now -> indexes.add(now.index()));
-    assertThat(indexes.poll(20, TimeUnit.SECONDS)).isZero();
+    assertThat(indexes.poll(30, TimeUnit.SECONDS)).isZero();
     leader.admin.demote(3);
     leader.admin.demote(3);
     leader.admin.demote(3);
-    assertThat(indexes.poll(20, TimeUnit.SECONDS)).isEqualTo(1);
-    assertThat(indexes.poll(20, TimeUnit.SECONDS)).isEqualTo(2);
-    assertThat(indexes.poll(20, TimeUnit.SECONDS)).isEqualTo(3);
+    assertThat(indexes.poll(30, TimeUnit.SECONDS)).isEqualTo(1);
+    assertThat(indexes.poll(30, TimeUnit.SECONDS)).isEqualTo(2);
+    assertThat(indexes.poll(30, TimeUnit.SECONDS)).isEqualTo(3);
     // The other node knows the first of the three.
     follower.admin.demote(3);
 
@@ -292,7 +306,7 @@ final class AdminClientTest {
     follower.admin.demote(3);
     follower.admin.demote(3);
 
-    assertThat(indexes.poll(20, TimeUnit.SECONDS)).isEqualTo(4);
+    assertThat(indexes.poll(30, TimeUnit.SECONDS)).isEqualTo(4);
     watching.close();
     assertThat(indexes).isEmpty();
   }
@@ -301,7 +315,7 @@ final class AdminClientTest {
   void aListenerIsNotCalledOnceItsWatchIsClosed() throws Exception {
     BlockingQueue<Long> indexes = new LinkedBlockingQueue<>();
     Admin.Watching watching = admin.watchMembership(now -> indexes.add(now.index()));
-    assertThat(indexes.poll(20, TimeUnit.SECONDS)).isZero();
+    assertThat(indexes.poll(30, TimeUnit.SECONDS)).isZero();
 
     watching.close();
     watching.close();

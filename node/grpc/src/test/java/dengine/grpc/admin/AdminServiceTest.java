@@ -285,10 +285,10 @@ final class AdminServiceTest {
                       @Override
                       public void onCompleted() {}
                     }));
-    assertThat(first.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(first.await(30, TimeUnit.SECONDS)).isTrue();
 
     context.cancel(null);
-    var _ = ended.get(20, TimeUnit.SECONDS);
+    var _ = ended.get(30, TimeUnit.SECONDS);
 
     // The server learns of it a little later.
     node.admin.awaitListeners(0);

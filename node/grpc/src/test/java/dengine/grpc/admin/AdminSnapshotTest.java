@@ -1,9 +1,9 @@
 package dengine.grpc.admin;
 
+import static dengine.fixtures.TestWaits.await;
 import static dengine.grpc.admin.AdminServiceTest.code;
 import static dengine.grpc.admin.AdminServiceTest.failure;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.api.SnapshotFailedException;
@@ -82,7 +82,6 @@ final class AdminSnapshotTest {
     node.admin.gate = null;
     // The server learns of it a little later.
     await()
-        .atMost(Duration.ofSeconds(30))
         .ignoreExceptionsMatching(
             full -> Status.fromThrowable(full).getCode() == Status.Code.RESOURCE_EXHAUSTED)
         .until(

@@ -1,5 +1,6 @@
 package dengine.grpc.admin;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -81,10 +82,16 @@ final class JoinTest {
     // Each takes the other for the leader.
     leader.admin.leader = 2;
 
-    assertThatThrownBy(
-            () -> JoinClient.join(seeds(follower), PLAIN, 7, NODE_9, Duration.ofSeconds(4)))
-        .isInstanceOf(ClusterUnavailableException.class)
-        .hasMessageContaining("does not lead");
+    // Repeated, because the first response may arrive after so short a timeout.
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(
+                        () ->
+                            JoinClient.join(
+                                seeds(follower), PLAIN, 7, NODE_9, Duration.ofMillis(300)))
+                    .isInstanceOf(ClusterUnavailableException.class)
+                    .hasMessageContaining("does not lead"));
     assertThat(leader.admin.asked).isEmpty();
   }
 
@@ -111,20 +118,26 @@ final class JoinTest {
     Handler listener = listener(lines);
     log.addHandler(listener);
     try {
-      assertThatThrownBy(() -> JoinClient.find(List.of(dead), PLAIN, Duration.ofSeconds(4)))
-          .isInstanceOf(ClusterUnavailableException.class)
-          .hasMessageContaining("Connection refused");
+      await()
+          .untilAsserted(
+              () -> {
+                lines.clear();
+                assertThatThrownBy(
+                        () -> JoinClient.find(List.of(dead), PLAIN, Duration.ofMillis(1900)))
+                    .isInstanceOf(ClusterUnavailableException.class)
+                    .hasMessageContaining("Connection refused");
+
+                // Several attempts were made, and most of them are not logged.
+                assertThat(lines).hasSize(2);
+                assertThat(lines.get(0))
+                    .isEqualTo("INFO event=looking-for-cluster asked=" + dead + " longest_s=1");
+                assertThat(lines.get(1))
+                    .startsWith("INFO event=not-joined-yet asked=" + dead + " attempts=1 left_s=")
+                    .contains("Connection refused");
+              });
     } finally {
       log.removeHandler(listener);
     }
-
-    // Several attempts were made, and most of them are not logged.
-    assertThat(lines).hasSize(2);
-    assertThat(lines.get(0))
-        .isEqualTo("INFO event=looking-for-cluster asked=" + dead + " longest_s=3");
-    assertThat(lines.get(1))
-        .startsWith("INFO event=not-joined-yet asked=" + dead + " attempts=1 left_s=")
-        .contains("Connection refused");
   }
 
   @Test

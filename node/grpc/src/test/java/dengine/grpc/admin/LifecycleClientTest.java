@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -144,6 +145,7 @@ final class LifecycleClientTest {
   }
 
   @Test
+  @Tag("slow")
   void aNodeThatKnowsNoLeaderIsLeftForOneThatDoes() throws Exception {
     first.lifecycle.waits(3);
     second.lifecycle.waits(3);

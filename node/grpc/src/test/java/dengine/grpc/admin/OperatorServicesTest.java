@@ -169,7 +169,7 @@ final class OperatorServicesTest {
             });
     ask.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
 
-    assertThat(answer.get(10, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
+    assertThat(answer.get(30, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
         .extracting(ServiceResponse::getName)
         .contains(
             "d_engine.client.RaftClientService",

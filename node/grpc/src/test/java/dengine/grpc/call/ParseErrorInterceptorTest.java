@@ -85,7 +85,7 @@ final class ParseErrorInterceptorTest {
     ClientCall<InputStream, InputStream> call =
         node.channel.newCall(
             method.toBuilder(ParseErrorInterceptor.RAW, ParseErrorInterceptor.RAW).build(),
-            CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS));
+            CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS));
     call.start(
         new ClientCall.Listener<>() {
           @Override

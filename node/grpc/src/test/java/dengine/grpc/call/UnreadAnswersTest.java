@@ -1,7 +1,7 @@
 package dengine.grpc.call;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
@@ -23,7 +23,6 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +67,7 @@ final class UnreadAnswersTest {
         assertThat(memory.held()).isBetween((long) MIB, memory.limit() / 2 + 2 * MIB);
         assertThat(ClientCalls.blockingUnaryCall(polite, GET, options, EMPTY)).isEqualTo(LARGE);
         greedy.shutdownNow();
-        await().atMost(Duration.ofSeconds(30)).until(() -> memory.held() == 0);
+        await().until(() -> memory.held() == 0);
       } finally {
         greedy.shutdownNow();
         polite.shutdownNow();

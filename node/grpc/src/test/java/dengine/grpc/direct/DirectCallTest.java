@@ -283,17 +283,20 @@ final class DirectCallTest {
               });
         };
 
-    StatusRuntimeException failure =
-        catchThrowableOfType(
-            StatusRuntimeException.class,
-            () ->
-                ClientCalls.blockingUnaryCall(
-                    channel,
-                    METHOD,
-                    CallOptions.DEFAULT.withDeadlineAfter(200, TimeUnit.MILLISECONDS),
-                    bytes(1)));
+    // Repeated if the deadline passes before the request reaches the service.
+    while (!answer.isDone()) {
+      StatusRuntimeException failure =
+          catchThrowableOfType(
+              StatusRuntimeException.class,
+              () ->
+                  ClientCalls.blockingUnaryCall(
+                      channel,
+                      METHOD,
+                      CallOptions.DEFAULT.withDeadlineAfter(200, TimeUnit.MILLISECONDS),
+                      bytes(1)));
 
-    assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+      assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+    }
     assertThat(cancelled.get()).isTrue();
     answer.get().run();
 

@@ -1,9 +1,9 @@
 package dengine.grpc.peer;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.network.LinkMode;
@@ -69,7 +69,7 @@ final class GrpcTransportTest {
         one.sendAll(2, List.of(message));
       }
       if (term == 1) {
-        await().atMost(Duration.ofSeconds(30)).until(() -> one.connectedTo(2).isPresent());
+        await().until(() -> one.connectedTo(2).isPresent());
       }
     }
 
@@ -254,8 +254,9 @@ final class GrpcTransportTest {
     }
   }
 
+  /// [ReconnectTest] checks how soon.
   @Test
-  void aReturnedNodeIsReachedAgainWithinAboutASecond() throws Exception {
+  void aNodeThatReturnsIsReachedAgain() throws Exception {
     GrpcTransport one = listen(1, CLUSTER);
     GrpcTransport two = listen(TransportOptions.of(TestPorts.address(), CLUSTER, 2));
     RecordingReceiver sender = new RecordingReceiver();
@@ -270,16 +271,11 @@ final class GrpcTransportTest {
     two.close();
 
     assertThat(sender.nextLoss()).isEqualTo(2);
-    for (int i = 0; i < 5; i++) {
-      // A few failed attempts, so that the wait between them has grown.
-      sender.nextLoss();
-    }
+    sender.nextLoss(); // a failed attempt to reconnect
     GrpcTransport returned = listen(TransportOptions.of(address, CLUSTER, 2));
     RecordingReceiver after = new RecordingReceiver();
-    long start = System.nanoTime();
     returned.start(after);
     sendUntilOneArrives(one, after);
-    assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMillis(2500));
   }
 
   @Test
@@ -380,8 +376,6 @@ final class GrpcTransportTest {
   /// Sends to node 2 again and again: messages are lost while there is no connection.
   private static void sendUntilOneArrives(GrpcTransport from, RecordingReceiver received) {
     await()
-        .atMost(Duration.ofSeconds(30))
-        .pollInterval(Duration.ofMillis(20))
         .until(
             () -> {
               from.send(2, new Message.Outdated(2));
@@ -405,14 +399,14 @@ final class GrpcTransportTest {
         },
         headers);
     call.sendMessage(packet);
-    return ended.get(10, TimeUnit.SECONDS);
+    return ended.get(30, TimeUnit.SECONDS);
   }
 
   private GrpcTransport listen(int id, long cluster) throws Exception {
     // Patient: a cold JVM on a busy machine may need more than a second for its first connection.
     return listen(
         TransportOptions.of("127.0.0.1:0", cluster, id)
-            .withTimeouts(Duration.ofSeconds(10), Duration.ofSeconds(10)));
+            .withTimeouts(Duration.ofSeconds(30), Duration.ofSeconds(30)));
   }
 
   private GrpcTransport listen(TransportOptions options) throws Exception {

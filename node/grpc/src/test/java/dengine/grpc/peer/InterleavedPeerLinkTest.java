@@ -6,11 +6,13 @@ import dengine.fixtures.interleaving.ModelThreads;
 import dengine.raft.Message;
 import java.util.List;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Lets a model checker interleave threads that send to a peer and the event loop that owns the
 /// link.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedPeerLinkTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(30);

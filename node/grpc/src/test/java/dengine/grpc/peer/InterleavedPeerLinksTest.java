@@ -2,10 +2,12 @@ package dengine.grpc.peer;
 
 import dengine.fixtures.interleaving.ModelThreads;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Lets a model checker interleave threads that set addresses, start and close the links.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedPeerLinksTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(50);

@@ -8,10 +8,12 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.List;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Lets a model checker interleave a peer that connects and the thread that closes the service.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedPeerServiceTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(50);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.engine.spi.Capacity;
+import dengine.fixtures.TestSeed;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.Message;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 final class PeerCodecTest {
 
-  private static final long SEED = Long.getLong("dengine.test.seed", System.nanoTime());
+  private static final long SEED = TestSeed.get();
 
   private final Random random = new Random(SEED);
 

@@ -25,17 +25,17 @@ final class RecordingReceiver implements Transport.Receiver {
   }
 
   Arrival next() throws InterruptedException {
-    Arrival arrival = arrivals.poll(10, TimeUnit.SECONDS);
+    Arrival arrival = arrivals.poll(30, TimeUnit.SECONDS);
     if (arrival == null) {
-      throw new AssertionError("nothing arrived within 10 s");
+      throw new AssertionError("nothing arrived within 30 s");
     }
     return arrival;
   }
 
   int nextLoss() throws InterruptedException {
-    Integer peer = losses.poll(10, TimeUnit.SECONDS);
+    Integer peer = losses.poll(30, TimeUnit.SECONDS);
     if (peer == null) {
-      throw new AssertionError("no peer became unreachable within 10 s");
+      throw new AssertionError("no peer became unreachable within 30 s");
     }
     return peer;
   }

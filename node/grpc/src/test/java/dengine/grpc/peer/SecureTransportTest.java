@@ -1,9 +1,9 @@
 package dengine.grpc.peer;
 
+import static dengine.fixtures.TestWaits.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.RaftClientServiceGrpc;
@@ -113,7 +113,6 @@ final class SecureTransportTest {
 
     // What is sent before there is a connection is lost.
     await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             () -> {
               one.send(2, new Message.Outdated(5));
@@ -159,7 +158,7 @@ final class SecureTransportTest {
   void anythingElseInTheClearEndsTheConnection() throws Exception {
     GrpcTransport node = listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME));
     try (Socket other = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
-      other.setSoTimeout(20_000);
+      other.setSoTimeout(30_000);
       other.getOutputStream().write("GET / HTTP/1.1\r\nHost: n\r\n\r\n".getBytes(US_ASCII));
       assertThat(other.getInputStream().readAllBytes()).hasSizeLessThan(500);
     }
@@ -274,7 +273,7 @@ final class SecureTransportTest {
   private static void ask(ManagedChannel channel) {
     var _ =
         HealthGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(10, TimeUnit.SECONDS)
+            .withDeadlineAfter(30, TimeUnit.SECONDS)
             .check(HealthCheckRequest.getDefaultInstance());
   }
 }

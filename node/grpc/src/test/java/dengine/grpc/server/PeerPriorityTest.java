@@ -1,7 +1,7 @@
 package dengine.grpc.server;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dengine.grpc.call.RequestMemory;
 import io.netty.bootstrap.ServerBootstrap;
@@ -54,7 +54,7 @@ final class PeerPriorityTest {
       sockets.add(new Socket(InetAddress.getLoopbackAddress(), port));
     }
     sendFromAll();
-    await().atMost(LONG).until(() -> read.size() == sockets.size());
+    await().until(() -> read.size() == sockets.size());
     SocketAddress peer = sockets.getLast().getLocalSocketAddress();
     pacer.exempt(peer);
     read.clear();
@@ -62,7 +62,7 @@ final class PeerPriorityTest {
     // On the loop, so that it finds all of them ready at once.
     loop.submit(this::sendFromAll).get();
 
-    await().atMost(LONG).until(() -> read.size() == sockets.size());
+    await().until(() -> read.size() == sockets.size());
     assertThat(read.indexOf(peer)).isBetween(0, PeerPriority.READS_BETWEEN);
   }
 

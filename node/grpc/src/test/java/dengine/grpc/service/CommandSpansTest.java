@@ -1,8 +1,8 @@
 package dengine.grpc.service;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.InvalidRequestException;
 import dengine.client.GrpcClient;
@@ -14,7 +14,6 @@ import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.sdk.testing.junit5.OpenTelemetryExtension;
 import io.opentelemetry.sdk.trace.data.SpanData;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -36,7 +35,7 @@ final class CommandSpansTest {
       client.put("key", "value");
     }
 
-    await().atMost(Duration.ofSeconds(30)).until(() -> TELEMETRY.getSpans().size() >= 2);
+    await().until(() -> TELEMETRY.getSpans().size() >= 2);
     SpanData call = span(SpanKind.CLIENT);
     SpanData command = span(SpanKind.SERVER);
     assertThat(call.getName()).isEqualTo("dengine put");
@@ -56,7 +55,7 @@ final class CommandSpansTest {
           .isInstanceOf(InvalidRequestException.class);
     }
 
-    await().atMost(Duration.ofSeconds(30)).until(() -> !TELEMETRY.getSpans().isEmpty());
+    await().until(() -> !TELEMETRY.getSpans().isEmpty());
     assertThat(span(SpanKind.CLIENT).getAttributes().get(AttributeKey.stringKey("error.type")))
         .isEqualTo("InvalidRequestException");
     assertThat(span(SpanKind.CLIENT).getStatus().getDescription()).isEmpty();

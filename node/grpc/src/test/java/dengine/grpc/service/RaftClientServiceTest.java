@@ -236,13 +236,13 @@ final class RaftClientServiceTest {
 
   @Test
   void theCallersDeadlineReachesTheEngineWithinTheServersMaximum() {
-    stub.withDeadlineAfter(2, TimeUnit.SECONDS).handleClientRead(read("a"));
+    stub.withDeadlineAfter(50, TimeUnit.SECONDS).handleClientRead(read("a"));
     stub.withDeadlineAfter(1, TimeUnit.HOURS).handleClientRead(read("a"));
 
     // The services create a client with the default first.
     assertThat(node.store.deadlines.poll()).isEqualTo(Duration.ofSeconds(5));
     assertThat(node.store.deadlines.poll())
-        .isBetween(Duration.ofMillis(500), Duration.ofSeconds(2));
+        .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(50));
     assertThat(node.store.deadlines.poll()).isEqualTo(ServiceOptions.DEFAULT.maxDeadline());
   }
 
@@ -255,7 +255,7 @@ final class RaftClientServiceTest {
 
     gate.complete(null);
 
-    assertThat(future.get(10, TimeUnit.SECONDS).getError()).isEqualTo(ErrorCode.SUCCESS);
+    assertThat(future.get(30, TimeUnit.SECONDS).getError()).isEqualTo(ErrorCode.SUCCESS);
   }
 
   private static StatusRuntimeException failure(ThrowingCallable call) {

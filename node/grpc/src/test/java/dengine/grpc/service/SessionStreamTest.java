@@ -240,7 +240,7 @@ final class SessionStreamTest {
     assertThat(refused.getFailure().getCode()).isEqualTo(ErrorCode.CLUSTER_UNAVAILABLE);
     assertThat(refused.getFailure().getOutcome()).isEqualTo(Failure.Outcome.OUTCOME_REJECTED);
     assertThat(finished.getRevision()).isEqualTo(1);
-    assertThat(talk.ended.get(10, TimeUnit.SECONDS)).isEqualTo("completed");
+    assertThat(talk.ended.get(30, TimeUnit.SECONDS)).isEqualTo("completed");
   }
 
   private static Command.Builder command(long id) {
@@ -268,7 +268,7 @@ final class SessionStreamTest {
     }
 
     SessionResponse next() throws InterruptedException {
-      SessionResponse response = responses.poll(10, TimeUnit.SECONDS);
+      SessionResponse response = responses.poll(30, TimeUnit.SECONDS);
       if (response == null) {
         throw new AssertionError("no response within 10 s");
       }

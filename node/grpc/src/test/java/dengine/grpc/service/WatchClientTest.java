@@ -1,8 +1,8 @@
 package dengine.grpc.service;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;
@@ -31,6 +31,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -53,7 +54,7 @@ final class WatchClientTest {
     two = new FakeNode(2, ServiceOptions.DEFAULT);
     client =
         GrpcClient.builder(one.transport.address() + "," + two.transport.address())
-            .deadline(Duration.ofSeconds(20))
+            .deadline(Duration.ofSeconds(30))
             .connect();
   }
 
@@ -206,11 +207,9 @@ final class WatchClientTest {
     Duration little = Duration.ofMillis(500);
     for (FakeNode silent : List.of(one, two)) {
       silent.store.hangsOnLeader = true;
-      try {
-        client.withDeadline(little).watch(A).close();
-      } catch (ClusterUnavailableException first) {
-        client.withDeadline(little).watch(A).close();
-      }
+      await()
+          .ignoreException(ClusterUnavailableException.class)
+          .untilAsserted(() -> client.withDeadline(little).watch(A).close());
       silent.store.hangsOnLeader = false;
     }
   }
@@ -226,10 +225,10 @@ final class WatchClientTest {
       node.store.leader = Optional.empty();
     }
     first.events.offer(new WatchEvent.Progress(8));
-    assertThat(first.closed.get(20, TimeUnit.SECONDS)).isNull();
+    assertThat(first.closed.get(30, TimeUnit.SECONDS)).isNull();
 
     two.store.leader = leader;
-    FakeStore.Watched second = two.store.watches.poll(20, TimeUnit.SECONDS);
+    FakeStore.Watched second = two.store.watches.poll(30, TimeUnit.SECONDS);
 
     assertThat(second).isNotNull();
     assertThat(second.options.fromRevision()).isEqualTo(7);
@@ -253,9 +252,9 @@ final class WatchClientTest {
     FakeStore.Watched first = begun();
     for (int revision = 1; revision <= 6; revision++) {
       WatchEvent event = put(revision, A);
-      await().atMost(Duration.ofSeconds(30)).until(() -> first.events.offer(event));
+      await().until(() -> first.events.offer(event));
     }
-    assertThat(first.closed.get(20, TimeUnit.SECONDS)).isNull();
+    assertThat(first.closed.get(30, TimeUnit.SECONDS)).isNull();
     for (int revision = 1; revision <= 4; revision++) {
       assertThat(watch.next()).isEqualTo(put(revision, A));
     }
@@ -282,6 +281,7 @@ final class WatchClientTest {
   }
 
   @Test
+  @Tag("slow")
   void moreWatchesThanOneConnectionCarriesAreBegun() throws Exception {
     int many = 2 * TransportOptions.of("", 7, 1).maxCallsPerConnection() + 100;
     List<CompletableFuture<Watch>> begun = new ArrayList<>();
@@ -290,7 +290,7 @@ final class WatchClientTest {
     }
 
     for (CompletableFuture<Watch> each : begun) {
-      assertThat(each.get(20, TimeUnit.SECONDS).revision()).isNotNegative();
+      assertThat(each.get(30, TimeUnit.SECONDS).revision()).isNotNegative();
     }
   }
 
@@ -301,7 +301,7 @@ final class WatchClientTest {
 
     watch.close();
 
-    assertThat(there.closed.get(20, TimeUnit.SECONDS)).isNull();
+    assertThat(there.closed.get(30, TimeUnit.SECONDS)).isNull();
   }
 
   @Test
@@ -314,7 +314,7 @@ final class WatchClientTest {
     assertThat(watch.next())
         .isInstanceOfSatisfying(
             WatchEvent.Canceled.class, last -> assertThat(last.reason()).isEqualTo(Reason.STOPPED));
-    assertThat(there.closed.get(20, TimeUnit.SECONDS)).isNull();
+    assertThat(there.closed.get(30, TimeUnit.SECONDS)).isNull();
     assertThatThrownBy(() -> client.watch(A)).isInstanceOf(ClosedException.class);
   }
 
@@ -322,11 +322,12 @@ final class WatchClientTest {
   void aListenerIsToldThatItsClientWasClosed() throws Exception {
     for (int i = 0; i < 20; i++) {
       BlockingQueue<WatchEvent> received = new LinkedBlockingQueue<>();
-      try (GrpcClient another = GrpcClient.connect(one.transport.address())) {
+      try (GrpcClient another =
+          GrpcClient.builder(one.transport.address()).deadline(Duration.ofSeconds(30)).connect()) {
         another.watch(A).listen(received::add);
       }
 
-      assertThat(received.poll(5, TimeUnit.SECONDS))
+      assertThat(received.poll(30, TimeUnit.SECONDS))
           .isInstanceOfSatisfying(
               WatchEvent.Canceled.class,
               last -> assertThat(last.reason()).isEqualTo(Reason.STOPPED));
@@ -363,17 +364,16 @@ final class WatchClientTest {
                 complete.complete(true);
               }
             });
-    Flow.Subscription subscription = subscribed.get(20, TimeUnit.SECONDS);
+    Flow.Subscription subscription = subscribed.get(30, TimeUnit.SECONDS);
     client.close();
     await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () ->
                 Thread.getAllStackTraces().keySet().stream().noneMatch(WatchClientTest::isClients));
     subscription.request(10);
 
-    assertThat(received.poll(5, TimeUnit.SECONDS)).isInstanceOf(WatchEvent.Canceled.class);
-    assertThat(complete.get(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(received.poll(30, TimeUnit.SECONDS)).isInstanceOf(WatchEvent.Canceled.class);
+    assertThat(complete.get(30, TimeUnit.SECONDS)).isTrue();
   }
 
   private static boolean isClients(Thread thread) {
@@ -387,9 +387,12 @@ final class WatchClientTest {
       node.store.failure = new RateLimitedException("max_watcher_count = 2", Duration.ofSeconds(1));
     }
 
-    assertThatThrownBy(() -> client.withDeadline(Duration.ofMillis(500)).watch(A))
-        .isInstanceOf(RateLimitedException.class)
-        .hasMessage("max_watcher_count = 2; try again in 1000 ms");
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> client.withDeadline(Duration.ofMillis(500)).watch(A))
+                    .isInstanceOf(RateLimitedException.class)
+                    .hasMessage("max_watcher_count = 2; try again in 1000 ms"));
   }
 
   @Test

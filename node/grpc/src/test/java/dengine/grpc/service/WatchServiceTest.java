@@ -56,7 +56,7 @@ final class WatchServiceTest {
   }
 
   private FakeStore.Watched watched() throws InterruptedException {
-    FakeStore.Watched watched = node.store.watches.poll(20, TimeUnit.SECONDS);
+    FakeStore.Watched watched = node.store.watches.poll(30, TimeUnit.SECONDS);
     assertThat(watched).isNotNull();
     return watched;
   }
@@ -133,7 +133,7 @@ final class WatchServiceTest {
     call.sendMessage(WatchRequest.newBuilder().setKey(ByteString.copyFromUtf8("/k")).build());
     call.halfClose();
 
-    assertThat(begun.get(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(begun.get(30, TimeUnit.SECONDS)).isTrue();
     call.cancel("enough", null);
   }
 
@@ -144,7 +144,7 @@ final class WatchServiceTest {
 
     node.channel.shutdownNow();
 
-    assertThat(watched.closed.get(20, TimeUnit.SECONDS)).isNull();
+    assertThat(watched.closed.get(30, TimeUnit.SECONDS)).isNull();
   }
 
   @Test
@@ -163,7 +163,7 @@ final class WatchServiceTest {
     node.services.close();
 
     assertThat(code(responses)).isEqualTo(Status.Code.UNAVAILABLE);
-    assertThat(watched.closed.get(20, TimeUnit.SECONDS)).isNull();
+    assertThat(watched.closed.get(30, TimeUnit.SECONDS)).isNull();
     assertThat(code(watch(false, false))).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
