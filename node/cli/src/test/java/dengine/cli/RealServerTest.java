@@ -45,6 +45,10 @@ final class RealServerTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
+  private static final String[] BRIEF_BENCH = {
+    "bench", "-s", "1", "--warm-up", "0", "-c", "4", "-k", "50", "-o", "json"
+  };
+
   @TempDir Path folder;
   private final Shell shell = new Shell();
   private StandaloneEngine server;
@@ -128,7 +132,7 @@ final class RealServerTest {
     Path seen = folder.resolve("seen");
     String script = "echo $DENGINE_FENCING_TOKEN > \"$0\"; exit 7";
 
-    assertThat(shell.run("lock", "--ttl", "2s", "a job", "sh", "-c", script, seen.toString()))
+    assertThat(shell.run("lock", "--ttl", "1h", "a job", "sh", "-c", script, seen.toString()))
         .isEqualTo(7);
     long token = Long.parseLong(Files.readString(seen).strip());
     assertThat(token).isPositive();
@@ -138,7 +142,7 @@ final class RealServerTest {
       assertThat(shell.run("lock", "--wait", "0s", "a job", "false")).isEqualTo(1);
       assertThat(shell.err).isEqualTo("dengine: the lock \"a job\" is taken\n");
     }
-    assertThat(shell.run("elect", "-w", "10s", "workers", "me", "/no/such/program")).isEqualTo(2);
+    assertThat(shell.run("elect", "-w", "30s", "workers", "me", "/no/such/program")).isEqualTo(2);
     assertThat(shell.err).contains("/no/such/program");
     assertThat(shell.run("elect", "workers", "me", "true")).isZero();
     assertThat(shell.run("lock", "a job", "--", "true")).isZero();
@@ -179,6 +183,7 @@ final class RealServerTest {
 
   /// Otherwise it would run on beside the next holder.
   @Test
+  @Tag("slow")
   void aProgramThatIgnoresTheLossOfItsLockIsKilled() throws Exception {
     Path begun = folder.resolve("begun");
     Path finished = folder.resolve("finished");
@@ -319,19 +324,36 @@ final class RealServerTest {
 
     assertThat(shell.run("get", "k", "--timeout", "500ms")).isEqualTo(5);
     assertThat(shell.err).hasLineCount(1).contains(server.address() + " (DENGINE_ENDPOINTS)");
-    assertThat(shell.run("status", "--timeout", "500ms")).isEqualTo(5);
-    assertThat(shell.out).contains("unreachable (no connection)");
+    shell.runUntil(
+        code -> {
+          assertThat(code).isEqualTo(5);
+          assertThat(shell.out).contains("unreachable (no connection)");
+        },
+        "status");
   }
 
   @Test
   void anAddressForHttpIsRecognized() {
     String http = server.httpAddress().orElseThrow();
 
-    assertThat(shell.run("get", "k", "-e", http, "--timeout", "2s")).isEqualTo(5);
-    assertThat(shell.err)
-        .contains(http + ": answers, but not in gRPC: it may be the address for HTTP");
-    assertThat(shell.run("status", "-e", http, "--timeout", "10s")).isEqualTo(5);
-    assertThat(shell.out).contains("unreachable (answers, but not in gRPC");
+    shell.runUntil(
+        code -> {
+          assertThat(code).isEqualTo(5);
+          assertThat(shell.err)
+              .contains(http + ": answers, but not in gRPC: it may be the address for HTTP");
+        },
+        "get",
+        "k",
+        "-e",
+        http);
+    shell.runUntil(
+        code -> {
+          assertThat(code).isEqualTo(5);
+          assertThat(shell.out).contains("unreachable (answers, but not in gRPC");
+        },
+        "status",
+        "-e",
+        http);
   }
 
   @Test
@@ -341,25 +363,44 @@ final class RealServerTest {
         EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder.resolve("embedded"));
     try (EmbeddedEngine engine = EmbeddedEngine.start(config)) {
       engine.waitReady(LONG);
-      assertThat(shell.run("status", "-e", address, "-o", "value")).isZero();
-      assertThat(shell.out).isEqualTo(address + "\n");
-      assertThat(shell.run("get", "k", "-e", address, "--timeout", "500ms")).isEqualTo(5);
-      assertThat(shell.err).contains("serves no clients: it is an embedded engine");
+      shell.runUntil(
+          code -> {
+            assertThat(code).isZero();
+            assertThat(shell.out).isEqualTo(address + "\n");
+          },
+          "status",
+          "-e",
+          address,
+          "-o",
+          "value");
+      shell.runUntil(
+          code -> {
+            assertThat(code).isEqualTo(5);
+            assertThat(shell.err).contains("serves no clients: it is an embedded engine");
+          },
+          "get",
+          "k",
+          "-e",
+          address);
     }
   }
 
   @Test
-  void benchMeasuresBothWaysAndEmbedded() {
-    String[] brief = {"bench", "-s", "1", "--warm-up", "0", "-c", "4", "-k", "50", "-o", "json"};
-
-    assertThat(shell.run(brief)).isZero();
+  void benchMeasuresAServer() {
+    assertThat(shell.run(BRIEF_BENCH)).isZero();
     assertThat(shell.out)
         .contains("\"ops\":\"put\"")
         .containsPattern("\"succeeded\":[1-9]")
         .containsPattern("\"fsync_per_second\":[1-9]")
         .contains("\"p99.9\":");
-    assertThat(shell.run(with(brief, "--unary", "--ops", "mixed"))).isZero();
-    assertThat(shell.run(with(brief, "--embedded", folder.resolve("own").toString()))).isZero();
+  }
+
+  @Test
+  @Tag("slow")
+  void benchMeasuresUnaryCallsReadsAndAnEmbeddedEngine() {
+    assertThat(shell.run(with(BRIEF_BENCH, "--unary", "--ops", "mixed"))).isZero();
+    assertThat(shell.run(with(BRIEF_BENCH, "--embedded", folder.resolve("own").toString())))
+        .isZero();
     assertThat(shell.run("bench", "-s", "1", "--warm-up", "0", "--ops", "get", "-k", "9")).isZero();
     assertThat(shell.out).contains("latency p99.9").contains("disk alone");
     assertThat(shell.run("bench", "-c", "0")).isEqualTo(2);

@@ -87,7 +87,7 @@ public final class Shell implements Connector {
     return code;
   }
 
-  /// Runs a command that only fails at its timeout, with a short one. Repeats it until the checks
+  /// Runs a command that waits out its timeout, with a short one. Repeats it until the checks
   /// pass, because on a busy machine the timeout may end before the server has responded.
   public void runUntil(IntConsumer checks, String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));

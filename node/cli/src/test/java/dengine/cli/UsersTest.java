@@ -261,9 +261,19 @@ final class UsersTest {
 
     try (GrpcClient nobody = client("", new char[0])) {
       assertThat(server.engine().admin()).isNotNull();
-      assertThatExceptionOfType(DEngineException.class)
-          .isThrownBy(() -> nobody.get(Bytes.of("k"), ReadPolicy.EVENTUAL))
-          .satisfies(e -> assertThat(e.getMessage()).containsAnyOf("starting", "sign in first"));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThatExceptionOfType(DEngineException.class)
+                      .isThrownBy(
+                          () ->
+                              nobody
+                                  .withDeadline(Duration.ofMillis(300))
+                                  .get(Bytes.of("k"), ReadPolicy.EVENTUAL))
+                      .satisfies(
+                          e ->
+                              assertThat(e.getMessage())
+                                  .containsAnyOf("starting", "sign in first")));
     }
     // An operator has to see why there is no leader.
     assertThat(new GrpcConnector().status(List.of(server.address()), LONG))

@@ -1,8 +1,8 @@
 package dengine.grpc.peer;
 
+import static dengine.fixtures.TestWaits.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
@@ -66,7 +66,7 @@ final class InboundPacerTest {
     serve(LONG);
     memory.hold(3 * MIB);
     var large = Stream.generate(() -> put(connect(), LARGE)).limit(10).toList();
-    await().atMost(LONG).until(server::isPacing);
+    await().until(server::isPacing);
 
     assertThat(put(connect(), SMALL).get().isOk()).isTrue();
     assertThat(served).hasValue(1);
@@ -83,7 +83,7 @@ final class InboundPacerTest {
     server.start(received);
     memory.hold(3 * MIB);
     var _ = put(connect(), LARGE);
-    await().atMost(LONG).until(server::isPacing);
+    await().until(server::isPacing);
     Message large = new Message.Forward.Propose(1, 1, 1, new byte[MIB]);
 
     var call = connect().newCall(Handshake.LINK, CallOptions.DEFAULT);
@@ -107,7 +107,7 @@ final class InboundPacerTest {
     memory.hold(3 * MIB);
     var large = Stream.generate(() -> put(connect(), LARGE)).limit(25).toList();
 
-    await().atMost(LONG).until(() -> large.stream().filter(CompletableFuture::isDone).count() == 3);
+    await().until(() -> large.stream().filter(CompletableFuture::isDone).count() == 3);
     memory.hold(-3 * MIB);
 
     assertServedOrRefused(large);
@@ -131,7 +131,7 @@ final class InboundPacerTest {
       memory.hold(3 * MIB);
       String half = "POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n" + "x".repeat(20_000);
       stopped.getOutputStream().write(half.getBytes(US_ASCII));
-      await().atMost(LONG).until(server::isPacing);
+      await().until(server::isPacing);
       memory.hold(-3 * MIB);
 
       assertThat(put(connect(), LARGE).get().isOk()).isTrue();
@@ -149,7 +149,7 @@ final class InboundPacerTest {
     CompletableFuture<Status> unread = put(connect(), SMALL);
 
     // Another client asks for room.
-    await().atMost(LONG).until(() -> !memory.hasRoomBeside(0, MIB) && unread.isDone());
+    await().until(() -> !memory.hasRoomBeside(0, MIB) && unread.isDone());
 
     assertThat(unread.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
@@ -159,7 +159,7 @@ final class InboundPacerTest {
     serve(Duration.ofHours(1));
     memory.hold(3 * MIB);
     var _ = put(connect(), LARGE);
-    await().atMost(LONG).until(server::isPacing);
+    await().until(server::isPacing);
     channels.forEach(ManagedChannel::shutdownNow);
 
     memory.hold(-3 * MIB);

@@ -1,7 +1,7 @@
 package dengine.grpc.service;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
@@ -9,7 +9,6 @@ import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.fixtures.fake.FakeStore;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class KeyWatchesTest {
 
-  private static final Duration LONG = Duration.ofSeconds(30);
   private static final Bytes KEY = Bytes.of("k");
 
   private final FakeStore store = new FakeStore();
@@ -118,24 +116,24 @@ final class KeyWatchesTest {
     FakeStore.Watched watched = begin();
     watched.events.offer(put(1));
     watched.events.offer(put(2));
-    await().atMost(LONG).until(() -> watches.unread() > 1000);
+    await().until(() -> watches.unread() > 1000);
     assertThat(call.sent).hasSize(1);
 
     call.read();
-    await().atMost(LONG).until(() -> call.sent.size() == 2);
+    await().until(() -> call.sent.size() == 2);
     call.read();
 
-    await().atMost(LONG).until(() -> watches.unread() == 0);
+    await().until(() -> watches.unread() == 0);
   }
 
   @Test
   void watchThatEndsGivesItsMemoryBack() {
     FakeStore.Watched watched = begin();
     watched.events.offer(put(1));
-    await().atMost(LONG).until(() -> watches.unread() > 1000);
+    await().until(() -> watches.unread() > 1000);
 
     call.leave();
 
-    await().atMost(LONG).until(() -> watches.unread() == 0 && watches.count() == 0);
+    await().until(() -> watches.unread() == 0 && watches.count() == 0);
   }
 }
