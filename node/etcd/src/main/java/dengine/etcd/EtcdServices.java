@@ -22,15 +22,14 @@ import dengine.etcd.lock.ElectionService;
 import dengine.etcd.lock.LockService;
 import dengine.etcd.watch.WatchService;
 import dengine.grpc.admin.AdminCalls;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.auth.MethodPermission;
 import dengine.grpc.auth.MethodPermission.Level;
 import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.RemoteAddressInterceptor;
-import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.request.RequestPipelines;
 import dengine.grpc.service.ClientServices;
 import dengine.proto.etcd.AuthGrpc;
 import io.grpc.BindableService;
@@ -110,12 +109,12 @@ public final class EtcdServices implements AutoCloseable {
     BooleanSupplier hasLeader = () -> engine.node().role().leader() != 0;
     this.lasting = new LongLivedStreams(hasLeader);
     EmbeddedClient client = engine.client().viaLeader();
-    ServiceActivity.Counter counter = new ServiceActivity.Counter();
+
     EtcdContext context =
         new EtcdContext(
             engine.node(),
             engine.store(),
-            new CallerClients(client, options, counter),
+            new RequestPipelines(client, options, transport.requestCounter()),
             new UnaryResponder(transport.executor(), transport.requestMemory()),
             transport.requestMemory(),
             new HistoryStart(engine.store().history(), client.async()));
@@ -136,6 +135,7 @@ public final class EtcdServices implements AutoCloseable {
     transport.serveHttp(
         () -> new JsonGateway(routes, hasLeader, () -> engine.admin().isDraining()));
     client.whenRulesChange(watches::checkRights);
+    transport.requestCounter().includeWatches(watches::count);
     this.timers =
         transport.executor() instanceof ScheduledExecutorService timer
             ? timers(engine.config(), lasting, watches, timer)
@@ -167,7 +167,7 @@ public final class EtcdServices implements AutoCloseable {
       Optional<String> ownPort) {
     boolean onePort = ownPort.isEmpty();
     LeaseRights leases = new LeaseRights(context.store(), client::rules);
-    BlockingCalls blocking = new BlockingCalls(client::as);
+    BlockingCalls blocking = new BlockingCalls(client::as, context.pipelines());
     BindableService members =
         new ClusterService(context, calls, client, ownPort.orElse(transport.address()), onePort)
             .withRoutes();

@@ -1,6 +1,7 @@
 package dengine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.proto.client.ClientWriteRequest;
@@ -37,8 +38,9 @@ final class ServerMetricsTest {
 
       assertThat(requests(server)).isEqualTo(1);
       var writes = server.metrics().get("dengine.client.writes").functionTimer();
+      // The response may arrive before the write is counted.
+      await().atMost(LONG).until(() -> writes.totalTime(TimeUnit.NANOSECONDS) > 0);
       assertThat(writes.count()).isEqualTo(1);
-      assertThat(writes.totalTime(TimeUnit.NANOSECONDS)).isPositive();
     }
   }
 

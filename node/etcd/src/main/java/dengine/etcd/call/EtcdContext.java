@@ -1,29 +1,29 @@
 package dengine.etcd.call;
 
 import dengine.engine.Node;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.UnaryResponder;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
 import dengine.kv.KeyValueStore;
 import dengine.proto.etcd.ResponseHeader;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /// What the services share.
 ///
 /// @param node for the headers of responses
 /// @param store what this node has applied
-/// @param clients with deadline and rights of each call; what the leader has to decide, they pass
-///     on
+/// @param pipelines forward to the leader whatever it has to decide
 /// @param responder answers calls on the threads of the network
 /// @param memory where events count until they are read
 /// @param history begins with the first call
 public record EtcdContext(
     Node node,
     KeyValueStore store,
-    CallerClients clients,
+    RequestPipelines pipelines,
     UnaryResponder responder,
     RequestMemory memory,
     HistoryStart history) {
@@ -45,10 +45,18 @@ public record EtcdContext(
     return header(store.revision());
   }
 
-  /// Starts an operation, and answers with its result or with etcd's error for its failure.
+  /// Serves a unary call through the caller's pipeline, and responds with its result or with etcd's
+  /// error for its failure.
+  ///
+  /// @param steps see [RequestPipeline#submitSteps]
   public <T, R> void answer(
-      StreamObserver<R> caller, Supplier<CompletableFuture<T>> operation, Function<T, R> body) {
+      StreamObserver<R> caller,
+      Metering metering,
+      Function<RequestPipeline, CompletableFuture<T>> steps,
+      Function<T, R> body) {
+    RequestPipeline pipeline = pipelines.forCall();
     var _ = history.begin();
-    responder.answerInOtherProtocol(caller, operation, body, EtcdErrors::of);
+    responder.answerInOtherProtocol(
+        caller, () -> pipeline.submitSteps(metering, steps), body, EtcdErrors::of);
   }
 }

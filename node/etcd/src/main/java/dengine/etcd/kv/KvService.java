@@ -1,6 +1,5 @@
 package dengine.etcd.kv;
 
-import dengine.api.AsyncClient;
 import dengine.api.InvalidRequestException;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
@@ -12,6 +11,9 @@ import dengine.etcd.lease.LeaseRights;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ResultSize;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
 import dengine.kv.Limits;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.CompactionRequest;
@@ -45,17 +47,17 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () -> read(client, request),
+        Metering.REQUEST,
+        pipeline -> read(pipeline, request),
         result -> KvMessages.response(context.header(result.revision()), result));
   }
 
-  private CompletableFuture<RangeResult> read(AsyncClient client, RangeRequest request) {
+  private CompletableFuture<RangeResult> read(RequestPipeline pipeline, RangeRequest request) {
     RangeQuery query = KvMessages.query(request);
-    return client
-        .query(query)
+    return pipeline
+        .submit(new Request.Query(query))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
@@ -66,16 +68,18 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     if (RangeStream.hasPages(request)) {
       // Counting checks the rights, and finds the revision at which all pages are read.
       RangeRequest count = request.toBuilder().setCountOnly(true).build();
-      new RangeStream(context, caller, request).start(() -> read(client, count));
+      RequestPipeline pipeline = context.pipelines().forCall();
+      new RangeStream(context, caller, request)
+          .start(() -> pipeline.submitSteps(Metering.REQUEST, steps -> read(steps, count)));
       return;
     }
     context.answer(
         caller,
-        () -> read(client, request),
+        Metering.REQUEST,
+        pipeline -> read(pipeline, request),
         result ->
             RangeStreamResponse.newBuilder()
                 .setRangeResponse(KvMessages.response(context.header(result.revision()), result))
@@ -85,47 +89,49 @@ public final class KvService extends KVGrpc.KVImplBase {
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
-    AsyncClient client = context.clients().forCall();
     if (request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease()) {
       context.answer(
           caller,
-          () -> {
+          Metering.WRITE,
+          pipeline -> {
             leases.check(who, request.getLease());
-            return client.commit(new Transaction(List.of(), TxnMessages.put(request), List.of()));
+            return pipeline.submit(
+                new Request.Commit(
+                    new Transaction(List.of(), TxnMessages.put(request), List.of())));
           },
           result -> TxnMessages.put(context.header(result.revision()), request, result));
       return;
     }
     context.answer(
         caller,
-        () -> {
+        Metering.WRITE,
+        pipeline -> {
           leases.check(who, request.getLease());
-          return put(client, request);
+          return pipeline.submit(plainPut(request));
         },
         revision -> PutResponse.newBuilder().setHeader(context.header(revision)).build());
   }
 
-  private static CompletableFuture<Long> put(AsyncClient client, PutRequest request) {
+  private static Request.Put plainPut(PutRequest request) {
     if (request.getKey().isEmpty()) {
       throw EtcdErrors.emptyKey();
     }
-    var key = ProtoValues.bytes(request.getKey());
-    var value = ProtoValues.bytes(request.getValue());
-    return TxnMessages.timeToLive(request.getLease())
-        .map(lease -> client.put(key, value, lease))
-        .orElseGet(() -> client.put(key, value));
+    return new Request.Put(
+        ProtoValues.bytes(request.getKey()),
+        ProtoValues.bytes(request.getValue()),
+        TxnMessages.expiry(request.getLease()));
   }
 
   @Override
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     TxnRequest alone =
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request))
             .build();
     context.answer(
         caller,
-        () -> transact(client, alone, HistoricalReads.NONE),
+        Metering.WRITE,
+        pipeline -> transact(pipeline, alone, HistoricalReads.NONE),
         done -> {
           TxnResponse whole = response(alone, done);
           return whole.getResponses(0).getResponseDeleteRange().toBuilder()
@@ -137,14 +143,14 @@ public final class KvService extends KVGrpc.KVImplBase {
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () -> {
+        Metering.WRITE,
+        pipeline -> {
           leases.check(who, request);
           return HistoricalReads.read(
-                  request, context.node().memory(), range -> read(client, range))
-              .thenCompose(past -> transact(client, request, past));
+                  request, context.node().memory(), range -> read(pipeline, range))
+              .thenCompose(past -> transact(pipeline, request, past));
         },
         done -> response(request, done));
   }
@@ -163,8 +169,8 @@ public final class KvService extends KVGrpc.KVImplBase {
   }
 
   private CompletableFuture<Done> transact(
-      AsyncClient client, TxnRequest request, HistoricalReads past) {
-    return commit(client, TxnMessages.transaction(request, past))
+      RequestPipeline pipeline, TxnRequest request, HistoricalReads past) {
+    return commit(pipeline, TxnMessages.transaction(request, past))
         .thenApply(
             result -> {
               past.check(request, result);
@@ -173,9 +179,9 @@ public final class KvService extends KVGrpc.KVImplBase {
   }
 
   private static CompletableFuture<TransactionResult> commit(
-      AsyncClient client, Transaction transaction) {
-    return client
-        .commit(transaction)
+      RequestPipeline pipeline, Transaction transaction) {
+    return pipeline
+        .submit(new Request.Commit(transaction))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
@@ -187,24 +193,24 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () -> {
+        Metering.WRITE,
+        pipeline -> {
           if (request.getRevision() > context.store().revision()) {
-            return compactAhead(client, request.getRevision());
+            return compactAhead(pipeline, request.getRevision());
           }
           long floor = context.store().history().floor();
           if (request.getRevision() <= floor && floor != Long.MAX_VALUE) {
             throw EtcdErrors.compacted();
           }
-          return client.compact(request.getRevision());
+          return pipeline.submit(new Request.Compact(request.getRevision()));
         },
         revision -> CompactionResponse.newBuilder().setHeader(context.header(revision)).build());
   }
 
   /// Another node may have answered with a revision that this one has yet to apply.
-  private CompletableFuture<Long> compactAhead(AsyncClient client, long revision) {
+  private CompletableFuture<Long> compactAhead(RequestPipeline pipeline, long revision) {
     return context
         .history()
         .newestRevision()
@@ -213,7 +219,7 @@ public final class KvService extends KVGrpc.KVImplBase {
               if (revision > newest) {
                 throw EtcdErrors.futureRevision();
               }
-              return client.compact(revision);
+              return pipeline.submit(new Request.Compact(revision));
             });
   }
 }

@@ -11,6 +11,7 @@ import dengine.api.RangeResult;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.api.expiry.Expiry;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.call.ProtoValues;
 import dengine.kv.Limits;
@@ -175,11 +176,18 @@ final class TxnMessages {
   }
 
   /// @throws io.grpc.StatusRuntimeException for a number that no lease can have
-  static Optional<Duration> timeToLive(long lease) {
+  static Expiry expiry(long lease) {
     if (lease < 0) {
       throw EtcdErrors.leaseNotFound();
     }
-    return lease == 0 ? Optional.empty() : Optional.of(TimeToLive.of(lease));
+    return lease == 0 ? Expiry.NEVER : new Expiry.WithLease(lease);
+  }
+
+  /// The same in the form that an [Operation] takes.
+  private static Optional<Duration> timeToLive(long lease) {
+    return expiry(lease) instanceof Expiry.WithLease
+        ? Optional.of(TimeToLive.of(lease))
+        : Optional.empty();
   }
 
   private static List<Operation> delete(DeleteRangeRequest request) {

@@ -10,6 +10,9 @@ import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrantResponse;
@@ -48,10 +51,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () -> grant(client, request),
+        Metering.WRITE,
+        pipeline -> grant(pipeline, request),
         lease ->
             LeaseGrantResponse.newBuilder()
                 .setHeader(context.header())
@@ -61,13 +64,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private static CompletableFuture<LeaseStatus> grant(
-      AsyncClient client, LeaseGrantRequest request) {
+      RequestPipeline pipeline, LeaseGrantRequest request) {
     if (request.getTTL() > TimeToLive.LONGEST.toSeconds()) {
       throw EtcdErrors.leaseTooLong();
     }
     long seconds = Math.max(SHORTEST_SECONDS, request.getTTL());
-    return client
-        .lease(new LeaseRequest.Grant(Math.max(0, request.getID()), Duration.ofSeconds(seconds)))
+    LeaseRequest grant =
+        new LeaseRequest.Grant(Math.max(0, request.getID()), Duration.ofSeconds(seconds));
+    return pipeline
+        .submit(new Request.Lease(grant))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
@@ -80,10 +85,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () -> client.lease(new LeaseRequest.Revoke(known(request.getID()))),
+        Metering.WRITE,
+        pipeline ->
+            pipeline.submit(new Request.Lease(new LeaseRequest.Revoke(known(request.getID())))),
         _ -> LeaseRevokeResponse.newBuilder().setHeader(context.header()).build());
   }
 
@@ -101,7 +107,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       throw new IllegalArgumentException("not a server's call: " + caller);
     }
     Caller who = CallerInterceptor.ofThisCall();
-    return new KeepAliveStream(context, id -> renew(who, id), call);
+    RequestPipeline pipeline = context.pipelines().forCall();
+    return new KeepAliveStream(
+        context, id -> pipeline.submitSteps(Metering.WRITE, _ -> renew(who, id)), call);
   }
 
   private CompletableFuture<Long> renew(Caller who, long id) {
@@ -116,13 +124,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () ->
+        Metering.WRITE,
+        pipeline ->
             request.getID() < 1
                 ? CompletableFuture.completedFuture(List.<LeaseStatus>of())
-                : client.lease(new LeaseRequest.Inspect(request.getID(), request.getKeys())),
+                : pipeline.submit(
+                    new Request.Lease(
+                        new LeaseRequest.Inspect(request.getID(), request.getKeys()))),
         found -> timeToLive(request, found));
   }
 
@@ -146,10 +156,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> caller) {
-    AsyncClient client = context.clients().forCall();
     context.answer(
         caller,
-        () -> client.lease(new LeaseRequest.ListAll()),
+        Metering.REQUEST,
+        pipeline -> pipeline.submit(new Request.Lease(new LeaseRequest.ListAll())),
         leases -> {
           LeaseLeasesResponse.Builder response =
               LeaseLeasesResponse.newBuilder().setHeader(context.header());

@@ -3,9 +3,13 @@ package dengine.etcd.lock;
 import dengine.api.Client;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.Caller;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -20,24 +24,32 @@ public final class BlockingCalls {
 
   private final Semaphore permits = new Semaphore(MOST);
   private final Function<Caller, Client> clients;
+  private final RequestPipelines pipelines;
 
   /// @param clients with the rights of a caller
-  public BlockingCalls(Function<Caller, Client> clients) {
+  public BlockingCalls(Function<Caller, Client> clients, RequestPipelines pipelines) {
     this.clients = clients;
+    this.pipelines = pipelines;
   }
 
-  <R> void run(StreamObserver<R> caller, Function<Client, R> operation) {
+  /// Counts the call once. The operation uses the blocking client, so its steps are not audited.
+  <R> void run(StreamObserver<R> caller, Metering metering, Function<Client, R> operation) {
+    RequestPipeline pipeline = pipelines.forCall();
     stream(
         caller,
         (client, call) -> {
-          R response = operation.apply(client);
+          R response =
+              pipeline
+                  .submitSteps(
+                      metering, _ -> CompletableFuture.completedFuture(operation.apply(client)))
+                  .join();
           if (!call.isCancelled()) {
             call.onNext(response);
           }
         });
   }
 
-  /// The same for a call with any number of responses.
+  /// Runs a call with any number of responses. Like a watch, it is not counted.
   <R> void stream(
       StreamObserver<R> caller, BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
     if (!(caller instanceof ServerCallStreamObserver<R> call)) {

@@ -22,6 +22,7 @@ import dengine.etcd.lease.LeaseRights;
 import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.grpc.request.Metering;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.CampaignRequest;
 import dengine.proto.etcd.CampaignResponse;
@@ -60,6 +61,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     Caller who = CallerInterceptor.ofThisCall();
     calls.run(
         caller,
+        Metering.REQUEST,
         client -> {
           leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
@@ -82,6 +84,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> caller) {
     calls.run(
         caller,
+        Metering.WRITE,
         client -> {
           LeaderKey leader = request.getLeader();
           Bytes key = ProtoValues.bytes(leader.getKey());
@@ -106,6 +109,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void resign(ResignRequest request, StreamObserver<ResignResponse> caller) {
     calls.run(
         caller,
+        Metering.WRITE,
         client -> {
           LeaderKey leader = request.getLeader();
           var _ =
@@ -135,6 +139,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
     calls.run(
         caller,
+        Metering.REQUEST,
         client ->
             client.query(oldest(request)).entries().stream()
                 .findFirst()

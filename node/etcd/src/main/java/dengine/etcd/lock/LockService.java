@@ -7,6 +7,7 @@ import dengine.etcd.lease.LeaseRights;
 import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
+import dengine.grpc.request.Metering;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.LockRequest;
@@ -33,6 +34,7 @@ public final class LockService extends LockGrpc.LockImplBase {
     Caller who = CallerInterceptor.ofThisCall();
     calls.run(
         caller,
+        Metering.REQUEST,
         client -> {
           leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
@@ -50,6 +52,7 @@ public final class LockService extends LockGrpc.LockImplBase {
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> caller) {
     calls.run(
         caller,
+        Metering.WRITE,
         client -> {
           if (request.getKey().isEmpty()) {
             throw EtcdErrors.emptyKey();

@@ -89,6 +89,11 @@ final class WatchHub {
   /// Number of watches. Written by the task.
   private volatile int watches;
 
+  /// The number of open watches. Any thread.
+  int openWatches() {
+    return watches;
+  }
+
   /// Has the hub look again: a client has read what was sent.
   void wake() {
     round.request();

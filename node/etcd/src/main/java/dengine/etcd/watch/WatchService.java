@@ -118,6 +118,11 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
         : "rpc error: code = PermissionDenied desc = " + EtcdErrors.PERMISSION_DENIED;
   }
 
+  /// The number of open watches.
+  public int count() {
+    return hub.openWatches();
+  }
+
   /// Rights have changed.
   public void checkRights() {
     hub.run(() -> streams.forEach(EtcdWatchStream::checkRights));

@@ -1,12 +1,13 @@
 package dengine.grpc.admin;
 
 import dengine.api.Admin;
-import dengine.api.AsyncClient;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.Leader;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.UnaryResponder;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
 import dengine.proto.cluster.ClusterConfChangeRequest;
 import dengine.proto.cluster.ClusterConfUpdateResponse;
 import dengine.proto.cluster.ClusterManagementServiceGrpc.ClusterManagementServiceImplBase;
@@ -24,17 +25,17 @@ import java.util.concurrent.CompletableFuture;
 /// learners too.
 public final class ClusterManagementService extends ClusterManagementServiceImplBase {
 
-  private final CallerClients deadlines;
+  private final RequestPipelines pipelines;
   private final UnaryResponder responder;
   private final AdminCalls calls;
   private final JoinRequests joinRequests;
 
   public ClusterManagementService(
-      CallerClients deadlines,
+      RequestPipelines pipelines,
       UnaryResponder responder,
       AdminCalls calls,
       JoinRequests joinRequests) {
-    this.deadlines = deadlines;
+    this.pipelines = pipelines;
     this.responder = responder;
     this.calls = calls;
     this.joinRequests = joinRequests;
@@ -49,17 +50,17 @@ public final class ClusterManagementService extends ClusterManagementServiceImpl
   @Override
   public void discoverLeader(
       LeaderDiscoveryRequest request, StreamObserver<LeaderDiscoveryResponse> caller) {
-    AsyncClient client = deadlines.forCall();
-    responder.answer(caller, () -> leader(client, request), ClusterManagementService::discovered);
+    RequestPipeline pipeline = pipelines.forCall();
+    responder.answer(caller, () -> leader(pipeline, request), ClusterManagementService::discovered);
   }
 
   private static CompletableFuture<Leader> leader(
-      AsyncClient client, LeaderDiscoveryRequest request) {
+      RequestPipeline pipeline, LeaderDiscoveryRequest request) {
     if (request.getNodeId() == 0) {
       throw new InvalidRequestException("node_id", 0, "1 or more");
     }
-    return client
-        .leader()
+    return pipeline
+        .submit(new Request.FindLeader())
         .thenApply(
             leader ->
                 leader.orElseThrow(

@@ -5,6 +5,7 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Transport;
 import dengine.grpc.auth.ConnectionTrust;
+import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.direct.DirectMethods;
 import dengine.grpc.server.GrpcServer;
@@ -62,6 +63,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   private final int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
   private final EventLoopGroup loops;
   private final RequestMemory requestMemory;
+  private final RequestCounter requestCounter = new RequestCounter();
   private final PeerLog log = new PeerLog(LOGGER);
   private final PeerLog.MissingAddresses missingAddresses =
       new PeerLog.MissingAddresses(log, System::nanoTime);
@@ -167,6 +169,11 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   /// The memory that requests of clients take. Services count there what they process.
   public RequestMemory requestMemory() {
     return requestMemory;
+  }
+
+  /// The counter that all client protocols on this port share.
+  public RequestCounter requestCounter() {
+    return requestCounter;
   }
 
   /// Whether connections with large requests are held back at present, because memory is scarce.

@@ -12,7 +12,6 @@ import dengine.grpc.admin.ClusterManagementService;
 import dengine.grpc.admin.JoinRequests;
 import dengine.grpc.admin.LifecycleService;
 import dengine.grpc.auth.AuditedCall;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.auth.ConnectionTrust;
 import dengine.grpc.auth.HttpCallers;
@@ -21,11 +20,13 @@ import dengine.grpc.call.EarlyHeadersInterceptor;
 import dengine.grpc.call.ParseErrorInterceptor;
 import dengine.grpc.call.PartLimitMarshaller;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
 import io.grpc.BindableService;
@@ -53,7 +54,7 @@ public final class ClientServices implements AutoCloseable {
   private final KeyWatches watches;
   private final HttpCallers httpCallers;
   private final LifecycleService lifecycleService;
-  private final ServiceActivity.Counter requests = new ServiceActivity.Counter();
+  private final RequestCounter requests;
   private final List<BindableService> forMembers;
   private final List<BindableService> forClients;
 
@@ -90,6 +91,7 @@ public final class ClientServices implements AutoCloseable {
         network,
         dial,
         new RequestMemory(),
+        new RequestCounter(),
         () -> false,
         connection -> {},
         List::of,
@@ -108,19 +110,22 @@ public final class ClientServices implements AutoCloseable {
       Executor network,
       Function<String, ManagedChannel> dial,
       RequestMemory memory,
+      RequestCounter requests,
       BooleanSupplier pacing,
       Consumer<SocketAddress> disconnect,
       Supplier<List<String>> warnings,
       ConnectionTrust trust) {
-    CallerClients deadlines = new CallerClients(client, options, requests);
+    this.requests = requests;
+    RequestPipelines pipelines = new RequestPipelines(client, options, requests);
     UnaryResponder responder = new UnaryResponder(network, memory);
     this.calls = new AdminCalls(admin, options);
     this.watches =
         new KeyWatches(maxCallsPerConnection, memory.maxEventBytes(), network, disconnect);
+    requests.includeWatches(watches::count);
     this.lifecycleService = new LifecycleService(lifecycle, identity);
     this.sessions =
         new SessionService(
-            deadlines,
+            pipelines,
             new SessionCommands(options),
             identity,
             options,
@@ -135,7 +140,7 @@ public final class ClientServices implements AutoCloseable {
     List<BindableService> members = new ArrayList<>();
     members.add(
         new ClusterManagementService(
-            deadlines, responder, calls, new JoinRequests(identity, dial)));
+            pipelines, responder, calls, new JoinRequests(identity, dial)));
     members.add(
         new AdminService(calls, status, this::activity, lifecycleService::drained, warnings));
     members.add(lifecycleService);
@@ -155,8 +160,8 @@ public final class ClientServices implements AutoCloseable {
             access,
             RemoteAddressInterceptor.around(
                 EarlyHeadersInterceptor.around(
-                    new RaftClientService(deadlines, options, responder, calls, watches))),
-            RemoteAddressInterceptor.around(new WatchesService(deadlines, watches, identity)),
+                    new RaftClientService(pipelines, options, responder, calls, watches))),
+            RemoteAddressInterceptor.around(new WatchesService(pipelines, watches, identity)),
             RemoteAddressInterceptor.around(sessions));
   }
 
@@ -213,6 +218,7 @@ public final class ClientServices implements AutoCloseable {
             transport.executor(),
             transport::dial,
             transport.requestMemory(),
+            transport.requestCounter(),
             transport::isPacing,
             transport::disconnect,
             transport::warnings,
@@ -232,9 +238,9 @@ public final class ClientServices implements AutoCloseable {
     return httpCallers;
   }
 
-  /// The requests served so far.
+  /// The requests served so far on this port, including those over etcd's protocol.
   public ServiceActivity activity() {
-    return requests.activity(watches.count());
+    return requests.activity();
   }
 
   /// Ends sessions once their commands under way are done, and all watches. New commands are

@@ -1,7 +1,6 @@
 package dengine.grpc.service;
 
 import com.google.protobuf.ByteString;
-import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMembership;
@@ -16,12 +15,15 @@ import dengine.api.Values;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
+import dengine.api.expiry.Expiry;
 import dengine.grpc.admin.AdminCalls;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.call.WireError;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.ClientResponse;
 import dengine.proto.client.ClientResult;
@@ -49,19 +51,19 @@ import org.jspecify.annotations.Nullable;
 /// operation and return; they never block.
 final class RaftClientService extends RaftClientServiceImplBase {
 
-  private final CallerClients deadlines;
+  private final RequestPipelines pipelines;
   private final ServiceOptions options;
   private final UnaryResponder responder;
   private final AdminCalls calls;
   private final KeyWatches watches;
 
   RaftClientService(
-      CallerClients deadlines,
+      RequestPipelines pipelines,
       ServiceOptions options,
       UnaryResponder responder,
       AdminCalls calls,
       KeyWatches watches) {
-    this.deadlines = deadlines;
+    this.pipelines = pipelines;
     this.options = options;
     this.responder = responder;
     this.calls = calls;
@@ -71,18 +73,20 @@ final class RaftClientService extends RaftClientServiceImplBase {
   @Override
   public void handleClientWrite(ClientWriteRequest request, StreamObserver<ClientResponse> caller) {
     WriteCommand command = request.getCommand();
-    AsyncClient client = deadlines.forCall();
+    RequestPipeline pipeline = pipelines.forCall();
     responder.answer(
         caller,
-        () -> write(client, command),
+        () -> write(pipeline, command),
         RaftClientService::written,
         RaftClientService::failed);
   }
 
-  private static CompletableFuture<Swap> write(AsyncClient client, WriteCommand command) {
+  private static CompletableFuture<Swap> write(RequestPipeline pipeline, WriteCommand command) {
     return switch (command.getOperationCase()) {
-      case INSERT -> always(insert(client, command.getInsert()));
-      case DELETE -> always(client.delete(ProtoValues.bytes(command.getDelete().getKey())));
+      case INSERT -> always(pipeline.submit(insert(command.getInsert())));
+      case DELETE ->
+          always(
+              pipeline.submit(new Request.Delete(ProtoValues.bytes(command.getDelete().getKey()))));
       case COMPARE_AND_SWAP -> {
         WriteCommand.CompareAndSwap swap = command.getCompareAndSwap();
         Optional<Bytes> expected =
@@ -90,11 +94,12 @@ final class RaftClientService extends RaftClientServiceImplBase {
                 ? Optional.of(ProtoValues.bytes(swap.getExpectedValue()))
                 : Optional.empty();
         // As in the original, whose message has no field for a time to live.
-        yield client.compareAndSwap(
-            ProtoValues.bytes(swap.getKey()),
-            expected,
-            ProtoValues.bytes(swap.getNewValue()),
-            TimeToLive.KEEP);
+        yield pipeline.submit(
+            new Request.CompareAndSwap(
+                ProtoValues.bytes(swap.getKey()),
+                expected,
+                ProtoValues.bytes(swap.getNewValue()),
+                Expiry.KEEP));
       }
       case OPERATION_NOT_SET ->
           throw new InvalidRequestException(
@@ -102,12 +107,14 @@ final class RaftClientService extends RaftClientServiceImplBase {
     };
   }
 
-  private static CompletableFuture<Long> insert(AsyncClient client, WriteCommand.Insert insert) {
-    Bytes key = ProtoValues.bytes(insert.getKey());
-    Bytes value = ProtoValues.bytes(insert.getValue());
-    return insert.getTtlSecs() == 0
-        ? client.put(key, value)
-        : client.put(key, value, ProtoValues.ttl(Duration.ofSeconds(insert.getTtlSecs())));
+  private static Request.Put insert(WriteCommand.Insert insert) {
+    Expiry expiry =
+        insert.getTtlSecs() == 0
+            ? Expiry.NEVER
+            : new Expiry.After(
+                TimeToLive.millis(ProtoValues.ttl(Duration.ofSeconds(insert.getTtlSecs()))));
+    return new Request.Put(
+        ProtoValues.bytes(insert.getKey()), ProtoValues.bytes(insert.getValue()), expiry);
   }
 
   private static CompletableFuture<Swap> always(CompletableFuture<Long> write) {
@@ -132,27 +139,27 @@ final class RaftClientService extends RaftClientServiceImplBase {
 
   @Override
   public void handleClientRead(ClientReadRequest request, StreamObserver<ClientResponse> caller) {
-    AsyncClient client = deadlines.forCall();
+    RequestPipeline pipeline = pipelines.forCall();
     ReadPolicy policy =
         options.readPolicy(request.hasConsistencyPolicy(), request.getConsistencyPolicy());
     responder.answer(
         caller,
-        () -> read(client, request, policy),
+        () -> read(pipeline, request, policy),
         RaftClientService::found,
         RaftClientService::failed);
   }
 
   private static CompletableFuture<Values> read(
-      AsyncClient client, ClientReadRequest request, ReadPolicy policy) {
+      RequestPipeline pipeline, ClientReadRequest request, ReadPolicy policy) {
     if (request.getKeysCount() == 0) {
       throw new InvalidRequestException("keys", "none", "one or more");
     }
-    return atLeast(client, request.getMinRevision())
-        .getMany(ProtoValues.keys(request.getKeysList()), policy);
+    return atLeast(pipeline, request.getMinRevision())
+        .submit(new Request.GetMany(ProtoValues.keys(request.getKeysList()), policy));
   }
 
-  private static AsyncClient atLeast(AsyncClient client, long revision) {
-    return revision == 0 ? client : client.atLeast(ProtoValues.revision(revision));
+  private static RequestPipeline atLeast(RequestPipeline pipeline, long revision) {
+    return revision == 0 ? pipeline : pipeline.atLeast(ProtoValues.revision(revision));
   }
 
   /// Only existing keys are in the response; clients of the original d-engine align them by key.
@@ -174,13 +181,13 @@ final class RaftClientService extends RaftClientServiceImplBase {
 
   @Override
   public void handleClientScan(ScanRequest request, StreamObserver<ScanResponse> caller) {
-    AsyncClient client = deadlines.forCall();
+    RequestPipeline pipeline = pipelines.forCall();
     boolean knowsPages = request.getLimit() != 0 || request.hasFrom();
     responder.answer(
         caller,
         () ->
-            atLeast(client, request.getMinRevision())
-                .scan(scan(request))
+            atLeast(pipeline, request.getMinRevision())
+                .submit(new Request.ScanPage(scan(request)))
                 .thenApply(page -> whole(page, knowsPages)),
         RaftClientService::scanned);
   }
@@ -224,14 +231,17 @@ final class RaftClientService extends RaftClientServiceImplBase {
 
   @Override
   public void watch(WatchRequest request, StreamObserver<WatchResponse> caller) {
-    AsyncClient client = deadlines.forCall();
-    watches.watch(caller, () -> begin(client, request), new WatchResponses(request.getKey()));
+    RequestPipeline pipeline = pipelines.forCall();
+    watches.watch(caller, () -> begin(pipeline, request), new WatchResponses(request.getKey()));
   }
 
-  private static CompletableFuture<Watch> begin(AsyncClient client, WatchRequest request) {
+  private static CompletableFuture<Watch> begin(RequestPipeline pipeline, WatchRequest request) {
     Bytes key = ProtoValues.bytes(request.getKey());
     WatchOptions options = new WatchOptions(0, request.getPrevKv(), 0);
-    return request.getPrefix() ? client.watchPrefix(key, options) : client.watch(key, options);
+    return pipeline.submit(
+        request.getPrefix()
+            ? new Request.WatchPrefix(key, options)
+            : new Request.WatchKey(key, options));
   }
 
   @Override

@@ -1,19 +1,20 @@
 package dengine.grpc.service;
 
 import com.google.protobuf.ByteString;
-import dengine.api.AsyncClient;
-import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.Member;
 import dengine.api.Page;
-import dengine.api.RangeQuery;
 import dengine.api.Swap;
+import dengine.api.TimeToLive;
 import dengine.api.Values;
 import dengine.api.WriteNumber;
+import dengine.api.expiry.Expiry;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
 import dengine.proto.common.NodeRole;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.CompareAndSwap;
@@ -46,113 +47,117 @@ record SessionCommands(ServiceOptions options) {
   /// Starts a command. Its result may be there at once.
   ///
   /// @throws dengine.api.DEngineException if the command is invalid
-  Started<?> start(AsyncClient ofCaller, Command command) {
-    AsyncClient client = clientFor(ofCaller, command);
+  Started<?> start(RequestPipeline ofCaller, Command command) {
+    RequestPipeline pipeline = pipelineFor(ofCaller, command);
     return switch (command.getOperationCase()) {
-      case PUT -> new Started<>(put(client, command.getPut()), Replies::revision);
+      case PUT -> submit(pipeline, put(command.getPut()), Replies::revision);
       case DELETE ->
-          new Started<>(
-              client.delete(ProtoValues.bytes(command.getDelete().getKey())), Replies::revision);
-      case COMPARE_AND_SWAP -> swap(client, command.getCompareAndSwap());
+          submit(
+              pipeline,
+              new Request.Delete(ProtoValues.bytes(command.getDelete().getKey())),
+              Replies::revision);
+      case COMPARE_AND_SWAP -> submit(pipeline, swap(command.getCompareAndSwap()), Replies::swap);
       case TRANSACTION ->
-          new Started<>(
-              client.commit(TransactionMessages.read(command.getTransaction())),
+          submit(
+              pipeline,
+              new Request.Commit(TransactionMessages.read(command.getTransaction())),
               TransactionMessages::write);
-      case GET -> get(client, command.getGet());
-      case GET_MANY -> getMany(client, command.getGetMany());
-      case SCAN -> scan(client, command.getScan());
-      case QUERY -> query(client, command.getQuery());
+      case GET -> submit(pipeline, get(command.getGet()), Replies::get);
+      case GET_MANY -> submit(pipeline, getMany(command.getGetMany()), Replies::getMany);
+      case SCAN -> submit(pipeline, scan(command.getScan()), Replies::scan);
+      case QUERY ->
+          submit(
+              pipeline,
+              query(command.getQuery()),
+              (reply, range) -> reply.setRange(RangeMessages.write(range)));
       case LEASE ->
-          new Started<>(
-              client.lease(LeaseMessages.read(command.getLease())),
+          submit(
+              pipeline,
+              new Request.Lease(LeaseMessages.read(command.getLease())),
               (reply, leases) -> reply.setLease(LeaseMessages.write(leases)));
       case COMPACT ->
-          new Started<>(
-              client.compact(ProtoValues.revision(command.getCompact().getRevision())),
+          submit(
+              pipeline,
+              new Request.Compact(ProtoValues.revision(command.getCompact().getRevision())),
               Replies::revision);
       case TIME_LEFT ->
-          new Started<>(
-              client.timeLeft(ProtoValues.bytes(command.getTimeLeft())),
+          submit(
+              pipeline,
+              new Request.TimeLeft(ProtoValues.bytes(command.getTimeLeft())),
               (reply, left) -> reply.setTimeLeftMs(left.orElse(Duration.ZERO).toMillis()));
-      case MEMBERS -> new Started<>(client.members(), Replies::members);
-      case LEADER -> new Started<>(client.leader(), Replies::leader);
+      case MEMBERS -> submit(pipeline, new Request.ListMembers(), Replies::members);
+      case LEADER -> submit(pipeline, new Request.FindLeader(), Replies::leader);
       case OPERATION_NOT_SET ->
           throw new InvalidRequestException(
               "command.operation", "absent or unknown", "one this server's version knows");
     };
   }
 
-  private static AsyncClient clientFor(AsyncClient ofCaller, Command command) {
-    AsyncClient client = ofCaller;
+  private static <T> Started<T> submit(
+      RequestPipeline pipeline, Request<T> request, BiConsumer<Reply.Builder, T> writer) {
+    return new Started<>(pipeline.submit(request), writer);
+  }
+
+  private static RequestPipeline pipelineFor(RequestPipeline ofCaller, Command command) {
+    RequestPipeline pipeline = ofCaller;
     if (command.getMinRevision() != 0) {
-      client = client.atLeast(ProtoValues.revision(command.getMinRevision()));
+      pipeline = pipeline.atLeast(ProtoValues.revision(command.getMinRevision()));
     }
     if (command.getNumber() != 0) {
-      client =
-          client.numbered(
+      pipeline =
+          pipeline.deduplicated(
               new WriteNumber(command.getSession(), command.getNumber(), command.getAnswered()));
     }
     boolean isRead =
         command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
-    return command.getAnyNode() && isRead ? client.viaLeader() : client;
+    return command.getAnyNode() && isRead ? pipeline.viaLeader() : pipeline;
   }
 
-  private static CompletableFuture<Long> put(AsyncClient client, Put put) {
-    Bytes key = ProtoValues.bytes(put.getKey());
-    Bytes value = ProtoValues.bytes(put.getValue());
-    return put.getTtlMs() == 0
-        ? client.put(key, value)
-        : client.put(key, value, ProtoValues.ttlMillis(put.getTtlMs()));
+  private static Request.Put put(Put put) {
+    return new Request.Put(
+        ProtoValues.bytes(put.getKey()), ProtoValues.bytes(put.getValue()), expiry(put.getTtlMs()));
   }
 
-  private static Started<?> swap(AsyncClient client, CompareAndSwap swap) {
-    Optional<Bytes> expected =
-        swap.hasExpected() ? Optional.of(ProtoValues.bytes(swap.getExpected())) : Optional.empty();
-    Bytes key = ProtoValues.bytes(swap.getKey());
-    Bytes value = ProtoValues.bytes(swap.getValue());
-    return new Started<>(
-        swap.getTtlMs() == 0
-            ? client.compareAndSwap(key, expected, value)
-            : client.compareAndSwap(key, expected, value, ProtoValues.ttlMillis(swap.getTtlMs())),
-        Replies::swap);
+  private static Request.CompareAndSwap swap(CompareAndSwap swap) {
+    return new Request.CompareAndSwap(
+        ProtoValues.bytes(swap.getKey()),
+        swap.hasExpected() ? Optional.of(ProtoValues.bytes(swap.getExpected())) : Optional.empty(),
+        ProtoValues.bytes(swap.getValue()),
+        expiry(swap.getTtlMs()));
   }
 
-  private Started<?> get(AsyncClient client, Get get) {
-    return new Started<>(
-        client.get(
-            ProtoValues.bytes(get.getKey()), options.readPolicy(get.hasPolicy(), get.getPolicy())),
-        Replies::get);
+  /// @throws InvalidRequestException if it is a time to live above the maximum
+  private static Expiry expiry(long encoded) {
+    return Expiry.decode(encoded > 0 ? TimeToLive.millis(Duration.ofMillis(encoded)) : encoded);
   }
 
-  private Started<?> getMany(AsyncClient client, GetMany get) {
+  private Request.Get get(Get get) {
+    return new Request.Get(
+        ProtoValues.bytes(get.getKey()), options.readPolicy(get.hasPolicy(), get.getPolicy()));
+  }
+
+  private Request.GetMany getMany(GetMany get) {
     if (get.getKeysCount() == 0) {
       throw new InvalidRequestException("keys", "none", "one or more");
     }
-    return new Started<>(
-        client.getMany(
-            ProtoValues.keys(get.getKeysList()),
-            options.readPolicy(get.hasPolicy(), get.getPolicy())),
-        Replies::getMany);
+    return new Request.GetMany(
+        ProtoValues.keys(get.getKeysList()), options.readPolicy(get.hasPolicy(), get.getPolicy()));
   }
 
-  private Started<?> scan(AsyncClient client, ScanKeys scan) {
+  private Request.ScanPage scan(ScanKeys scan) {
     Optional<ByteString> from = scan.hasFrom() ? Optional.of(scan.getFrom()) : Optional.empty();
-    return new Started<>(
-        client.scan(
-            ProtoValues.scan(
-                scan.getPrefix(),
-                from,
-                scan.getLimit(),
-                options.readPolicy(scan.hasPolicy(), scan.getPolicy()))),
-        Replies::scan);
+    return new Request.ScanPage(
+        ProtoValues.scan(
+            scan.getPrefix(),
+            from,
+            scan.getLimit(),
+            options.readPolicy(scan.hasPolicy(), scan.getPolicy())));
   }
 
-  private Started<?> query(AsyncClient client, dengine.proto.v1.RangeQuery message) {
-    RangeQuery query =
+  private Request.Query query(dengine.proto.v1.RangeQuery message) {
+    return new Request.Query(
         RangeMessages.read(message)
-            .policy(options.readPolicy(message.hasPolicy(), message.getPolicy()));
-    return new Started<>(
-        client.query(query), (reply, range) -> reply.setRange(RangeMessages.write(range)));
+            .policy(options.readPolicy(message.hasPolicy(), message.getPolicy())));
   }
 
   /// A record whose key the client knows.

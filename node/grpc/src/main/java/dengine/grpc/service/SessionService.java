@@ -2,9 +2,10 @@ package dengine.grpc.service;
 
 import dengine.api.Leader;
 import dengine.engine.spi.MetaStore;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.AccessRules;
 import dengine.proto.v1.SessionGrpc.SessionImplBase;
 import dengine.proto.v1.SessionRequest;
@@ -31,7 +32,7 @@ final class SessionService extends SessionImplBase {
 
   private static final long REASSURANCE_MILLIS = 500;
 
-  private final CallerClients deadlines;
+  private final RequestPipelines pipelines;
   private final SessionCommands commands;
   private final MetaStore.Identity identity;
   private final ServiceOptions options;
@@ -45,7 +46,7 @@ final class SessionService extends SessionImplBase {
 
   /// @param pacing whether connections with large requests are held back at present
   SessionService(
-      CallerClients deadlines,
+      RequestPipelines pipelines,
       SessionCommands commands,
       MetaStore.Identity identity,
       ServiceOptions options,
@@ -53,7 +54,7 @@ final class SessionService extends SessionImplBase {
       Executor network,
       RequestMemory memory,
       BooleanSupplier pacing) {
-    this.deadlines = deadlines;
+    this.pipelines = pipelines;
     this.commands = commands;
     this.identity = identity;
     this.options = options;
@@ -81,13 +82,13 @@ final class SessionService extends SessionImplBase {
     if (!(caller instanceof ServerCallStreamObserver<SessionResponse> call)) {
       throw new IllegalStateException("not a server's stream: " + caller);
     }
-    CallerClients own = deadlines.ofThisCaller();
+    RequestPipelines own = pipelines.ofThisCaller();
     SessionStream session =
         new SessionStream(call, own, commands, options, network, memory, open::remove);
     open.add(session);
     CompletableFuture<Optional<Leader>> _ =
         own.forCall()
-            .leader()
+            .submit(new Request.FindLeader())
             .whenComplete(
                 (leader, failure) ->
                     session.welcome(welcome(failure == null ? leader : Optional.empty())));

@@ -1,13 +1,13 @@
 package dengine.grpc.service;
 
 import dengine.api.ClusterUnavailableException;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ResultSize;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnreadAnswers;
 import dengine.grpc.call.WireError;
+import dengine.grpc.request.RequestPipelines;
 import dengine.grpc.service.SessionCommands.Started;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.Command;
@@ -75,7 +75,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   private volatile boolean runDue;
 
   private final ServerCallStreamObserver<SessionResponse> call;
-  private final CallerClients deadlines;
+  private final RequestPipelines pipelines;
   private final SessionCommands commands;
   private final ServiceOptions options;
   private final Consumer<SessionStream> ended;
@@ -109,14 +109,14 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
   SessionStream(
       ServerCallStreamObserver<SessionResponse> call,
-      CallerClients deadlines,
+      RequestPipelines pipelines,
       SessionCommands commands,
       ServiceOptions options,
       Executor network,
       RequestMemory memory,
       Consumer<SessionStream> ended) {
     this.call = call;
-    this.deadlines = deadlines;
+    this.pipelines = pipelines;
     this.commands = commands;
     this.options = options;
     this.network = network;
@@ -131,7 +131,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
   /// Who has opened the session.
   Caller caller() {
-    return deadlines.caller();
+    return pipelines.caller();
   }
 
   /// Sets the first message of the session.
@@ -322,7 +322,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       await(
           command,
           charge,
-          SPANS.start(command, one -> commands.start(deadlines.forMillis(timeout), one)));
+          SPANS.start(command, one -> commands.start(pipelines.forMillis(timeout), one)));
     } catch (RuntimeException e) {
       // A bug in one command must not silence the session: it is logged, and the reply says that
       // the outcome is unknown.

@@ -1,6 +1,5 @@
 package dengine.grpc.service;
 
-import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
@@ -9,8 +8,10 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.engine.spi.MetaStore;
-import dengine.grpc.auth.CallerClients;
 import dengine.grpc.call.ProtoValues;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
 import dengine.proto.v1.WatchKeysRequest;
 import dengine.proto.v1.WatchKeysResponse;
 import dengine.proto.v1.WatchKeysResponse.Begun;
@@ -26,25 +27,25 @@ import java.util.concurrent.CompletableFuture;
 /// The service `dengine.v1.Watches`: the watches of `GrpcClient`.
 final class WatchesService extends WatchesImplBase {
 
-  private final CallerClients deadlines;
+  private final RequestPipelines pipelines;
   private final KeyWatches watches;
   private final WatchKeysResponses format;
 
-  WatchesService(CallerClients deadlines, KeyWatches watches, MetaStore.Identity identity) {
-    this.deadlines = deadlines;
+  WatchesService(RequestPipelines pipelines, KeyWatches watches, MetaStore.Identity identity) {
+    this.pipelines = pipelines;
     this.watches = watches;
-    this.format = new WatchKeysResponses(identity, deadlines);
+    this.format = new WatchKeysResponses(identity, pipelines);
   }
 
   @Override
   public void watch(WatchKeysRequest request, StreamObserver<WatchKeysResponse> caller) {
-    AsyncClient client = deadlines.forCall();
+    RequestPipeline pipeline = pipelines.forCall();
     watches.watch(
         caller,
         () ->
-            client
-                .leader()
-                .thenCompose(leader -> leader.isPresent() ? begin(client, request) : cutOff()),
+            pipeline
+                .submit(new Request.FindLeader())
+                .thenCompose(leader -> leader.isPresent() ? begin(pipeline, request) : cutOff()),
         format);
   }
 
@@ -55,7 +56,8 @@ final class WatchesService extends WatchesImplBase {
         new ClusterUnavailableException("this node knows no leader, and may be cut off"));
   }
 
-  private static CompletableFuture<Watch> begin(AsyncClient client, WatchKeysRequest request) {
+  private static CompletableFuture<Watch> begin(
+      RequestPipeline pipeline, WatchKeysRequest request) {
     if (request.getBufferSize() < 0) {
       throw new InvalidRequestException(
           "buffer size",
@@ -66,20 +68,25 @@ final class WatchesService extends WatchesImplBase {
         new WatchOptions(
             request.getFromRevision(), request.getPreviousValues(), request.getBufferSize());
     if (request.hasRange()) {
-      return client.watchRange(RangeMessages.read(request.getRange()), options);
+      return pipeline.submit(
+          new Request.WatchRange(RangeMessages.read(request.getRange()), options));
     }
     Bytes key = ProtoValues.bytes(request.getKey());
-    return request.getPrefix() ? client.watchPrefix(key, options) : client.watch(key, options);
+    return pipeline.submit(
+        request.getPrefix()
+            ? new Request.WatchPrefix(key, options)
+            : new Request.WatchKey(key, options));
   }
 
   /// @param identity sent in the first message
-  /// @param deadlines its client knows whether there is a leader
-  private record WatchKeysResponses(MetaStore.Identity identity, CallerClients deadlines)
+  /// @param pipelines for asking whether there is a leader
+  private record WatchKeysResponses(MetaStore.Identity identity, RequestPipelines pipelines)
       implements KeyWatches.EventFormat<WatchKeysResponse> {
 
     @Override
     public boolean isConnected() {
-      CompletableFuture<Optional<Leader>> leader = deadlines.forMillis(0).leader();
+      CompletableFuture<Optional<Leader>> leader =
+          pipelines.forMillis(0).submit(new Request.FindLeader());
       return !leader.isDone() || leader.isCompletedExceptionally() || leader.join().isPresent();
     }
 

@@ -2,20 +2,13 @@ package dengine.grpc.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.api.AsyncClient;
-import dengine.api.Bytes;
-import dengine.api.Operation;
-import dengine.api.PermissionDeniedException;
-import dengine.api.Transaction;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.SignInRequest;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -90,41 +83,8 @@ final class AuditLogTest {
     assertThat(CallerInterceptor.commonName(new X500Principal("O=nobody"))).isEmpty();
   }
 
-  private static AsyncClient answering(CompletableFuture<Long> answer) {
-    return (AsyncClient)
-        Proxy.newProxyInstance(
-            AuditLogTest.class.getClassLoader(),
-            new Class<?>[] {AsyncClient.class},
-            (_, _, _) -> answer);
-  }
-
   @Test
-  void lineNamesTheKeyAndNeverTheValue() {
-    AsyncClient client =
-        AuditLog.around(answering(CompletableFuture.completedFuture(7L)), ADA, "10.0.0.1");
-
-    assertThat(client.put(Bytes.of("/k"), Bytes.of("secret"))).isCompletedWithValue(7L);
-
-    assertThat(lines).containsExactly("user=ada from=10.0.0.1 call=put what=\"/k\" result=ok");
-  }
-
-  /// A key may hold anything, and must not look like a line of its own.
-  @Test
-  void keyCannotForgeALine() {
-    AsyncClient client =
-        AuditLog.around(
-            answering(CompletableFuture.failedFuture(new PermissionDeniedException("no"))),
-            ADA,
-            "10.0.0.1");
-
-    var _ = client.delete(Bytes.of("a\" result=ok"));
-    var _ = client.delete(Bytes.of("a\nuser=root"));
-
-    assertThat(lines)
-        .containsExactly(
-            "user=ada from=10.0.0.1 call=delete what=\"a\\\" result=ok\" result=PermissionDenied",
-            "user=ada from=10.0.0.1 call=delete what=\"0x610a757365723d726f6f74\""
-                + " result=PermissionDenied");
+  void quotedTextCannotStartANewLine() {
     assertThat(AuditLog.quoted("a\nuser=root")).isEqualTo("\"a\\u000auser=root\"");
   }
 
@@ -148,15 +108,5 @@ final class AuditLogTest {
             AuditedCall.subject(
                 SignInRequest.newBuilder().setUser("ada").setPassword("secret").build()))
         .isEqualTo("\"ada\"");
-  }
-
-  @Test
-  void keysOfNestedTransactionsAreNamed() {
-    AsyncClient client = AuditLog.around(answering(CompletableFuture.completedFuture(7L)), ADA, "");
-    Transaction inner = Transaction.of(Operation.put("a", "1"), Operation.delete("b"));
-
-    var _ = client.commit(Transaction.of(new Operation.Nested(inner)));
-
-    assertThat(lines.getLast()).contains("what=\"a\",\"b\" ");
   }
 }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.fixtures.fake.FakeStore;
 import dengine.fixtures.interleaving.ModelThreads;
-import dengine.grpc.auth.CallerClients;
+import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
-import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.request.RequestPipelines;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.FindLeader;
 import dengine.proto.v1.Members;
@@ -117,7 +117,7 @@ public class InterleavedSessionTest {
   private static SessionStream session(ModelCall call, FakeStore store, Executor network) {
     return new SessionStream(
         call,
-        new CallerClients(store.client(), ServiceOptions.DEFAULT, new ServiceActivity.Counter()),
+        new RequestPipelines(store.client(), ServiceOptions.DEFAULT, new RequestCounter()),
         new SessionCommands(ServiceOptions.DEFAULT),
         ServiceOptions.DEFAULT,
         network,

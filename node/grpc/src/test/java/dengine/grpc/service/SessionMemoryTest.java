@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.fixtures.fake.FakeStore;
-import dengine.grpc.auth.CallerClients;
+import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
-import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.request.RequestPipelines;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Get;
 import dengine.proto.v1.Put;
@@ -29,7 +29,7 @@ final class SessionMemoryTest {
   private final SessionStream session =
       new SessionStream(
           call,
-          new CallerClients(store.client(), ServiceOptions.DEFAULT, new ServiceActivity.Counter()),
+          new RequestPipelines(store.client(), ServiceOptions.DEFAULT, new RequestCounter()),
           new SessionCommands(ServiceOptions.DEFAULT),
           ServiceOptions.DEFAULT,
           Runnable::run,

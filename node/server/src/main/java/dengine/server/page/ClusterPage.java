@@ -58,7 +58,7 @@ public final class ClusterPage {
           "keys are not shown if clients need certificates; without users, they are shown only on"
               + " the node's own machine, at localhost");
     }
-    return KeyList.json(visitor.client(), query);
+    return KeyList.json(visitor.pipeline(), query);
   }
 
   private HttpAnswer json(HttpQuery query, Function<Visitor, JsonObject> source) {

@@ -2,12 +2,13 @@ package dengine.server.page;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dengine.api.AsyncClient;
 import dengine.api.DEngineException;
 import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
+import dengine.grpc.request.Request;
+import dengine.grpc.request.RequestPipeline;
 import dengine.server.http.HttpQuery;
 import java.util.concurrent.CompletionException;
 
@@ -19,12 +20,12 @@ final class KeyList {
   private KeyList() {}
 
   /// One list at a time: however many browsers ask, one page of whole values is in memory.
-  static synchronized JsonObject json(AsyncClient client, HttpQuery query) {
+  static synchronized JsonObject json(RequestPipeline pipeline, HttpQuery query) {
     int limit = Math.clamp(Integer.parseInt(query.parameter("limit")), 1, MOST);
     Scan scan = Scan.prefix(query.parameter("prefix")).limit(limit).policy(ReadPolicy.EVENTUAL);
     Page page;
     try {
-      page = client.scan(scan).join();
+      page = pipeline.submit(new Request.ScanPage(scan)).join();
     } catch (CompletionException failure) {
       throw failure.getCause() instanceof DEngineException known ? known : failure;
     }

@@ -1,11 +1,10 @@
 package dengine.server.page;
 
-import dengine.api.AsyncClient;
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.embedded.EmbeddedEngine;
-import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.HttpCallers;
+import dengine.grpc.request.RequestPipeline;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.server.http.HttpAnswer;
@@ -22,9 +21,9 @@ final class Visitors {
   /// A visitor who may see the page.
   ///
   /// @param name of the user; empty if users do not have to sign in
-  /// @param client to read keys with his rights
+  /// @param pipeline reads keys with the visitor's permissions
   /// @param seesKeys whether he may ask for keys at all
-  record Visitor(String name, AsyncClient client, boolean seesKeys) {}
+  record Visitor(String name, RequestPipeline pipeline, boolean seesKeys) {}
 
   /// How a browser on this machine calls a server here. Any other name may be one that a foreign
   /// page has led to this address, to read what only this machine may see.
@@ -54,7 +53,7 @@ final class Visitors {
           !certificatesDecide
               && query.client().isLoopbackAddress()
               && THIS_MACHINE.matcher(query.host()).matches();
-      return page.apply(new Visitor("", client(Caller.NOBODY, origin), seesKeys));
+      return page.apply(new Visitor("", pipeline(Caller.NOBODY, origin), seesKeys));
     }
     Caller caller;
     try {
@@ -67,11 +66,11 @@ final class Visitors {
     if (!rules.knows(caller)) {
       return HttpAnswer.text(401, "sign in as a user of the cluster\n");
     }
-    return page.apply(new Visitor(caller.user(), client(caller, origin), !certificatesDecide));
+    return page.apply(new Visitor(caller.user(), pipeline(caller, origin), !certificatesDecide));
   }
 
-  private AsyncClient client(Caller caller, String origin) {
-    AsyncClient client = engine.client().as(caller).async();
-    return AuditLog.isOn() ? AuditLog.around(client, caller, origin) : client;
+  /// Not counted, so that looking at a node does not change its request rate.
+  private RequestPipeline pipeline(Caller caller, String origin) {
+    return RequestPipeline.uncounted(engine.client().as(caller).async(), caller, origin);
   }
 }

@@ -8,6 +8,8 @@ import dengine.fuzz.Meter;
 import dengine.fuzz.Target;
 import dengine.grpc.call.PartLimitMarshaller;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.request.RequestPipeline;
+import dengine.kv.access.Caller;
 import dengine.proto.client.ReadConsistencyPolicy;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.CompareAndSwap;
@@ -39,6 +41,7 @@ public final class SessionTarget implements Target {
                       ? self
                       : CompletableFuture.completedFuture(null));
 
+  private final RequestPipeline pipeline = RequestPipeline.uncounted(CLIENT, Caller.NOBODY, "");
   private final SessionCommands commands = new SessionCommands(ServiceOptions.DEFAULT);
 
   @Override
@@ -125,7 +128,7 @@ public final class SessionTarget implements Target {
 
   private void start(Command command) {
     try {
-      SessionCommands.Started<?> _ = commands.start(CLIENT, command);
+      SessionCommands.Started<?> _ = commands.start(pipeline, command);
     } catch (DEngineException e) {
       // Declared.
     }

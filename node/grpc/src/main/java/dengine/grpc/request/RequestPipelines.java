@@ -1,9 +1,10 @@
-package dengine.grpc.auth;
+package dengine.grpc.request;
 
-import dengine.api.AsyncClient;
 import dengine.api.Client;
+import dengine.grpc.auth.AuditLog;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
-import dengine.grpc.call.ServiceActivity;
+import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.direct.DirectCall;
 import dengine.kv.access.Caller;
@@ -13,55 +14,52 @@ import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// Gives each call a client of the engine with the call's deadline, within the server's maximum.
-public final class CallerClients {
+/// Gives each call a [RequestPipeline] with its caller's permissions and its deadline, capped at
+/// the server's maximum. Thread-safe.
+public final class RequestPipelines {
 
   private final Client engine;
   private final Caller caller;
 
-  /// Where the caller is, if that is written down.
+  /// The caller's host, for the audit log.
   private final String origin;
 
-  /// The engine's, with the rights of the caller.
+  /// The engine's client with the caller's permissions.
   private final Client client;
 
   private final ServiceOptions options;
-  private final ServiceActivity.Counter counter;
-  private final AsyncClient withDefault;
+  private final RequestCounter counter;
+  private final RequestPipeline withDefault;
   private volatile Recent recent;
 
-  /// @param counter counts the requests of these clients
-  public CallerClients(Client client, ServiceOptions options, ServiceActivity.Counter counter) {
+  /// @param counter shared by all protocols on the port
+  public RequestPipelines(Client client, ServiceOptions options, RequestCounter counter) {
     this(client, options, counter, Caller.NOBODY, "");
   }
 
-  private CallerClients(
-      Client engine,
-      ServiceOptions options,
-      ServiceActivity.Counter counter,
-      Caller caller,
-      String origin) {
+  private RequestPipelines(
+      Client engine, ServiceOptions options, RequestCounter counter, Caller caller, String origin) {
     this.engine = engine;
     this.caller = caller;
     this.origin = origin;
     this.client = engine instanceof CallerAware aware ? aware.as(caller) : engine;
     this.options = options;
     this.counter = counter;
-    this.withDefault = client(options.defaultDeadline());
+    this.withDefault = pipeline(options.defaultDeadline());
     this.recent = new Recent(0, withDefault);
   }
 
-  /// Whose rights the clients have.
+  /// The caller whose permissions the pipelines have.
   public Caller caller() {
     return caller;
   }
 
-  /// The same with the rights of the client whose call is being handled.
-  public CallerClients ofThisCaller() {
+  /// The pipelines of the current call's caller.
+  public RequestPipelines ofThisCaller() {
     Caller calling = CallerInterceptor.ofThisCall();
     return calling.equals(caller) && !AuditLog.isOn()
         ? this
-        : new CallerClients(
+        : new RequestPipelines(
             engine,
             options,
             counter,
@@ -69,13 +67,13 @@ public final class CallerClients {
             RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall()));
   }
 
-  /// The client for the unary call that is being handled.
-  public AsyncClient forCall() {
-    CallerClients own = ofThisCaller();
+  /// The pipeline for the current call.
+  public RequestPipeline forCall() {
+    RequestPipelines own = ofThisCaller();
     return own == this ? forCallOfSameCaller() : own.forCallOfSameCaller();
   }
 
-  private AsyncClient forCallOfSameCaller() {
+  private RequestPipeline forCallOfSameCaller() {
     Deadline own = DirectCall.DEADLINE.get();
     Deadline deadline = own == null ? Context.current().getDeadline() : own;
     if (deadline == null) {
@@ -84,10 +82,10 @@ public final class CallerClients {
     return within(Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS)));
   }
 
-  /// The client for a command of a session.
+  /// The pipeline for a command of a session.
   ///
   /// @param millis timeout of the command; 0 for the default
-  public AsyncClient forMillis(long millis) {
+  public RequestPipeline forMillis(long millis) {
     if (millis == 0) {
       return withDefault;
     }
@@ -97,17 +95,17 @@ public final class CallerClients {
       known = new Recent(millis, within(Duration.ofMillis(millis)));
       recent = known;
     }
-    return known.client;
+    return known.pipeline;
   }
 
-  private record Recent(long millis, AsyncClient client) {}
+  private record Recent(long millis, RequestPipeline pipeline) {}
 
-  private AsyncClient within(Duration asked) {
-    return client(options.capped(asked));
+  private RequestPipeline within(Duration asked) {
+    return pipeline(options.capped(asked));
   }
 
-  private AsyncClient client(Duration deadline) {
-    AsyncClient counted = counter.counting(client.withDeadline(deadline).async());
-    return AuditLog.isOn() ? AuditLog.around(counted, caller, origin) : counted;
+  private RequestPipeline pipeline(Duration deadline) {
+    return new RequestPipeline(
+        client.withDeadline(deadline).async(), RequestAudit.ifEnabled(caller, origin), counter);
   }
 }

@@ -1,0 +1,135 @@
+package dengine.grpc.request;
+
+import dengine.api.AsyncClient;
+import dengine.api.TimeToLive;
+import dengine.api.WriteNumber;
+import dengine.api.expiry.Expiry;
+import dengine.grpc.call.RequestCounter;
+import dengine.kv.access.Caller;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Takes one caller's requests to the engine. The native gRPC services, sessions, etcd's gRPC and
+/// JSON, and the cluster page all use it. A request passes these stages:
+///
+/// 1. **Authenticate.** [CallerInterceptor] identifies the caller once per call or stream, by token
+///    or certificate. [HttpCallers] does so for the cluster page.
+/// 2. **Authorize.** The interceptor checks the [MethodPermission]. [RequestPipelines] then binds a
+///    pipeline to the caller. The engine checks key permissions itself, for a write when its entry
+///    is applied and for a read at the revision read: an earlier check could use outdated rules.
+/// 3. **Audit.** [RequestAudit] logs the request with its outcome, even if the engine denies it.
+/// 4. **Count.** [Metering] adds it to the node's [RequestCounter].
+/// 5. **Execute.** The engine runs it with the caller's permissions and the call's deadline.
+///
+/// Immutable and thread-safe. Never blocks.
+public final class RequestPipeline {
+
+  private final AsyncClient engine;
+  private final @Nullable RequestAudit audit;
+  private final @Nullable RequestCounter counter;
+
+  /// @param engine has the caller's permissions
+  /// @param audit null while the audit log is off
+  /// @param counter null if these requests are not counted
+  RequestPipeline(
+      AsyncClient engine, @Nullable RequestAudit audit, @Nullable RequestCounter counter) {
+    this.engine = engine;
+    this.audit = audit;
+    this.counter = counter;
+  }
+
+  /// A pipeline whose requests are audited but not counted.
+  ///
+  /// @param engine has the caller's permissions
+  /// @param origin the caller's host
+  public static RequestPipeline uncounted(AsyncClient engine, Caller caller, String origin) {
+    return new RequestPipeline(engine, RequestAudit.ifEnabled(caller, origin), null);
+  }
+
+  /// See [AsyncClient#atLeast].
+  public RequestPipeline atLeast(long revision) {
+    return new RequestPipeline(engine.atLeast(revision), audit, counter);
+  }
+
+  /// See [AsyncClient#viaLeader].
+  public RequestPipeline viaLeader() {
+    return new RequestPipeline(engine.viaLeader(), audit, counter);
+  }
+
+  /// See [AsyncClient#numbered].
+  public RequestPipeline deduplicated(WriteNumber number) {
+    return new RequestPipeline(engine.numbered(number), audit, counter);
+  }
+
+  /// Audits, counts and executes a request.
+  ///
+  /// @return the engine's own future; a dependent one would wrap its exception
+  public <T> CompletableFuture<T> submit(Request<T> request) {
+    CompletableFuture<T> result =
+        counter == null ? execute(request) : countAndExecute(request, counter);
+    if (audit != null) {
+      audit.logOutcome(request, result);
+    }
+    return result;
+  }
+
+  /// Runs a client request that takes any number of engine requests, such as an etcd transaction
+  /// that reads past revisions. It is counted once, even if it fails before its first step.
+  ///
+  /// @param steps submits them to the pipeline it is given, which audits but does not count them
+  public <T> CompletableFuture<T> submitSteps(
+      Metering metering, Function<RequestPipeline, CompletableFuture<T>> steps) {
+    if (counter == null) {
+      return steps.apply(this);
+    }
+    long start = metering.start(counter);
+    CompletableFuture<T> result = steps.apply(new RequestPipeline(engine, audit, null));
+    metering.finish(counter, start, result);
+    return result;
+  }
+
+  private <T> CompletableFuture<T> countAndExecute(Request<T> request, RequestCounter counter) {
+    Metering metering = Metering.of(request);
+    long start = metering.start(counter);
+    CompletableFuture<T> result = execute(request);
+    metering.finish(counter, start, result);
+    return result;
+  }
+
+  @SuppressWarnings("unchecked") // each request declares the result type of its method
+  private <T> CompletableFuture<T> execute(Request<T> request) {
+    CompletableFuture<?> result =
+        switch (request) {
+          case Request.Put(var key, var value, var expiry) ->
+              expiry instanceof Expiry.Never
+                  ? engine.put(key, value)
+                  : engine.put(key, value, timeToLive(expiry));
+          case Request.Get(var key, var policy) -> engine.get(key, policy);
+          case Request.GetMany(var keys, var policy) -> engine.getMany(keys, policy);
+          case Request.Query(var query) -> engine.query(query);
+          case Request.Delete(var key) -> engine.delete(key);
+          case Request.CompareAndSwap(var key, var expected, var value, var expiry) ->
+              expiry instanceof Expiry.Never
+                  ? engine.compareAndSwap(key, expected, value)
+                  : engine.compareAndSwap(key, expected, value, timeToLive(expiry));
+          case Request.Commit(var transaction) -> engine.commit(transaction);
+          case Request.Compact(long revision) -> engine.compact(revision);
+          case Request.Lease(var operation) -> engine.lease(operation);
+          case Request.ScanPage(var scan) -> engine.scan(scan);
+          case Request.TimeLeft(var key) -> engine.timeLeft(key);
+          case Request.WatchKey(var key, var options) -> engine.watch(key, options);
+          case Request.WatchPrefix(var prefix, var options) -> engine.watchPrefix(prefix, options);
+          case Request.WatchRange(var keys, var options) -> engine.watchRange(keys, options);
+          case Request.ListMembers() -> engine.members();
+          case Request.FindLeader() -> engine.leader();
+        };
+    return (CompletableFuture<T>) result;
+  }
+
+  /// The form in which the public API takes an expiry.
+  private static Duration timeToLive(Expiry expiry) {
+    return TimeToLive.ofMillis(expiry.encode());
+  }
+}
