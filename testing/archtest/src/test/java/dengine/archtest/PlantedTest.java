@@ -171,6 +171,13 @@ class PlantedTest {
         .anyMatch(line -> line.contains("planted.engine.Loud"));
   }
 
+  @Test
+  void aSecondProcessLauncherIsFound() {
+    assertThat(violations(Rules.processesAreStartedByTheLauncher(ROOT)))
+        .anyMatch(line -> line.contains("java.lang.ProcessBuilder"))
+        .anyMatch(line -> line.contains("java.lang.Runtime.exec"));
+  }
+
   private static List<String> violations(ArchRule rule) {
     EvaluationResult result = rule.evaluate(PLANTED);
     return result.getFailureReport().getDetails();

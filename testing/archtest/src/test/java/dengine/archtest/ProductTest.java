@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -30,6 +31,8 @@ class ProductTest {
       ALL.that(
           DescribedPredicate.describe(
               "are types", type -> !type.getSimpleName().equals("package-info")));
+
+  private static final JavaClasses TESTS = importTests();
 
   @ParameterizedTest
   @EnumSource
@@ -138,8 +141,18 @@ class ProductTest {
   }
 
   @Test
-  void testsWaitForEventsInsteadOfSleeping() throws IOException {
-    // Test classes are on nobody's class path but their own: they are read where they were built.
+  void testsWaitForEventsInsteadOfSleeping() {
+    Rules.testsWaitForEventsInsteadOfSleeping(ROOT).check(TESTS);
+  }
+
+  @Test
+  void processesAreStartedByTheLauncher() {
+    Rules.processesAreStartedByTheLauncher(ROOT).check(PRODUCT);
+    Rules.processesAreStartedByTheLauncher(ROOT).check(TESTS);
+  }
+
+  /// Test classes are on no class path but their own, so they are read where they were built.
+  private static JavaClasses importTests() {
     try (var folders = Files.walk(Path.of("../.."), 2)) {
       var testClasses =
           folders
@@ -148,8 +161,9 @@ class ProductTest {
               .filter(folder -> !folder.startsWith("../../testing/archtest"))
               .toList();
 
-      Rules.testsWaitForEventsInsteadOfSleeping(ROOT)
-          .check(new ClassFileImporter().importPaths(testClasses));
+      return new ClassFileImporter().importPaths(testClasses);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -302,6 +302,25 @@ final class Rules {
         .because("time is an event: wait for what should happen, with a deadline");
   }
 
+  /// Applied to test classes too. The command starts processes as part of the product.
+  static ArchRule processesAreStartedByTheLauncher(String root) {
+    String allowed =
+        "fixtures.process.Launcher|cli.dev.NodeCommand|cli.recipes.HeldProgram|cli.cluster.Screen";
+    return noClasses()
+        .that()
+        .resideInAPackage(root + "..")
+        .and()
+        .haveNameNotMatching(Pattern.quote(root + ".") + "(" + allowed + ")(\\$.*)?")
+        .should()
+        .callConstructorWhere(
+            DescribedPredicate.describe(
+                "new ProcessBuilder",
+                call -> call.getTargetOwner().isEquivalentTo(ProcessBuilder.class)))
+        .orShould()
+        .callMethodWhere(calls(Runtime.class, "exec"))
+        .because("tests and tools use the launcher in the fixtures, which always cleans up");
+  }
+
   /// Also finds calls through a subclass, which is what the compiler writes for `cause.print…`.
   private static DescribedPredicate<JavaMethodCall> calls(Class<?> owner, String... names) {
     return DescribedPredicate.describe(
