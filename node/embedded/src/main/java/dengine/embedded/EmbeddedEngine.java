@@ -423,8 +423,7 @@ public final class EmbeddedEngine implements AutoCloseable {
         GuardedStore guarded = new GuardedStore(machine);
         Watches watches = watches(located, machine);
         keepHistory(located, machine);
-        AccessGate gate =
-            storage == null ? gate(located, guarded) : new AccessGate(Optional.empty());
+        AccessGate gate = gate(located, guarded);
         guarded.whenRulesChange(watches::checkRights);
         node = node(located, identity, engine, guarded, network).start();
         Optional<StorageOptions> files =
@@ -452,8 +451,11 @@ public final class EmbeddedEngine implements AutoCloseable {
       return network instanceof GrpcTransport grpc ? grpc.certificates() : Optional.empty();
     }
 
-    /// Has changes of the rules remembered on disk.
-    private static AccessGate gate(EngineConfig located, GuardedStore guarded) {
+    /// Records changes to the access rules on disk, unless the application supplied the storage.
+    private AccessGate gate(EngineConfig located, GuardedStore guarded) {
+      if (storage != null) {
+        return new AccessGate(Optional.empty());
+      }
       AccessMark mark = new AccessMark(located.dataDir());
       guarded.whenRulesChange(() -> mark.write(guarded.revision()));
       return new AccessGate(Optional.of(mark));
