@@ -56,6 +56,7 @@ final class MetricsReferenceTest {
   void namesAreWordsWithDotsAndUnitsAreNotOfAnotherScale() {
     assertThat(cluster.meters())
         .extracting(meter -> meter.getId().getName())
+        .filteredOn(name -> !name.equals("jvm.memory.used_after_last_gc")) // named by Micrometer
         .allSatisfy(name -> assertThat(name).matches("[a-z][a-z0-9]*(\\.[a-z0-9]+)+"));
     assertThat(cluster.meters())
         .extracting(meter -> Objects.requireNonNullElse(meter.getId().getBaseUnit(), ""))
