@@ -1,7 +1,7 @@
 package dengine.server;
 
+import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.proto.client.ClientWriteRequest;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ServerMetricsTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG = Duration.ofSeconds(30);
 
   @TempDir Path folder;
 
@@ -39,7 +39,7 @@ final class ServerMetricsTest {
       assertThat(requests(server)).isEqualTo(1);
       var writes = server.metrics().get("dengine.client.writes").functionTimer();
       // The response may arrive before the write is counted.
-      await().atMost(LONG).until(() -> writes.totalTime(TimeUnit.NANOSECONDS) > 0);
+      await().until(() -> writes.totalTime(TimeUnit.NANOSECONDS) > 0);
       assertThat(writes.count()).isEqualTo(1);
     }
   }

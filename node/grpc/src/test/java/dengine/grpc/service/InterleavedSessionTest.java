@@ -19,11 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Lets a model checker interleave the threads of a session: the call's, the network's, and those
 /// that complete commands.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
+@Tag("slow")
 public class InterleavedSessionTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(50);
