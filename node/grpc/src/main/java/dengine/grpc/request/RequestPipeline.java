@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /// Takes one caller's requests to the engine. The native gRPC services, sessions, etcd's gRPC and
 /// JSON, and the cluster page all use it. A request passes these stages:
 ///
-/// 1. **Authenticate.** [CallerInterceptor] identifies the caller once per call or stream, by token
-///    or certificate. [HttpCallers] does so for the cluster page.
-/// 2. **Authorize.** The interceptor checks the [MethodPermission]. [RequestPipelines] then binds a
+/// 1. **Authenticate.** `CallerInterceptor` identifies the caller once per call or stream, by token
+///    or certificate. `HttpCallers` does so for the cluster page.
+/// 2. **Authorize.** The interceptor checks the `MethodPermission`. [RequestPipelines] then binds a
 ///    pipeline to the caller. The engine checks key permissions itself, for a write when its entry
 ///    is applied and for a read at the revision read: an earlier check could use outdated rules.
 /// 3. **Audit.** [RequestAudit] logs the request with its outcome, even if the engine denies it.
