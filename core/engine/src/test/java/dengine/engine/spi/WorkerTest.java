@@ -17,6 +17,7 @@ final class WorkerTest {
   private int sink;
 
   @Test
+  @SuppressWarnings("ThreadPriorityCheck") // the result does not depend on the yield
   void aWakeThatArrivesWhileTheWorkerParksIsNotLost() {
     AtomicInteger asked = new AtomicInteger();
     AtomicInteger done = new AtomicInteger();
