@@ -113,7 +113,6 @@ public record Document(Path path, Class<?> test, boolean writes) {
   private String howToWrite() {
     return ("%s differs from the code. Do not edit it between its marks; generate it again with:"
             + " mvn -q -Dfast -pl node/server -am test -Dtest=%s"
-            + " -Dsurefire.failIfNoSpecifiedTests=false"
             + " -D%s=true")
         .formatted(path, test.getSimpleName(), WRITE);
   }
