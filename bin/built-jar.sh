@@ -2,7 +2,7 @@
 # Sourced by bin/dengine and the `run` scripts: finds the jar of a module, and builds it if there is none. The caller
 # defines `root`, the folder of the project, and `say`, which prints a line to standard error.
 
-# Sets `jar` to the jar of the module in a folder: the newer of the full and the fast build (-Dfast), or empty if there is none.
+# Sets `jar` to the jar of the module in a folder: the newer of the ordinary build and the one with -Dfast, or empty if there is none.
 find_jar() {
   jar=
   for candidate in "$root/$1"/target/dengine-"${1##*/}"-*.jar "$root/$1"/target/fast/dengine-"${1##*/}"-*.jar; do
