@@ -69,9 +69,10 @@
 
     <!-- What every test JVM gets; modules that start other JVMs or need more heap override it. -->
     <test.jvm.args>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
-    <!-- Most tests end before the optimizing compiler pays off. Modules whose tests compute for long take the second. -->
+    <!-- Most tests end before the optimizing compiler pays off. -->
     <test.tuning>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.tuning>
-    <test.tuning.computing>-XX:+UseSerialGC -Xmn128m</test.tuning.computing>
+    <!-- For modules whose slow tests compute for a long time. The profiles that run slow tests enable the optimizing compiler. -->
+    <test.tuning.computing>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m</test.tuning.computing>
     <test.pages/>
     <!-- JVMs that run a module's test classes at the same time. Test classes therefore share neither ports nor files. -->
     <test.forks>2</test.forks>
@@ -424,11 +425,13 @@
             <fork>true</fork>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
+            <!-- Tests are compiled and run on the class path: Lincheck and the test jars have no module descriptors. -->
+            <useModulePath>false</useModulePath>
             <!-- Each compiler ends before optimized code or a concurrent collector would pay off: these halve its work. -->
             <compilerArgs>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <arg>-J-Xmn256m</arg>
+              <arg>-J-Xms256m</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -438,6 +441,7 @@
           <version>3.6.1</version>
           <configuration>
             <enableAssertions>true</enableAssertions>
+            <useModulePath>false</useModulePath>
             <argLine>${test.tuning} ${test.pages} ${test.jvm.args}</argLine>
             <forkCount>${test.forks}</forkCount>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
@@ -621,6 +625,10 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <!--
+        Not marked as thread-safe, and .mvn/jvm.config hides Maven's warning about that. Its only shared state is a cache of the
+        installed JDKs, which this parent fills before any module starts.
+      -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
@@ -665,6 +673,7 @@
       <properties>
         <groups>slow</groups>
         <excludedGroups/>
+        <test.tuning.computing>-XX:+UseSerialGC -Xmn128m</test.tuning.computing>
       </properties>
     </profile>
 
@@ -678,6 +687,7 @@
       </activation>
       <properties>
         <excludedGroups/>
+        <test.tuning.computing>-XX:+UseSerialGC -Xmn128m</test.tuning.computing>
         <!-- With -am, most modules do not have the named test. -->
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>

@@ -71,14 +71,6 @@
           </testSourceDirectories>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- Lincheck rewrites the classes under test while they are loaded, and has no module descriptor. -->
-          <useModulePath>false</useModulePath>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
   <profiles>
