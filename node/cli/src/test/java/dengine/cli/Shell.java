@@ -1,6 +1,6 @@
 package dengine.cli;
 
-import static dengine.fixtures.TestWaits.await;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Admin;
 import dengine.api.Client;

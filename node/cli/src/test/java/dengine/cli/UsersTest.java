@@ -1,8 +1,8 @@
 package dengine.cli;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Auth;
 import dengine.api.Bytes;

@@ -1,7 +1,7 @@
 package dengine.embedded;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.kv.access.CallerAware;
 import java.nio.file.Files;

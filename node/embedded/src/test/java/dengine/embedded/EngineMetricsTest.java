@@ -10,7 +10,6 @@ import dengine.api.WatchEvent;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.spi.MetaStore;
-import dengine.fixtures.TestWaits;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.storage.Disk;
@@ -32,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -218,7 +218,7 @@ final class EngineMetricsTest {
       begun.await();
       assertThat(value("dengine.disposal.waiting")).isEqualTo((double) bytes);
       goOn.countDown();
-      TestWaits.await().until(() -> value("dengine.disposal.waiting") == 0);
+      Awaitility.await().until(() -> value("dengine.disposal.waiting") == 0);
     }
   }
 

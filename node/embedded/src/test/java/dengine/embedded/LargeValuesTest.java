@@ -9,7 +9,6 @@ import dengine.api.ReadPolicy;
 import dengine.engine.NodeException;
 import dengine.engine.spi.StateMachine;
 import dengine.fixtures.TestPorts;
-import dengine.fixtures.TestWaits;
 import dengine.kv.Limits;
 import dengine.raft.RaftOptions;
 import dengine.raft.Refusal;
@@ -18,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,7 +88,7 @@ final class LargeValuesTest {
 
   private void requireEverywhere(byte[] value, long revision) {
     for (EmbeddedEngine engine : engines) {
-      TestWaits.await().until(() -> engine.node().appliedIndex() >= revision);
+      Awaitility.await().until(() -> engine.node().appliedIndex() >= revision);
       assertThat(engine.client().get(Bytes.of("k"), ReadPolicy.EVENTUAL).orElseThrow().value())
           .isEqualTo(Bytes.wrap(value));
     }

@@ -16,7 +16,6 @@ import dengine.api.Replacement;
 import dengine.api.Snapshot;
 import dengine.api.SnapshotFailedException;
 import dengine.fixtures.TestPorts;
-import dengine.fixtures.TestWaits;
 import dengine.raft.RaftOptions;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
@@ -35,6 +34,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -117,7 +117,7 @@ final class MembershipTest {
   }
 
   private static EmbeddedEngine leaderOf(EmbeddedEngine... some) {
-    return TestWaits.await()
+    return Awaitility.await()
         .until(
             () -> Stream.of(some).filter(EmbeddedEngine::isLeader).findFirst(), Optional::isPresent)
         .orElseThrow();
@@ -317,12 +317,12 @@ final class MembershipTest {
   }
 
   private static void awaitThat(Callable<Boolean> condition) {
-    TestWaits.await().until(condition);
+    Awaitility.await().until(condition);
   }
 
   /// A leader that was just elected refuses changes until it knows which members answer.
   private static long removeOnceMembersAnswer(EmbeddedEngine leader, Integer... ids) {
-    return TestWaits.await()
+    return Awaitility.await()
         .until(() -> removeIfReady(leader, ids), OptionalLong::isPresent)
         .orElseThrow();
   }

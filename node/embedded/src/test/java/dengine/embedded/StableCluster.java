@@ -1,6 +1,6 @@
 package dengine.embedded;
 
-import static dengine.fixtures.TestWaits.await;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMembership;

@@ -8,11 +8,11 @@ import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.ReadPolicy;
 import dengine.api.Swap;
-import dengine.fixtures.TestWaits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,6 +103,6 @@ final class TimeToLiveTest {
   }
 
   private static void awaitGone(EmbeddedEngine engine) {
-    TestWaits.await().until(() -> engine.client().get(KEY, ReadPolicy.LINEARIZABLE).isEmpty());
+    Awaitility.await().until(() -> engine.client().get(KEY, ReadPolicy.LINEARIZABLE).isEmpty());
   }
 }

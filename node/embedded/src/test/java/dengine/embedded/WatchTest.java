@@ -1,8 +1,8 @@
 package dengine.embedded;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.NodeState;
 import dengine.fixtures.TestPorts;
-import dengine.fixtures.TestWaits;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -34,6 +33,7 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,7 +85,7 @@ final class HttpEndpointsTest {
     servers.forEach(server -> server.engine().waitReady(LONG));
 
     // Repeated if the leader changes between the probes.
-    TestWaits.await()
+    Awaitility.await()
         .untilAsserted(
             () -> {
               int leader = leader();
@@ -139,7 +139,7 @@ final class HttpEndpointsTest {
     inService.engine().admin().drain(true);
 
     AtomicLong term = new AtomicLong();
-    TestWaits.await()
+    Awaitility.await()
         .alias("an end of the elections")
         .during(Duration.ofSeconds(2))
         .until(

@@ -1,7 +1,7 @@
 package dengine.server;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterMember;

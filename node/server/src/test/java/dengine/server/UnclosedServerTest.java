@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.embedded.LossReport;
 import dengine.engine.Node;
 import dengine.fixtures.TestPorts;
-import dengine.fixtures.TestWaits;
 import dengine.fixtures.process.Launcher;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -26,6 +25,7 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -167,7 +167,7 @@ final class UnclosedServerTest {
   }
 
   private LogRecord afterCollection() {
-    TestWaits.await()
+    Awaitility.await()
         .until(
             () -> {
               System.gc();

@@ -1,9 +1,9 @@
 package dengine.client;
 
 import static dengine.client.ScriptedCluster.clientOf;
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.KeyValue;

@@ -1,10 +1,10 @@
 package dengine.client;
 
 import static dengine.client.ScriptedCluster.clientOf;
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.ClosedException;

@@ -11,7 +11,6 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.fixtures.TestPorts;
-import dengine.fixtures.TestWaits;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -27,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,7 +79,7 @@ final class RestoredClusterTest {
         next(memberships, now -> standing(now) == ClusterMember.Standing.VOTER && !now.isJoint());
     assertThat(incarnation(after)).isNotEqualTo(lost).isNotZero();
     EmbeddedEngine third = engines.get(3);
-    TestWaits.await().until(() -> third.node().appliedIndex() >= revision);
+    Awaitility.await().until(() -> third.node().appliedIndex() >= revision);
     assertThat(third.client().get(Bytes.of("after"), ReadPolicy.EVENTUAL)).isPresent();
   }
 
@@ -128,7 +128,7 @@ final class RestoredClusterTest {
   }
 
   private int leader() {
-    return TestWaits.await()
+    return Awaitility.await()
         .until(
             () -> engines.values().stream().filter(EmbeddedEngine::isLeader).findFirst(),
             Optional::isPresent)

@@ -8,7 +8,6 @@ import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
 import dengine.client.GrpcClient;
 import dengine.fixtures.TestPorts;
-import dengine.fixtures.TestWaits;
 import dengine.fixtures.process.ChildProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +18,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -81,7 +81,7 @@ final class SaveAcrossCrashTest {
 
   private void awaitFirstBytes(CompletableFuture<Integer> save) {
     // Every millisecond: the save must not complete before the server is killed.
-    TestWaits.await()
+    Awaitility.await()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(1))
         .until(() -> save.isDone() || hasBytes());

@@ -1,9 +1,9 @@
 package dengine.grpc.admin;
 
-import static dengine.fixtures.TestWaits.await;
 import static dengine.grpc.admin.AdminServiceTest.code;
 import static dengine.grpc.admin.AdminServiceTest.failure;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.api.SnapshotFailedException;

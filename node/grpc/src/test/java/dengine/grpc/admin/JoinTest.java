@@ -1,8 +1,8 @@
 package dengine.grpc.admin;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMember.Standing;

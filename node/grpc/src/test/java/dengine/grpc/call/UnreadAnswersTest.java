@@ -1,7 +1,7 @@
 package dengine.grpc.call;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;

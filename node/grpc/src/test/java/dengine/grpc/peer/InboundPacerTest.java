@@ -1,8 +1,8 @@
 package dengine.grpc.peer;
 
-import static dengine.fixtures.TestWaits.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;

@@ -1,9 +1,9 @@
 package dengine.grpc.peer;
 
-import static dengine.fixtures.TestWaits.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.RaftClientServiceGrpc;

@@ -1,8 +1,8 @@
 package dengine.grpc.service;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.InvalidRequestException;
 import dengine.client.GrpcClient;

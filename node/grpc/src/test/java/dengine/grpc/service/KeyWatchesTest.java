@@ -1,7 +1,7 @@
 package dengine.grpc.service;
 
-import static dengine.fixtures.TestWaits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
