@@ -59,12 +59,15 @@ public interface KeyValueStore extends StateMachine {
   void tell(ChangeRecorder recorder);
 
   /// Sizes the store's memory limits for a budget. The engine calls this once, before anything is
-  /// applied. By default the budget is ignored.
-  default void limitMemory(MemoryBudget budget) {}
+  /// applied.
+  ///
+  /// The default does nothing, so a wrapper must forward this method and [#memoryBudget]. An engine
+  /// with less than the whole heap does not start unless the store then reports its budget.
+  default void setMemoryBudget(MemoryBudget budget) {}
 
-  /// The budget that the store's limits are sized for: the whole heap, unless [#limitMemory] has
-  /// changed it.
-  default MemoryBudget memory() {
+  /// The budget that the store's limits are sized for: the whole heap, unless [#setMemoryBudget]
+  /// has changed it.
+  default MemoryBudget memoryBudget() {
     return MemoryBudget.wholeHeap();
   }
 
@@ -119,7 +122,8 @@ public interface KeyValueStore extends StateMachine {
   /// @throws InvalidRequestException if the result is too large, or the revision in the future
   default RangeResult query(RangeQuery query) {
     return collect(
-        new RangeCollector(query, Limits.LARGEST_RESPONSE, MemoryShare.RESPONSE.of(memory())));
+        new RangeCollector(
+            query, Limits.LARGEST_RESPONSE, MemoryShare.RESPONSE.of(memoryBudget())));
   }
 
   /// The same with a collector that decides how much of the range is read.

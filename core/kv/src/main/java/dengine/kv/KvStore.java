@@ -158,7 +158,7 @@ public final class KvStore implements KeyValueStore {
     fresh.load(new StateInput(snapshot, index, time), index, term, time);
     fresh.recordTo(changes);
     fresh.keepHistory(history);
-    fresh.limitMemory(memory);
+    fresh.setMemoryBudget(memory);
     history.restart(index, time);
     state = fresh;
     changes.replaced(index);
@@ -196,14 +196,14 @@ public final class KvStore implements KeyValueStore {
   }
 
   @Override
-  public void limitMemory(MemoryBudget available) {
+  public void setMemoryBudget(MemoryBudget available) {
     memory = available;
     limitBytes = dataLimit(limits, available);
-    present().limitMemory(available);
+    present().setMemoryBudget(available);
   }
 
   @Override
-  public MemoryBudget memory() {
+  public MemoryBudget memoryBudget() {
     return memory;
   }
 

@@ -299,12 +299,12 @@ public final class RocksStore implements KeyValueStore {
   }
 
   @Override
-  public void limitMemory(MemoryBudget available) {
+  public void setMemoryBudget(MemoryBudget available) {
     memory = available;
   }
 
   @Override
-  public MemoryBudget memory() {
+  public MemoryBudget memoryBudget() {
     return memory;
   }
 

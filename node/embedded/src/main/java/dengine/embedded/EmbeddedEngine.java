@@ -326,6 +326,8 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// ```
     ///
     /// Limits that the configuration sets explicitly, such as `maxDataBytes`, are not reduced.
+    /// A custom [#store] must implement [KeyValueStore#setMemoryBudget], or [#start] throws an
+    /// `IllegalArgumentException`. The budget does not apply to a custom [#transport].
     public Builder memory(MemoryBudget budget) {
       this.memory = Objects.requireNonNull(budget, "budget");
       return this;
@@ -408,6 +410,7 @@ public final class EmbeddedEngine implements AutoCloseable {
           throw new IllegalArgumentException(
               "store with " + machine.limits() + ", but configured are " + config.limits());
         }
+        applyBudget(machine);
         EngineConfig located = ClusterJoin.locate(config, engine, storageOptions, random);
         MetaStore.Identity identity =
             new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
@@ -419,7 +422,6 @@ public final class EmbeddedEngine implements AutoCloseable {
           own = listen(config, identity);
           network = own;
         }
-        machine.limitMemory(memory);
         GuardedStore guarded = new GuardedStore(machine);
         Watches watches = watches(located, machine);
         keepHistory(located, machine);
@@ -444,6 +446,19 @@ public final class EmbeddedEngine implements AutoCloseable {
           release(network, engine, machine);
         }
         throw failure;
+      }
+    }
+
+    private void applyBudget(KeyValueStore machine) {
+      machine.setMemoryBudget(memory);
+      if (!memory.equals(MemoryBudget.wholeHeap()) && !memory.equals(machine.memoryBudget())) {
+        throw new IllegalArgumentException(
+            "the store's memory budget is "
+                + machine.memoryBudget()
+                + ", but the engine's is "
+                + memory
+                + "; a store that wraps another must forward setMemoryBudget and memoryBudget,"
+                + " and any other store must implement them");
       }
     }
 

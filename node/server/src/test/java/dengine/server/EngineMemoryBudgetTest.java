@@ -18,9 +18,13 @@ import dengine.api.WatchEvent;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.engine.spi.MemoryBudget;
+import dengine.kv.KeyValueStore;
+import dengine.kv.KvStore;
 import dengine.rocksdb.RocksOptions;
 import dengine.rocksdb.RocksStore;
 import dengine.server.config.StateMachineKind;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +56,35 @@ final class EngineMemoryBudgetTest {
       engine.client().deleteRange(KeyRange.all());
       engine.client().put("small", "fits again");
     }
+  }
+
+  @Test
+  void aStoreThatIgnoresTheBudgetIsRejected() {
+    EmbeddedEngine.Builder builder =
+        EmbeddedEngine.builder(EngineConfig.of(directory)).store(ignoringBudget()).memory(THIRD);
+
+    assertThatThrownBy(() -> builder.start().close())
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContainingAll("64 MiB", "forward setMemoryBudget and memoryBudget");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aStoreMayIgnoreTheDefaultBudget() {
+    EmbeddedEngine.builder(EngineConfig.of(directory)).store(ignoringBudget()).start().close();
+  }
+
+  /// A wrapper that does not override the methods for the budget.
+  private KeyValueStore ignoringBudget() {
+    KeyValueStore inner = new KvStore(EngineConfig.of(directory).limits());
+    return (KeyValueStore)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {KeyValueStore.class},
+            (proxy, method, arguments) ->
+                method.toString().contains("MemoryBudget")
+                    ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                    : method.invoke(inner, arguments));
   }
 
   @Test

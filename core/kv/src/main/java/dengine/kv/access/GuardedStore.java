@@ -487,13 +487,13 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
-  public void limitMemory(MemoryBudget budget) {
-    inner.limitMemory(budget);
+  public void setMemoryBudget(MemoryBudget budget) {
+    inner.setMemoryBudget(budget);
   }
 
   @Override
-  public MemoryBudget memory() {
-    return inner.memory();
+  public MemoryBudget memoryBudget() {
+    return inner.memoryBudget();
   }
 
   @Override

@@ -82,8 +82,8 @@ public final class MvccState {
   }
 
   /// Limits the results of further transactions to their share of a budget. For the writer thread.
-  public void limitMemory(MemoryBudget memory) {
-    writer.limitMemory(memory);
+  public void setMemoryBudget(MemoryBudget memory) {
+    writer.setMemoryBudget(memory);
   }
 
   /// The leases, which any thread may read.

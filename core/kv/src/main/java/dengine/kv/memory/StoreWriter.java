@@ -104,7 +104,7 @@ final class StoreWriter {
     history = versions;
   }
 
-  void limitMemory(MemoryBudget available) {
+  void setMemoryBudget(MemoryBudget available) {
     memory = available;
   }
 
