@@ -9,8 +9,8 @@ import dengine.engine.spi.MemoryBudget;
 /// what happens when each is reached.
 public enum MemoryShare {
 
-  /// Keys, values and indexes of the in-memory store. Superseded records may take half as much
-  /// again.
+  /// Keys, values and indexes of the in-memory store. Superseded records may take another 20 % of
+  /// the budget.
   DATA(40, 100),
 
   /// The in-memory store's old and new state together, while it restores a snapshot.
@@ -56,6 +56,9 @@ public enum MemoryShare {
   /// Watch events that were sent but not read yet. A share of [#directBytes].
   EVENTS_IN_FLIGHT(1, 8);
 
+  /// Leaves 8 MiB for arriving requests.
+  private static final long MIN_DIRECT_BYTES = 32L << 20;
+
   private final int numerator;
   private final int denominator;
   private final long minimum;
@@ -80,11 +83,12 @@ public enum MemoryShare {
     return Math.max(minimum, totalBytes / denominator * numerator);
   }
 
-  /// The direct memory that goes with a budget: the same fraction as the budget is of the heap.
+  /// The direct memory that goes with a budget: the same fraction as the budget is of the heap,
+  /// but at least 32 MiB if the JVM allows that much.
   ///
   /// @param jvmDirectBytes the JVM's limit for direct memory
   public static long directBytes(MemoryBudget budget, long jvmDirectBytes) {
     double fraction = (double) budget.heapBytes() / MemoryBudget.wholeHeap().heapBytes();
-    return (long) (jvmDirectBytes * fraction);
+    return Math.max((long) (jvmDirectBytes * fraction), Math.min(jvmDirectBytes, MIN_DIRECT_BYTES));
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A budget is an immutable size, not a pool: it reserves nothing, and a node does not borrow what
 /// another leaves unused. A node's network buffers are limited to the same fraction of the JVM's
-/// direct memory as its budget is of the heap.
+/// direct memory as its budget is of the heap, with a minimum of 32 MiB.
 public final class MemoryBudget {
 
   /// Some limits have a fixed minimum, so a node would outgrow a smaller budget.

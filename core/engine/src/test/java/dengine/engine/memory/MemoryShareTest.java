@@ -59,6 +59,14 @@ final class MemoryShareTest {
   void aPartOfTheHeapComesWithTheSamePartOfDirectMemory() {
     MemoryBudget quarter = MemoryBudget.wholeHeap().dividedBy(4);
 
-    assertThat(MemoryShare.directBytes(quarter, 100 * MIB)).isEqualTo(25 * MIB);
+    assertThat(MemoryShare.directBytes(quarter, 400 * MIB)).isEqualTo(100 * MIB);
+  }
+
+  @Test
+  void directMemoryHasAFloorWithinTheJvmsLimit() {
+    MemoryBudget quarter = MemoryBudget.wholeHeap().dividedBy(4);
+
+    assertThat(MemoryShare.directBytes(quarter, 64 * MIB)).isEqualTo(32 * MIB);
+    assertThat(MemoryShare.directBytes(quarter, 8 * MIB)).isEqualTo(8 * MIB);
   }
 }
