@@ -4,6 +4,7 @@ import dengine.api.KeyValue;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.engine.spi.MemoryBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,10 +22,12 @@ final class ThreeNodesExample {
     for (int id = 1; id <= 3; id++) {
       members.add(MemberAddress.voter(id, "127.0.0.1:" + ports[id - 1]));
     }
+    MemoryBudget third = MemoryBudget.wholeHeap().dividedBy(3); // they share one heap
     List<EmbeddedEngine> nodes = new ArrayList<>();
     try {
       for (int id = 1; id <= 3; id++) {
-        nodes.add(EmbeddedEngine.start(EngineConfig.of(id, members, Path.of("data-" + id))));
+        EngineConfig config = EngineConfig.of(id, members, Path.of("data-" + id));
+        nodes.add(EmbeddedEngine.builder(config).memory(third).start());
       }
       EmbeddedEngine first = leader(nodes);
       first.client().put("greeting", "hello");

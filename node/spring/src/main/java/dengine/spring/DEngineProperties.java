@@ -13,6 +13,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.util.StringUtils;
+import org.springframework.util.unit.DataSize;
 
 /// What an application configures. An unknown name below `dengine.` is an error, because a misspelt
 /// one would otherwise have no effect.
@@ -134,13 +135,16 @@ record DEngineProperties(
   ///     cluster alone.
   /// @param join host:port of one or more members of an existing cluster that this node joins.
   /// @param clusterId Id of the cluster. By default found out or derived from the members.
+  /// @param memory Memory budget from which the engine derives its limits, at least 64MB. By
+  ///     default the whole heap.
   record Embedded(
       @Nullable String directory,
       @Nullable Integer nodeId,
       @DefaultValue List<String> members,
       @Nullable String address,
       @DefaultValue List<String> join,
-      @Nullable Long clusterId) {
+      @Nullable Long clusterId,
+      @Nullable DataSize memory) {
 
     Embedded {
       directory = present(directory);

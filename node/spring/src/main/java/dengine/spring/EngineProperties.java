@@ -7,6 +7,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageException;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFileException;
@@ -15,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.springframework.util.unit.DataSize;
 
 /// Starts an engine with what the application configured. Its errors name the property.
 final class EngineProperties {
@@ -71,7 +73,7 @@ final class EngineProperties {
   EmbeddedEngine start(EngineConfig config) {
     EmbeddedEngine engine;
     try {
-      engine = EmbeddedEngine.start(config);
+      engine = EmbeddedEngine.builder(config).memory(memory()).start();
     } catch (StorageException unusable) {
       throw invalid(DIRECTORY, directory(), unusable);
     } catch (UncheckedIOException cannotListen) {
@@ -91,6 +93,15 @@ final class EngineProperties {
       }
     }
     return engine;
+  }
+
+  private MemoryBudget memory() {
+    DataSize size = embedded.memory();
+    try {
+      return size == null ? MemoryBudget.wholeHeap() : MemoryBudget.ofBytes(size.toBytes());
+    } catch (IllegalArgumentException outOfRange) {
+      throw invalid("dengine.embedded.memory", String.valueOf(size), outOfRange);
+    }
   }
 
   private List<MemberAddress> members() {

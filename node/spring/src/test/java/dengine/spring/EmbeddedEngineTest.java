@@ -72,6 +72,16 @@ class EmbeddedEngineTest {
   }
 
   @Test
+  void theMemoryPropertySetsTheBudget() {
+    application()
+        .withPropertyValues("dengine.embedded.memory=128MB")
+        .run(
+            context ->
+                assertThat(context.getBean(EmbeddedEngine.class).node().memory().heapBytes())
+                    .isEqualTo(128 << 20));
+  }
+
+  @Test
   void componentsMayWriteUntilTheyAreClosed() {
     application().withBean(Farewell.class).run(context -> assertThat(context).hasNotFailed());
 
@@ -144,6 +154,7 @@ class EmbeddedEngineTest {
         "members=1=a:9081,2=b:9081 | node-id | one of [1, 2]",
         "node-id=0 | node-id | permitted: 1 or more",
         "join=a:9081 | join | dengine.embedded.address is missing",
+        "memory=1MB | memory | (64 MiB) to",
         "cluster-id=0 | cluster-id | permitted: any other number",
       })
   void aWrongPropertyIsNamedWithWhatToDo(String setting, String property, String hint) {

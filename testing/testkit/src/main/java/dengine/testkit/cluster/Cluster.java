@@ -7,6 +7,7 @@ import dengine.api.RejectedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.engine.spi.MemoryBudget;
 import dengine.storage.Disk;
 import dengine.storage.StorageOptions;
 import java.net.URI;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,6 +51,7 @@ public final class Cluster implements AutoCloseable {
     private final int size;
     private UnaryOperator<EngineConfig> config = UnaryOperator.identity();
     private StorageOptions storage = StorageOptions.DEFAULT.withSegmentBytes(1 << 20);
+    private MemoryBudget memory = MemoryBudget.wholeHeap();
     private boolean hasPorts;
 
     private Setup(int size) {
@@ -64,6 +67,12 @@ public final class Cluster implements AutoCloseable {
     /// Lays out the logs like this instead of in segments of one mebibyte.
     public Setup storage(StorageOptions options) {
       this.storage = options;
+      return this;
+    }
+
+    /// Gives each engine this memory budget. By default each one assumes it has the whole heap.
+    public Setup memory(MemoryBudget perNode) {
+      this.memory = Objects.requireNonNull(perNode, "perNode");
       return this;
     }
 
@@ -186,6 +195,7 @@ public final class Cluster implements AutoCloseable {
             .storageOptions(setup.storage.withDisk(disk))
             .transport(network.attach(node))
             .clock(clock)
+            .memory(setup.memory)
             .start();
     running.put(node, new Running(engine, disk));
     if (setup.hasPorts) {

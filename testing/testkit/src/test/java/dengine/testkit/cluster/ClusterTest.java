@@ -9,6 +9,7 @@ import dengine.api.Page;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.engine.Persistence;
+import dengine.engine.spi.MemoryBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterTest {
 
   @TempDir Path directory;
+
+  @Test
+  void everyNodeGetsTheMemoryBudget() {
+    MemoryBudget budget = MemoryBudget.ofBytes(64 << 20);
+
+    try (Cluster cluster = Cluster.of(2).memory(budget).start(directory)) {
+      assertThat(cluster.nodes())
+          .map(id -> cluster.engine(id).node().memory())
+          .containsOnly(budget);
+    }
+  }
 
   @Test
   void whatWasWrittenIsReadAtOnce() {
