@@ -78,6 +78,9 @@ public final class Cluster implements AutoCloseable {
 
     /// Lets each node listen on loopback as a server does, so that any `GrpcClient` can use the
     /// cluster at [Cluster#endpoints].
+    ///
+    /// The nodes use free TCP ports from 12000 to 19999. Until it is closed, the cluster also binds
+    /// the UDP ports with the same numbers, so that other clusters skip them.
     public Setup withPorts() {
       this.hasPorts = true;
       return this;
@@ -88,6 +91,7 @@ public final class Cluster implements AutoCloseable {
     public Cluster start(Path directory) {
       Cluster cluster = new Cluster(this, directory);
       try {
+        cluster.addMembers();
         cluster.nodes().forEach(cluster::start);
       } catch (RuntimeException failure) {
         cluster.close();
@@ -109,6 +113,9 @@ public final class Cluster implements AutoCloseable {
   private Cluster(Setup setup, Path directory) {
     this.setup = setup;
     this.directory = directory;
+  }
+
+  private void addMembers() {
     for (int id = 1; id <= setup.size; id++) {
       String address = "node-" + id + ":0";
       if (setup.hasPorts) {
