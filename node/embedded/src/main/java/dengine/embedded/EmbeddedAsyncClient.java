@@ -25,6 +25,8 @@ import dengine.api.Values;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.api.WriteNumber;
+import dengine.api.expiry.ExpiringWrites;
+import dengine.api.expiry.Expiry;
 import dengine.engine.Completion;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
@@ -50,7 +52,7 @@ record EmbeddedAsyncClient(
     Duration deadline,
     ClientScope scope,
     long leastRevision)
-    implements AsyncClient {
+    implements AsyncClient, ExpiringWrites {
 
   @Override
   public AsyncClient atLeast(long revision) {
@@ -81,6 +83,11 @@ record EmbeddedAsyncClient(
   }
 
   @Override
+  public CompletableFuture<Long> put(Bytes key, Bytes value, Expiry expiry) {
+    return propose(() -> store.encode(new Command.Put(key, value, expiry.encode())), Long.class);
+  }
+
+  @Override
   public CompletableFuture<Long> delete(Bytes key) {
     return propose(() -> store.encode(new Command.Delete(key)), Long.class);
   }
@@ -102,6 +109,14 @@ record EmbeddedAsyncClient(
     return propose(
         () ->
             store.encode(new Command.CompareAndSwap(key, expected, value, TimeToLive.millis(ttl))),
+        Swap.class);
+  }
+
+  @Override
+  public CompletableFuture<Swap> compareAndSwap(
+      Bytes key, Optional<Bytes> expected, Bytes value, Expiry expiry) {
+    return propose(
+        () -> store.encode(new Command.CompareAndSwap(key, expected, value, expiry.encode())),
         Swap.class);
   }
 

@@ -51,13 +51,28 @@ public final class ProtoValues {
     return Duration.ofMillis(TimeToLive.millis(asked));
   }
 
-  /// Checks the encoded [Expiry] of our own protocol, and converts it for the public API.
-  public static Duration ttlMillis(long asked) {
-    return switch (Expiry.decode(asked)) {
-      case Expiry.Never _, Expiry.After _ -> ttl(Duration.ofMillis(asked));
-      case Expiry.Keep _ -> TimeToLive.KEEP;
-      case Expiry.WithLease(long lease) -> TimeToLive.of(lease);
-    };
+  /// Decodes and checks an expiry of the native protocol.
+  ///
+  /// @throws InvalidRequestException if it is a time to live above the maximum
+  public static Expiry expiry(long encoded) {
+    Expiry expiry = Expiry.decode(encoded);
+    return expiry instanceof Expiry.After(long millis) ? after(Duration.ofMillis(millis)) : expiry;
+  }
+
+  /// Checks a time to live in unsigned seconds, where 0 means that the key never expires.
+  ///
+  /// @throws InvalidRequestException if it is above the maximum
+  public static Expiry expiryInSeconds(long seconds) {
+    if (seconds == 0) {
+      return Expiry.NEVER;
+    }
+    Duration ttl = Duration.ofSeconds(seconds);
+    // 2^63 seconds happens to equal KEEP, but is out of range like any other negative duration.
+    return after(ttl.equals(TimeToLive.KEEP) ? Duration.ofMillis(-1) : ttl);
+  }
+
+  private static Expiry after(Duration ttl) {
+    return new Expiry.After(TimeToLive.millis(ttl));
   }
 
   public static Bytes bytes(ByteString content) {

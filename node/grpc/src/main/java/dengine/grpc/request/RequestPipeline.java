@@ -1,12 +1,15 @@
 package dengine.grpc.request;
 
 import dengine.api.AsyncClient;
+import dengine.api.Bytes;
+import dengine.api.Swap;
 import dengine.api.TimeToLive;
 import dengine.api.WriteNumber;
+import dengine.api.expiry.ExpiringWrites;
 import dengine.api.expiry.Expiry;
 import dengine.grpc.call.RequestCounter;
 import dengine.kv.access.Caller;
-import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -102,18 +105,13 @@ public final class RequestPipeline {
   private <T> CompletableFuture<T> execute(Request<T> request) {
     CompletableFuture<?> result =
         switch (request) {
-          case Request.Put(var key, var value, var expiry) ->
-              expiry instanceof Expiry.Never
-                  ? engine.put(key, value)
-                  : engine.put(key, value, timeToLive(expiry));
+          case Request.Put(var key, var value, var expiry) -> put(key, value, expiry);
           case Request.Get(var key, var policy) -> engine.get(key, policy);
           case Request.GetMany(var keys, var policy) -> engine.getMany(keys, policy);
           case Request.Query(var query) -> engine.query(query);
           case Request.Delete(var key) -> engine.delete(key);
           case Request.CompareAndSwap(var key, var expected, var value, var expiry) ->
-              expiry instanceof Expiry.Never
-                  ? engine.compareAndSwap(key, expected, value)
-                  : engine.compareAndSwap(key, expected, value, timeToLive(expiry));
+              compareAndSwap(key, expected, value, expiry);
           case Request.Commit(var transaction) -> engine.commit(transaction);
           case Request.Compact(long revision) -> engine.compact(revision);
           case Request.Lease(var operation) -> engine.lease(operation);
@@ -128,8 +126,22 @@ public final class RequestPipeline {
     return (CompletableFuture<T>) result;
   }
 
-  /// The form in which the public API takes an expiry.
-  private static Duration timeToLive(Expiry expiry) {
-    return TimeToLive.ofMillis(expiry.encode());
+  private CompletableFuture<Long> put(Bytes key, Bytes value, Expiry expiry) {
+    if (engine instanceof ExpiringWrites writes) {
+      return writes.put(key, value, expiry);
+    }
+    return expiry instanceof Expiry.Never
+        ? engine.put(key, value)
+        : engine.put(key, value, TimeToLive.ofMillis(expiry.encode()));
+  }
+
+  private CompletableFuture<Swap> compareAndSwap(
+      Bytes key, Optional<Bytes> expected, Bytes value, Expiry expiry) {
+    if (engine instanceof ExpiringWrites writes) {
+      return writes.compareAndSwap(key, expected, value, expiry);
+    }
+    return expiry instanceof Expiry.Never
+        ? engine.compareAndSwap(key, expected, value)
+        : engine.compareAndSwap(key, expected, value, TimeToLive.ofMillis(expiry.encode()));
   }
 }

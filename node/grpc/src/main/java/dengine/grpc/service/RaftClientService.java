@@ -10,7 +10,6 @@ import dengine.api.Page;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.api.Swap;
-import dengine.api.TimeToLive;
 import dengine.api.Values;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
@@ -42,7 +41,6 @@ import dengine.proto.client.WriteCommand;
 import dengine.proto.client.WriteResult;
 import dengine.proto.error.ErrorCode;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -108,11 +106,7 @@ final class RaftClientService extends RaftClientServiceImplBase {
   }
 
   private static Request.Put insert(WriteCommand.Insert insert) {
-    Expiry expiry =
-        insert.getTtlSecs() == 0
-            ? Expiry.NEVER
-            : new Expiry.After(
-                TimeToLive.millis(ProtoValues.ttl(Duration.ofSeconds(insert.getTtlSecs()))));
+    Expiry expiry = ProtoValues.expiryInSeconds(insert.getTtlSecs());
     return new Request.Put(
         ProtoValues.bytes(insert.getKey()), ProtoValues.bytes(insert.getValue()), expiry);
   }

@@ -7,10 +7,8 @@ import dengine.api.Leader;
 import dengine.api.Member;
 import dengine.api.Page;
 import dengine.api.Swap;
-import dengine.api.TimeToLive;
 import dengine.api.Values;
 import dengine.api.WriteNumber;
-import dengine.api.expiry.Expiry;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.Request;
@@ -115,7 +113,9 @@ record SessionCommands(ServiceOptions options) {
 
   private static Request.Put put(Put put) {
     return new Request.Put(
-        ProtoValues.bytes(put.getKey()), ProtoValues.bytes(put.getValue()), expiry(put.getTtlMs()));
+        ProtoValues.bytes(put.getKey()),
+        ProtoValues.bytes(put.getValue()),
+        ProtoValues.expiry(put.getTtlMs()));
   }
 
   private static Request.CompareAndSwap swap(CompareAndSwap swap) {
@@ -123,12 +123,7 @@ record SessionCommands(ServiceOptions options) {
         ProtoValues.bytes(swap.getKey()),
         swap.hasExpected() ? Optional.of(ProtoValues.bytes(swap.getExpected())) : Optional.empty(),
         ProtoValues.bytes(swap.getValue()),
-        expiry(swap.getTtlMs()));
-  }
-
-  /// @throws InvalidRequestException if it is a time to live above the maximum
-  private static Expiry expiry(long encoded) {
-    return Expiry.decode(encoded > 0 ? TimeToLive.millis(Duration.ofMillis(encoded)) : encoded);
+        ProtoValues.expiry(swap.getTtlMs()));
   }
 
   private Request.Get get(Get get) {

@@ -6,8 +6,10 @@ import dengine.api.Condition.Comparison;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.Operation;
+import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.api.expiry.Expiry;
 import dengine.grpc.call.ProtoValues;
 import dengine.proto.v1.GetResult;
 import dengine.proto.v1.Reply;
@@ -98,8 +100,10 @@ final class TransactionMessages {
     };
   }
 
-  private static Optional<Duration> timeToLive(long millis) {
-    return millis == 0 ? Optional.empty() : Optional.of(ProtoValues.ttlMillis(millis));
+  private static Optional<Duration> timeToLive(long encoded) {
+    return ProtoValues.expiry(encoded) instanceof Expiry.Never
+        ? Optional.empty()
+        : Optional.of(TimeToLive.ofMillis(encoded));
   }
 
   static void write(Reply.Builder reply, TransactionResult result) {

@@ -1,0 +1,19 @@
+package dengine.api.expiry;
+
+import dengine.api.AsyncClient;
+import dengine.api.Bytes;
+import dengine.api.Swap;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/// The writes of an [AsyncClient] that take an [Expiry] instead of a `Duration`. The caller must
+/// check the upper limit of a time to live.
+public interface ExpiringWrites {
+
+  /// See [AsyncClient#put(Bytes, Bytes)].
+  CompletableFuture<Long> put(Bytes key, Bytes value, Expiry expiry);
+
+  /// See [AsyncClient#compareAndSwap(Bytes, Optional, Bytes)].
+  CompletableFuture<Swap> compareAndSwap(
+      Bytes key, Optional<Bytes> expected, Bytes value, Expiry expiry);
+}
