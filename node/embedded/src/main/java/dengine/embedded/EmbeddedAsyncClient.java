@@ -44,15 +44,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The asynchronous form of [EmbeddedClient]. Reads that need no quorum return completed futures.
-record EmbeddedAsyncClient(
-    Node node,
-    CallerStore store,
-    ClusterView cluster,
-    NodeErrors errors,
-    Duration deadline,
-    ClientScope scope,
-    long leastRevision)
-    implements AsyncClient, ExpiringWrites {
+final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
+
+  private final Node node;
+  private final CallerStore store;
+  private final ClusterView cluster;
+  private final NodeErrors errors;
+  private final Duration deadline;
+  private final ClientScope scope;
+  private final long leastRevision;
+
+  EmbeddedAsyncClient(
+      Node node,
+      CallerStore store,
+      ClusterView cluster,
+      NodeErrors errors,
+      Duration deadline,
+      ClientScope scope,
+      long leastRevision) {
+    this.node = node;
+    this.store = store;
+    this.cluster = cluster;
+    this.errors = errors;
+    this.deadline = deadline;
+    this.scope = scope;
+    this.leastRevision = leastRevision;
+  }
 
   @Override
   public AsyncClient atLeast(long revision) {
@@ -321,7 +338,6 @@ record EmbeddedAsyncClient(
   /// @param where runs the lookup once the read is confirmed: a large one must not delay the event
   ///     loop
   private <T> CompletableFuture<T> read(ReadPolicy policy, Supplier<T> lookup, Executor where) {
-
     if (node.appliedIndex() < leastRevision) {
       return afterLeastRevision(policy, lookup, where);
     }

@@ -176,7 +176,6 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public TransactionResult commit(Transaction transaction) {
-
     return (TransactionResult) write(() -> store.encode(transaction));
   }
 
