@@ -109,7 +109,6 @@ public final class EtcdServices implements AutoCloseable {
     BooleanSupplier hasLeader = () -> engine.node().role().leader() != 0;
     this.lasting = new LongLivedStreams(hasLeader);
     EmbeddedClient client = engine.client().viaLeader();
-
     EtcdContext context =
         new EtcdContext(
             engine.node(),

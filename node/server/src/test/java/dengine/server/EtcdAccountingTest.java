@@ -158,6 +158,29 @@ final class EtcdAccountingTest {
   }
 
   @Test
+  void aLeaseIdThatCannotExistIsNotAWrite() throws Exception {
+    var keepalives = LeaseGrpc.newBlockingV2Stub(channel).leaseKeepAlive();
+
+    keepalives.write(LeaseKeepAliveRequest.newBuilder().setID(0).build());
+    keepalives.read();
+    keepalives.halfClose();
+    LeaseGrpc.newBlockingStub(channel)
+        .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(-1).build());
+
+    assertCounted(2, 0);
+  }
+
+  @Test
+  void anUnlockIsAuditedAsADelete() throws Exception {
+    var unlock = UnlockRequest.newBuilder().setKey(KEY).build();
+
+    List<String> lines = auditLines(1, () -> LockGrpc.newBlockingStub(channel).unlock(unlock));
+
+    assertCounted(1, 1);
+    assertThat(lines).anyMatch(line -> line.endsWith("call=delete what=\"key\" result=ok"));
+  }
+
+  @Test
   void lockAndElectionCallsCountOnceAndWaitingIsNotWriteLatency() {
     var locks = LockGrpc.newBlockingStub(channel);
     var elections = ElectionGrpc.newBlockingStub(channel);

@@ -108,17 +108,24 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
     Caller who = CallerInterceptor.ofThisCall();
     RequestPipeline pipeline = context.pipelines().forCall();
-    return new KeepAliveStream(
-        context, id -> pipeline.submitSteps(Metering.WRITE, _ -> renew(who, id)), call);
+    return new KeepAliveStream(context, id -> renew(pipeline, who, id), call);
   }
 
-  private CompletableFuture<Long> renew(Caller who, long id) {
+  /// An id below 1 is answered without a log entry, so that request is not a write.
+  private static Metering metering(long id) {
+    return id < 1 ? Metering.REQUEST : Metering.WRITE;
+  }
+
+  private CompletableFuture<Long> renew(RequestPipeline pipeline, Caller who, long id) {
+    Runnable succeeded = pipeline.count(metering(id));
     try {
       rights.check(who, id);
     } catch (PermissionDeniedException denied) {
       return CompletableFuture.failedFuture(denied);
     }
-    return renewals.renew(id);
+    CompletableFuture<Long> seconds = renewals.renew(id);
+    var _ = seconds.thenRun(succeeded);
+    return seconds;
   }
 
   @Override
@@ -126,7 +133,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> caller) {
     context.answer(
         caller,
-        Metering.WRITE,
+        metering(request.getID()),
         pipeline ->
             request.getID() < 1
                 ? CompletableFuture.completedFuture(List.<LeaseStatus>of())

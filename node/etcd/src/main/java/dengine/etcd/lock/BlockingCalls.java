@@ -4,12 +4,10 @@ import dengine.api.Client;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.request.Metering;
-import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.Caller;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -22,27 +20,29 @@ public final class BlockingCalls {
   /// Most calls that wait.
   private static final int MOST = 10_000;
 
-  private final Semaphore permits = new Semaphore(MOST);
+  private final Semaphore permits;
   private final Function<Caller, Client> clients;
   private final RequestPipelines pipelines;
 
   /// @param clients with the rights of a caller
   public BlockingCalls(Function<Caller, Client> clients, RequestPipelines pipelines) {
+    this(clients, pipelines, MOST);
+  }
+
+  BlockingCalls(Function<Caller, Client> clients, RequestPipelines pipelines, int maxCalls) {
+    this.permits = new Semaphore(maxCalls);
     this.clients = clients;
     this.pipelines = pipelines;
   }
 
-  /// Counts the call once. The operation uses the blocking client, so its steps are not audited.
-  <R> void run(StreamObserver<R> caller, Metering metering, Function<Client, R> operation) {
-    RequestPipeline pipeline = pipelines.forCall();
+  /// Counts the call as a request, even if it is rejected. The operation uses the blocking client,
+  /// so its steps are not audited.
+  <R> void run(StreamObserver<R> caller, Function<Client, R> operation) {
+    var _ = pipelines.forCall().count(Metering.REQUEST);
     stream(
         caller,
         (client, call) -> {
-          R response =
-              pipeline
-                  .submitSteps(
-                      metering, _ -> CompletableFuture.completedFuture(operation.apply(client)))
-                  .join();
+          R response = operation.apply(client);
           if (!call.isCancelled()) {
             call.onNext(response);
           }

@@ -23,6 +23,7 @@ import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.request.Metering;
+import dengine.grpc.request.Request;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.CampaignRequest;
 import dengine.proto.etcd.CampaignResponse;
@@ -61,7 +62,6 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     Caller who = CallerInterceptor.ofThisCall();
     calls.run(
         caller,
-        Metering.REQUEST,
         client -> {
           leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
@@ -82,19 +82,25 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> caller) {
-    calls.run(
+    context.answer(
         caller,
         Metering.WRITE,
-        client -> {
+        pipeline -> {
           LeaderKey leader = request.getLeader();
           Bytes key = ProtoValues.bytes(leader.getKey());
           Operation proclaim =
               Operation.put(key, ProtoValues.bytes(request.getValue()), TimeToLive.KEEP);
-          if (!client.commit(Transaction.when(isHeld(leader)).then(proclaim)).succeeded()) {
-            throw notLeader();
-          }
-          return ProclaimResponse.newBuilder().setHeader(context.header()).build();
-        });
+          return pipeline
+              .submit(new Request.Commit(Transaction.when(isHeld(leader)).then(proclaim)))
+              .thenApply(
+                  result -> {
+                    if (!result.succeeded()) {
+                      throw notLeader();
+                    }
+                    return result;
+                  });
+        },
+        _ -> ProclaimResponse.newBuilder().setHeader(context.header()).build());
   }
 
   private static Condition isHeld(LeaderKey leader) {
@@ -107,17 +113,16 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void resign(ResignRequest request, StreamObserver<ResignResponse> caller) {
-    calls.run(
+    LeaderKey leader = request.getLeader();
+    context.answer(
         caller,
         Metering.WRITE,
-        client -> {
-          LeaderKey leader = request.getLeader();
-          var _ =
-              client.commit(
-                  Transaction.when(isHeld(leader))
-                      .then(Operation.delete(ProtoValues.bytes(leader.getKey()))));
-          return ResignResponse.newBuilder().setHeader(context.header()).build();
-        });
+        pipeline ->
+            pipeline.submit(
+                new Request.Commit(
+                    Transaction.when(isHeld(leader))
+                        .then(Operation.delete(ProtoValues.bytes(leader.getKey()))))),
+        _ -> ResignResponse.newBuilder().setHeader(context.header()).build());
   }
 
   private static KeyRange candidates(LeaderRequest request) {
@@ -137,14 +142,21 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
-    calls.run(
+    context.answer(
         caller,
         Metering.REQUEST,
-        client ->
-            client.query(oldest(request)).entries().stream()
-                .findFirst()
-                .map(this::response)
-                .orElseThrow(() -> EtcdErrors.error(Status.UNKNOWN, "election: no leader")));
+        pipeline ->
+            pipeline
+                .submit(new Request.Query(oldest(request)))
+                .thenApply(ElectionService::requireLeader),
+        found -> response(found.entries().getFirst()));
+  }
+
+  private static RangeResult requireLeader(RangeResult oldest) {
+    if (oldest.entries().isEmpty()) {
+      throw EtcdErrors.error(Status.UNKNOWN, "election: no leader");
+    }
+    return oldest;
   }
 
   @Override

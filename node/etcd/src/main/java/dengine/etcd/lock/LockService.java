@@ -8,6 +8,7 @@ import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.request.Metering;
+import dengine.grpc.request.Request;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.LockRequest;
@@ -34,7 +35,6 @@ public final class LockService extends LockGrpc.LockImplBase {
     Caller who = CallerInterceptor.ofThisCall();
     calls.run(
         caller,
-        Metering.REQUEST,
         client -> {
           leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
@@ -50,15 +50,15 @@ public final class LockService extends LockGrpc.LockImplBase {
 
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> caller) {
-    calls.run(
+    context.answer(
         caller,
         Metering.WRITE,
-        client -> {
+        pipeline -> {
           if (request.getKey().isEmpty()) {
             throw EtcdErrors.emptyKey();
           }
-          long revision = client.delete(ProtoValues.bytes(request.getKey()));
-          return UnlockResponse.newBuilder().setHeader(context.header(revision)).build();
-        });
+          return pipeline.submit(new Request.Delete(ProtoValues.bytes(request.getKey())));
+        },
+        revision -> UnlockResponse.newBuilder().setHeader(context.header(revision)).build());
   }
 }

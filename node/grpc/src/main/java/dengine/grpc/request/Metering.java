@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// How a request appears in the node's metrics.
 public enum Metering {
-  /// Not counted: watches and questions about the cluster.
+  /// Not counted: watches, and requests for the members or the leader.
   NONE,
   /// Counted as a request: reads, and calls that wait for another client, such as for a lock.
   REQUEST,
@@ -48,6 +48,13 @@ public enum Metering {
     return this == WRITE ? System.nanoTime() : 0;
   }
 
+  /// Records the latency of a write that has succeeded.
+  void succeed(RequestCounter counter, long startNanos) {
+    if (this == WRITE) {
+      counter.countWrite(System.nanoTime() - startNanos);
+    }
+  }
+
   /// Records a write's latency if it succeeds.
   void finish(RequestCounter counter, long startNanos, CompletableFuture<?> result) {
     if (this == WRITE) {
@@ -55,7 +62,7 @@ public enum Metering {
           result.whenComplete(
               (_, failure) -> {
                 if (failure == null) {
-                  counter.countWrite(System.nanoTime() - startNanos);
+                  succeed(counter, startNanos);
                 }
               });
     }

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Takes one caller's requests to the engine. The native gRPC services, sessions, etcd's gRPC and
-/// JSON, and the cluster page all use it. A request passes these stages:
+/// Takes one caller's requests to the engine: the reads and writes of the native protocol, of
+/// etcd's gRPC and JSON, and of the cluster page. A request passes these stages:
 ///
 /// 1. **Authenticate.** `CallerInterceptor` identifies the caller once per call or stream, by token
 ///    or certificate. `HttpCallers` does so for the cluster page.
@@ -25,6 +25,15 @@ import org.jspecify.annotations.Nullable;
 /// 3. **Audit.** [RequestAudit] logs the request with its outcome, even if the engine denies it.
 /// 4. **Count.** [Metering] adds it to the node's [RequestCounter].
 /// 5. **Execute.** The engine runs it with the caller's permissions and the call's deadline.
+///
+/// Some of etcd's calls are authenticated and authorized, but skip later stages:
+///
+/// - `Lock` and `Campaign` wait on a blocking client. They only use [#count].
+/// - Lease keepalives of all callers are batched into one log entry. They only use [#count].
+/// - `RangeStream` submits its first query here, then reads its pages from the store.
+/// - `Watch` reads the store's history and `Observe` uses a blocking client. Neither comes here.
+///
+/// Administration and authentication calls do not use a pipeline in any protocol.
 ///
 /// Immutable and thread-safe. Never blocks.
 public final class RequestPipeline {
@@ -91,6 +100,17 @@ public final class RequestPipeline {
     CompletableFuture<T> result = steps.apply(new RequestPipeline(engine, audit, null));
     metering.finish(counter, start, result);
     return result;
+  }
+
+  /// Counts a request that the caller executes itself. It is not audited.
+  ///
+  /// @return run it if the request succeeds, to record a write and its latency
+  public Runnable count(Metering metering) {
+    if (counter == null) {
+      return () -> {};
+    }
+    long start = metering.start(counter);
+    return () -> metering.succeed(counter, start);
   }
 
   private <T> CompletableFuture<T> countAndExecute(Request<T> request, RequestCounter counter) {

@@ -54,7 +54,7 @@ public final class RequestPipelines {
     return caller;
   }
 
-  /// The pipelines of the current call's caller.
+  /// Returns an instance bound to the user who made the current gRPC call.
   public RequestPipelines ofThisCaller() {
     Caller calling = CallerInterceptor.ofThisCall();
     return calling.equals(caller) && !AuditLog.isOn()

@@ -1,5 +1,5 @@
-/// The path that every client request takes, whatever its protocol. Start at
-/// [dengine.grpc.request.RequestPipeline].
+/// Audits, counts and executes the reads and writes of all client protocols. Start at
+/// [dengine.grpc.request.RequestPipeline], which also lists the calls that bypass it.
 @NullMarked
 package dengine.grpc.request;
 
