@@ -95,7 +95,7 @@ public final class NodeBuilder {
   /// The memory that limits the commands waiting in this node. Default: the whole heap. The state
   /// machine and the limits in [#options] are sized by the caller.
   public NodeBuilder memory(MemoryBudget budget) {
-    this.memory = budget;
+    this.memory = Objects.requireNonNull(budget, "budget");
     return this;
   }
 

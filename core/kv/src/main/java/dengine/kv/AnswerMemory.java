@@ -12,6 +12,9 @@ public final class AnswerMemory {
 
   /// The maximum size of one response on a node whose [MemoryBudget] is the whole heap. Each entry
   /// counts as its key, its value and [#ENTRY_BYTES].
+  ///
+  /// @deprecated ignores the node's budget; [KeyValueStore#memoryBudget] determines the real limit
+  @Deprecated(since = "0.3.0")
   public static final long MOST = MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap());
 
   private AnswerMemory() {}

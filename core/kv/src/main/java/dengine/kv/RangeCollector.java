@@ -57,6 +57,9 @@ public final class RangeCollector implements RecordVisitor {
   private boolean lacksMemory;
 
   /// A collector for the answer to a query, which is refused if it is too large.
+  ///
+  /// @deprecated ignores the node's memory budget; use [KeyValueStore#query] instead
+  @Deprecated(since = "0.3.0")
   public RangeCollector(RangeQuery query) {
     this(query, Limits.LARGEST_RESPONSE, AnswerMemory.MOST);
   }

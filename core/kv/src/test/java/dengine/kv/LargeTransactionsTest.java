@@ -10,6 +10,8 @@ import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.kv.lease.ForgottenReads;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.NumberedCommand;
@@ -61,7 +63,7 @@ final class LargeTransactionsTest {
   /// Heaps differ, so what it does and that it is done once must not depend on them.
   @Test
   void oneWhoseAnswerHasNoMemoryTakesPlaceOnceAndSaysSo() {
-    fill(AnswerMemory.MOST / AnswerMemory.ENTRY_BYTES / 100, 0);
+    fill(MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap()) / AnswerMemory.ENTRY_BYTES / 100, 0);
     apply(new LeaseCommand(new LeaseRequest.Grant(7, Duration.ofDays(1))).encode());
     byte[] numbered = new NumberedCommand(7, 1, 0, writeAndRead(101, ALL)).encode();
 
