@@ -175,7 +175,9 @@ public final class RangeCollector implements RecordVisitor {
     long most = lacksMemory ? mostMemory : mostBytes;
     String why =
         lacksMemory
-            ? " (a 16th of the node's heap; an entry counts " + AnswerMemory.ENTRY_BYTES + " more)"
+            ? " (1/16 of the node's memory budget, by default its heap; an entry counts "
+                + AnswerMemory.ENTRY_BYTES
+                + " more)"
             : "";
     return new InvalidRequestException(
         "bytes of all entries in the range",

@@ -120,6 +120,7 @@ final class NodeErrors {
         "the transaction took place at revision "
             + known.revision()
             + (known.succeeded() ? ", its conditions were true" : ", a condition was not true")
-            + ", but what it read is no longer known, or takes more than a 16th of the heap");
+            + ", but what it read is no longer known, or takes more than 1/16 of the"
+            + " memory budget (by default the heap)");
   }
 }

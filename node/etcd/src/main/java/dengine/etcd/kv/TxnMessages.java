@@ -183,7 +183,7 @@ final class TxnMessages {
     return lease == 0 ? Expiry.NEVER : new Expiry.WithLease(lease);
   }
 
-  /// The same in the form that an [Operation] takes.
+  /// Converts a lease id to the time to live of an [Operation]; empty if there is no lease.
   private static Optional<Duration> timeToLive(long lease) {
     return expiry(lease) instanceof Expiry.WithLease
         ? Optional.of(TimeToLive.of(lease))

@@ -170,7 +170,8 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
     }
     return hub.hasRoomFor(keys)
         ? ""
-        : "etcdserver: too many watches, permitted: as many as fit a sixteenth of the heap";
+        : "etcdserver: too many watches, permitted: as many as fit in 1/16 of the"
+            + " memory budget (by default the heap)";
   }
 
   /// As elsewhere, but an empty key begins with the least one here.

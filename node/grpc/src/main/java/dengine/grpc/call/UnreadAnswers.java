@@ -81,7 +81,7 @@ public final class UnreadAnswers {
   public static RuntimeException refusal(boolean read, long size, long own, RequestMemory memory) {
     String why =
         ("no room for an answer of %d bytes: %d bytes wait to be read on this connection, and all"
-                + " clients share %d (a part of the heap); make fewer large calls at a time")
+                + " clients share %d (part of the memory budget); make fewer large calls at a time")
             .formatted(size, own, memory.limit());
     return read
         ? new RateLimitedException(why, RETRY_AFTER)
