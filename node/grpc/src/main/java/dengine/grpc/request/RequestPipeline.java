@@ -5,7 +5,6 @@ import dengine.api.Bytes;
 import dengine.api.Swap;
 import dengine.api.TimeToLive;
 import dengine.api.WriteNumber;
-import dengine.api.expiry.ExpiringWrites;
 import dengine.api.expiry.Expiry;
 import dengine.grpc.call.RequestCounter;
 import dengine.kv.access.Caller;

@@ -1,8 +1,9 @@
-package dengine.api.expiry;
+package dengine.grpc.request;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.Swap;
+import dengine.api.expiry.Expiry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
