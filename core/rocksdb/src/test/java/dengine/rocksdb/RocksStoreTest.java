@@ -5,29 +5,12 @@ import dengine.kv.KeyValueStore;
 import dengine.kv.KeyValueStoreConformance;
 import dengine.kv.Limits;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@SuppressWarnings("JUnitMethodInvoked") // two tests are overridden only to tag them
 class RocksStoreTest extends KeyValueStoreConformance {
 
   @TempDir Path directory;
   private int stores;
-
-  @Test
-  @Tag("slow")
-  @Override
-  protected void answersWhatASortedMapWouldAnswer() {
-    super.answersWhatASortedMapWouldAnswer();
-  }
-
-  @Test
-  @Tag("slow")
-  @Override
-  protected void deliversEachChangeOnceAndInOrderOrEndsTheWatch() {
-    super.deliversEachChangeOnceAndInOrderOrEndsTheWatch();
-  }
 
   /// Each attempt creates a database and syncs it.
   @Override

@@ -214,10 +214,17 @@ final class Simulation {
     }
   }
 
+  /// Members may have to take turns to receive a snapshot, in chunks as small as one byte. So the
+  /// time limit starts again whenever fewer members are behind than ever before.
   private void awaitAgreement() {
     long end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
+    long fewestBehind = membersBehind();
     while (!agree()) {
       scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
+      if (membersBehind() < fewestBehind) {
+        fewestBehind = membersBehind();
+        end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
+      }
       if (scheduler.now() > end) {
         throw new Violation("the nodes do not come to agree: " + machines());
       }
@@ -246,16 +253,17 @@ final class Simulation {
 
   /// All nodes that are members in the end have applied the same entries.
   private boolean agree() {
-    Membership members = checker.memberships().last();
-    long position = -1;
-    for (int id : members.members()) {
-      SystemUnderTest.RunningNode running = cluster.machine(id).running();
-      long own = running == null ? -2 : running.position();
-      if (position != -1 && own != position) {
-        return false;
-      }
-      position = own;
-    }
-    return position >= 0 && !members.isJoint();
+    return membersBehind() == 0 && !checker.memberships().last().isJoint();
+  }
+
+  /// The members that are down, or whose state is older than that of another member.
+  private long membersBehind() {
+    List<Long> positions =
+        checker.memberships().last().members().stream()
+            .map(id -> cluster.machine(id).running())
+            .map(running -> running == null ? -1 : running.position())
+            .toList();
+    long newest = Collections.max(positions);
+    return positions.stream().filter(position -> position < 0 || position < newest).count();
   }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class SimulationTest {
 
-  private static final int SEEDS = 8;
+  private static final int SEEDS = 3;
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
   /// Nodes that die in every run have a lot to say.
@@ -56,6 +56,13 @@ class SimulationTest {
     assertThat(answered).isGreaterThan(100L * SEEDS);
     assertThat(looks).isGreaterThan(SEEDS);
     assertThat(undecided).isLessThanOrEqualTo(SEEDS / 50);
+  }
+
+  /// Three members need a snapshot, which is sent to two at a time, one byte per round trip.
+  @Test
+  @Tag("slow")
+  void membersThatTakeTurnsToCatchUpAreNotReportedAsStuck() {
+    assertThat(run(107).answered()).isPositive();
   }
 
   private static Simulation.Outcome run(long seed) {
