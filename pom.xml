@@ -74,8 +74,8 @@
     <!-- For modules whose slow tests compute for a long time. The profiles that run slow tests enable the optimizing compiler. -->
     <test.tuning.computing>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m</test.tuning.computing>
     <test.pages/>
-    <!-- JVMs that run a module's test classes at the same time. Test classes therefore share neither ports nor files. -->
-    <test.forks>2</test.forks>
+    <!-- JVMs that run a module's test classes at the same time. Each has to warm up, so only modules with many tests use two. -->
+    <test.forks>1</test.forks>
     <!-- `mvn verify` runs the first tier: every test that is not tagged slow. -->
     <excludedGroups>slow</excludedGroups>
     <!-- A test JVM that is still running after this many seconds is killed and the build fails. -->

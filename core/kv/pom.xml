@@ -16,6 +16,7 @@
   <description>The key-value state machine: revisions, time to live, watch.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <javadoc.internal>dengine.kv.encoding:dengine.kv.memory</javadoc.internal>
   </properties>
 

@@ -16,6 +16,7 @@
   <description>The dengine command: server, development cluster, key-value and administration commands.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <module.name>dengine.cli</module.name>
   </properties>
 

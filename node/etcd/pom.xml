@@ -16,6 +16,7 @@
   <description>etcd's third protocol on the data of a node, so that etcd's clients work here.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <module.name>dengine.etcd</module.name>
   </properties>
 

@@ -16,6 +16,7 @@
   <description>A node as a server of its own: configuration, gRPC, HTTP health and metrics, and a page for browsers.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <module.name>dengine.server</module.name>
   </properties>
 

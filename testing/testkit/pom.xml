@@ -16,6 +16,7 @@
   <description>Simulator, in-process cluster, JUnit extension, conformance suites and history checkers.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <test.tuning>${test.tuning.computing}</test.tuning>
     <module.name>dengine.testkit</module.name>
   </properties>

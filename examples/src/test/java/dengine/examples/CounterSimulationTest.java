@@ -7,9 +7,11 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The simulation in the manual's page on extending.
+@Tag("slow")
 final class CounterSimulationTest {
 
   private static final Logger ENGINE = Logger.getLogger("dengine");

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -67,6 +68,7 @@ final class NodeCallsTest extends NodesFixture {
   }
 
   @Test
+  @Tag("slow")
   void aLeaderKeepsLeadingWhileTheApplicationKeepsEveryCarrierBusy() throws Exception {
     startThree();
     Node leader = leader();

@@ -20,11 +20,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// One writer moves amounts between accounts, several commands a batch. Readers on other threads
 /// must always see the same total. Accounts are created and deleted, and large values keep the
 /// compaction of the memory busy.
+@Tag("slow")
 class CoherentReadsTest {
 
   private static final int ACCOUNTS = 40;

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CommandTest {
@@ -129,6 +130,7 @@ class CommandTest {
   }
 
   @Test
+  @Tag("slow")
   void randomBytesAreDecodedOrRefused() {
     long seed = TestSeed.get();
     System.out.println("seed=" + seed);

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// All tests that a key-value store must pass: those of the superclasses, and here snapshots and
@@ -198,6 +199,7 @@ public abstract class KeyValueStoreConformance extends WatchConformance {
 
   /// Both keys are always written together; now and then a restored snapshot skips ahead.
   @Test
+  @Tag("slow")
   void readersBesideBatchesAndSnapshotsSeeOneRevisionAndNeverGoBack() throws Exception {
     KeyValueStore ahead = open(Limits.DEFAULT);
     CountDownLatch started = new CountDownLatch(3);

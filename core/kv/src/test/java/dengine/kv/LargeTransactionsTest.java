@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A few bytes of a transaction must not cost every node its heap, its time or its quota.
@@ -52,6 +53,7 @@ final class LargeTransactionsTest {
   }
 
   @Test
+  @Tag("slow")
   void oneThatGoesThroughTooManyKeysIsRefusedAndWritesNothing() {
     fill(Limits.MOST_VISITED / 100, 0);
 

@@ -31,6 +31,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Random commands, reads and snapshots, compared with [ModelStore]. Rerun one with `-Dseed=...`.
@@ -41,7 +42,8 @@ public abstract class ModelConformance extends NumberedConformance {
   private static final List<Comparison> COMPARISONS = List.of(Comparison.values());
 
   @Test
-  protected void answersWhatASortedMapWouldAnswer() {
+  @Tag("slow")
+  void answersWhatASortedMapWouldAnswer() {
     long first = TestSeed.get();
     for (int round = 0; round < ROUNDS; round++) {
       long seed = first + round;

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Writes with numbers, for any store: what is sent again is applied once.
@@ -138,6 +139,7 @@ public abstract class NumberedConformance extends LeaseConformance {
 
   /// A client with many writes under way, whose answers are lost now and then.
   @Test
+  @Tag("slow")
   void everyWriteIsAppliedOnceHoweverOftenItIsSent() {
     Random random = new Random(5);
     grant(store, SESSION, 1_000_000);

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class TransactionCommandTest {
@@ -84,6 +85,7 @@ final class TransactionCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void randomBytesAreDecodedOrRefused() {
     long seed = TestSeed.get();
     System.out.println("seed=" + seed);

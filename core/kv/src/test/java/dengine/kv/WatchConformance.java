@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The events of watches, for any store: random commands, watches that begin and end at random, and
@@ -31,7 +32,8 @@ public abstract class WatchConformance extends ModelConformance {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   @Test
-  protected void deliversEachChangeOnceAndInOrderOrEndsTheWatch() {
+  @Tag("slow")
+  void deliversEachChangeOnceAndInOrderOrEndsTheWatch() {
     long first = TestSeed.get();
     int overflows = 0;
     int compacted = 0;

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class LimitsTest {
@@ -174,6 +175,7 @@ final class LimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void aCommandLargerThanAnEntryMayBeIsRefusedAndTheOthersAreNot() {
     Scenario s = Scenario.of(3).elects(1).isolates(1);
     s.effects();
@@ -211,6 +213,7 @@ final class LimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void anAcknowledgementWaitsForTheLastPartAndTheFirstOneTruncates() {
     // given: n3 has a tail that no other node has
     Scenario s =
@@ -243,6 +246,7 @@ final class LimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void aCrashBetweenTwoPartsLeavesALogThatTheLeaderGoesOnWith() {
     Scenario s = Scenario.of(3).elects(1).holdsDisk(2).isolates(3);
     s.on(1, proposed(Collections.nCopies(7, LARGE).toArray(new byte[0][])));

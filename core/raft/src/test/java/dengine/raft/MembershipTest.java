@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Configurations: their invariants, their encoding, and which one is effective or committed.
@@ -58,6 +59,7 @@ final class MembershipTest {
   }
 
   @Test
+  @Tag("slow")
   void anythingElseIsRefusedAndNothingWorseHappens() {
     long seed = TestSeed.get();
     Random random = new Random(seed);

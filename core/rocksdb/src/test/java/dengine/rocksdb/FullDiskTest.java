@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ final class FullDiskTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("slow")
   void aWriteThatWaitsForAFileLearnsThatTheDiskIsFullAndWithRoomTheStoreOpensAgain()
       throws IOException {
     assumeTrue(Files.isWritable(NO_ROOM), "needs Linux");

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Rot is refused with file and offset; only what was never known to be durable is cut. Never
@@ -80,6 +81,7 @@ class CorruptionTest {
   }
 
   @Test
+  @Tag("slow")
   void everyBitOfAClosedLogIsGuarded() {
     SimulatedDisk disk = twoBatches(true);
     Path file = RecoveryOutcome.logs(disk).getFirst();
@@ -100,6 +102,7 @@ class CorruptionTest {
   }
 
   @Test
+  @Tag("slow")
   void afterAPowerCutOnlyTheLastBatchMayBeTakenForIncomplete() {
     SimulatedDisk disk = twoBatches(false);
     Path file = RecoveryOutcome.logs(disk).getFirst();
@@ -181,6 +184,7 @@ class CorruptionTest {
   }
 
   @Test
+  @Tag("slow")
   void everyByteOfALogOfSeveralFilesIsGuarded() {
     SimulatedDisk disk = threeFiles();
     int end = RecoveryOutcome.endOf(disk);
@@ -245,6 +249,7 @@ class CorruptionTest {
   }
 
   @Test
+  @Tag("slow")
   void aFileThatGotShorterIsRefused() {
     SimulatedDisk disk = threeFiles();
     for (Path file : RecoveryOutcome.logs(disk)) {

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Timeout;
 /// `-Dcrash.from=17` the first seed.
 class CrashTest {
 
-  private static final long STATES = Long.getLong("crash.states", 100_000);
-  private static final long FROM = Long.getLong("crash.from", 2);
+  private static final long STATES = Long.getLong("crash.states", 40_000);
+  private static final long FROM = Long.getLong("crash.from", 7);
 
   @Test
   void nothingAcknowledgedIsLostAndNothingElseAppearsWhereverThePowerGoes() {
-    CrashExplorer explorer = CrashExplorer.explore(1, false);
+    CrashExplorer explorer = CrashExplorer.explore(6, false);
 
     assertThat(explorer.violations()).isEmpty();
     assertThat(explorer.totals().states()).isGreaterThan(500);

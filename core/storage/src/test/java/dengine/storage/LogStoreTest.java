@@ -139,6 +139,7 @@ class LogStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void theLargestEntryThereMayBeIsStoredAndALargerOneRefused() {
     Entry largest = entry(2, 1, Entry.MAX_PAYLOAD_BYTES);
     try (FileStorageEngine engine = open(directory, StorageOptions.DEFAULT)) {
@@ -207,6 +208,7 @@ class LogStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void entriesAreReadWhileOthersAreAppendedAndTruncated() throws InterruptedException {
     StorageOptions options = StorageOptions.DEFAULT.withSegmentBytes(64 << 10);
     try (FileStorageEngine engine = open(directory, options)) {

@@ -6,10 +6,12 @@ import dengine.raft.Position;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// How often a snapshot is synced while it is written.
+@Tag("slow")
 class SnapshotSyncTest {
 
   private static final int MEBIBYTES = 16;

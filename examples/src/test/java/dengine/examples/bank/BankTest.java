@@ -15,6 +15,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +68,7 @@ final class BankTest {
   }
 
   @Test
+  @Tag("slow")
   void theBankStaysRightUnderEveryFault() {
     var report =
         ClusterSimulation.of(Bank::new)

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,6 +97,7 @@ final class HttpNodeTest {
   }
 
   @Test
+  @Tag("slow")
   void aBalancerFindsTheOneThatTakesWritesAlsoAfterItHasDied() throws Exception {
     serve(HttpNode.Follower.REFUSES);
     int first = primary();

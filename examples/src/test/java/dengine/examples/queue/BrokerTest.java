@@ -98,6 +98,7 @@ final class BrokerTest {
   }
 
   @Test
+  @Tag("slow")
   void aMessageThatIsNotAcknowledgedInTimeIsDeliveredAgain() throws Exception {
     brokers.values().forEach(Broker::close);
     cluster.nodes().forEach(node -> start(node, SHORT));
@@ -163,6 +164,7 @@ final class BrokerTest {
 
   /// The node that leads is killed again and again under a publisher and two consumers.
   @Test
+  @Tag("slow")
   void noMessageThatWasPublishedIsLostAndNoneComesAgainThatWasAcknowledged() throws Exception {
     QueueLoad load = new QueueLoad(this::active);
     for (int round = 0; round < 3; round++) {

@@ -108,6 +108,7 @@ final class RealServerTest {
   }
 
   @Test
+  @Tag("slow")
   void aWatchThatARemoteApplicationLostEndsOnTheServerUnlessItHasAListener() {
     try (GrpcClient client = GrpcClient.builder(server.address()).deadline(LONG).connect()) {
       CompletableFuture<WatchEvent> heard = new CompletableFuture<>();

@@ -21,6 +21,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -142,6 +143,7 @@ final class SecureServerTest {
         "--tls-ca tls/ca.crt --cert tls/alice.crt --key tls/alice.key --tls-server-name x.example,"
             + " not for this name, --tls-server-name"
       })
+  @Tag("slow")
   void statusSaysWhyNobodyLetsTheUserInAndWhatToDo(String options, String why, String remedy) {
     String others = folder.resolve("other").toString();
     assertThat(shell.run("cert", "ca", "-d", others)).isZero();

@@ -29,6 +29,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -169,6 +170,7 @@ final class WatchTest {
   }
 
   @Test
+  @Tag("slow")
   void aScanAndTheEventsAfterItsRevisionAreTogetherEverything() throws Exception {
     try (EmbeddedEngine engine = start()) {
       Thread writer =

@@ -75,6 +75,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -614,6 +615,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
+  @Tag("slow")
   void aPortOnEveryInterfaceIsNamedAsTheClientHasReachedIt() throws Exception {
     for (String every : List.of("0.0.0.0:2379", "[::]:2379", ":2379")) {
       try (GrpcTransport port = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 1, 1));
@@ -663,6 +665,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
+  @Tag("slow")
   void manyWatchesGetOneLargeRevisionWholeAndOnce() throws Exception {
     stop();
     start(EngineConfig.of(directory).withHistory(new VersionHistory.Bounds(900, 1 << 20, 60_000)));

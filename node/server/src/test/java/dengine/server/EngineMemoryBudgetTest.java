@@ -2,6 +2,7 @@ package dengine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
@@ -11,6 +12,7 @@ import dengine.api.Operation;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RangeQuery;
+import dengine.api.RateLimitedException;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.Watch;
@@ -151,7 +153,8 @@ final class EngineMemoryBudgetTest {
       List<Watch> unread = IntStream.range(0, 8).mapToObj(i -> client.watch("key" + i)).toList();
       try (Watch read = client.watchPrefix("key")) {
         for (int i = 0; i < 8; i++) {
-          client.put(Bytes.of("key" + i), LARGE);
+          Bytes key = Bytes.of("key" + i);
+          await().until(() -> putUnlessBusy(client, key));
           assertThat(read.next()).isInstanceOf(WatchEvent.Put.class);
         }
       }
@@ -176,7 +179,21 @@ final class EngineMemoryBudgetTest {
 
   private static void put(Client client, int mebibytes) {
     for (int i = 0; i < mebibytes; i++) {
-      client.put(Bytes.of("key" + i), LARGE);
+      Bytes key = Bytes.of("key" + i);
+      await().until(() -> putUnlessBusy(client, key));
+    }
+  }
+
+  /// Close to the quota, the engine asks for a retry while the previous write still counts as
+  /// pending.
+  private static boolean putUnlessBusy(Client client, Bytes key) {
+    try {
+      client.put(key, LARGE);
+      return true;
+    } catch (QuotaExceededException full) {
+      throw full;
+    } catch (RateLimitedException busy) {
+      return false;
     }
   }
 }

@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Three servers that come back with their data at other addresses, all at once.
 @Timeout(120)
+@Tag("slow")
 final class MovedClusterTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Servers that the application does not close.
 @Timeout(120)
+@Tag("slow")
 final class UnclosedServerTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 ///
 /// `released/COMMIT.txt` lists what such programs may use, and never changes. Each run writes the
 /// current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
+@Tag("slow")
 class ReleasedApiTest {
   static final List<String> RELEASES = List.of("07d5394", "b30602f");
 

@@ -11,6 +11,7 @@ import dengine.kv.encoding.ByteHash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// What a reader at an old revision finds while the writer goes on; the two take turns on one
@@ -61,6 +62,7 @@ class PinnedReadersTest {
   }
 
   @Test
+  @Tag("slow")
   void everyPinnedRevisionStaysReadableWhileRecordsMove() {
     long seed = TestSeed.get();
     System.out.println("seed=" + seed);

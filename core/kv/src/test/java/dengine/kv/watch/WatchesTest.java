@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -394,6 +395,7 @@ final class WatchesTest {
   }
 
   @Test
+  @Tag("slow")
   void watchesThatNobodyReadsKeepOnlyAPartOfTheHeap() {
     open(WatchLimits.DEFAULT);
     long share = Runtime.getRuntime().maxMemory() / 16 / (1 << 20);

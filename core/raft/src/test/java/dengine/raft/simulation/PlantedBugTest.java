@@ -4,11 +4,13 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The simulation finds each [PlantedBug]: otherwise its success would prove nothing.
+@Tag("slow")
 final class PlantedBugTest {
 
   private static final int MAX_SEEDS = 2_000;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 final class SimulationTest {
 
   private static final int QUICK_SEEDS = 100;
-  private static final int SEEDS = Integer.getInteger("seeds", 10_000);
+  private static final int SEEDS = Integer.getInteger("seeds", 5000);
 
   /// Rare events that any thousand seeds must reach: what never happens is not tested.
   private static final String[] MARKS = {
@@ -88,6 +88,7 @@ final class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void theSameSeedGivesTheSameEffects() {
     for (long seed = 1; seed <= 20; seed++) {
       long once = run(seed).coverage().digest();

@@ -39,6 +39,7 @@ import java.util.function.BiFunction;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -192,6 +193,7 @@ final class ImportCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aBatchWhoseAnswerIsLostIsReportedAsUnknownAndTheImportCanGoOn() {
     AtomicInteger commits = new AtomicInteger();
     Client client =

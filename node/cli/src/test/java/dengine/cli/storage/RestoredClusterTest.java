@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ final class RestoredClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void aNodeRestoredASecondTimeIsALearnerFirst() throws Exception {
     // given: a restored cluster that has moved on, and n3's disk is lost
     Path backup = backup();

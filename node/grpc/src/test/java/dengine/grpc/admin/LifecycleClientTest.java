@@ -222,6 +222,7 @@ final class LifecycleClientTest {
   }
 
   @Test
+  @Tag("slow")
   void aSlowListenerGetsTheNewestStateAndSeesHowManyItMissed() throws Exception {
     CountDownLatch goOn = new CountDownLatch(1);
     CountDownLatch begun = new CountDownLatch(1);

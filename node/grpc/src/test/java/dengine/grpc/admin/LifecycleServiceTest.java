@@ -20,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -57,6 +58,7 @@ final class LifecycleServiceTest {
   }
 
   @Test
+  @Tag("slow")
   void aCallerThatReadsNothingGetsTheLastStateAndDelaysNothing() throws Exception {
     SlowCaller caller = new SlowCaller();
     LifecycleGrpc.newStub(node.channel).watchState(WatchStateRequest.getDefaultInstance(), caller);

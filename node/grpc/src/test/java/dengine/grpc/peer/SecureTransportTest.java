@@ -39,6 +39,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,6 +104,7 @@ final class SecureTransportTest {
     "REQUIRE, REQUIRE",
     "PREFER, OFF"
   })
+  @Tag("slow")
   void peersOneStepApartReachEachOther(TlsMode from, TlsMode to) throws Exception {
     GrpcTransport one = listen(1, tls(from, "one", NodeTls.PEER_NAME));
     GrpcTransport two = listen(2, tls(to, "two", NodeTls.PEER_NAME));
@@ -216,6 +218,7 @@ final class SecureTransportTest {
 
   /// One that never finishes a handshake costs a connection for some seconds, and nothing else.
   @Test
+  @Tag("slow")
   void silentConnectionsDoNotKeepOthersOut() throws Exception {
     GrpcTransport node = listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME));
     for (int i = 0; i < 200; i++) {

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -124,6 +125,7 @@ final class CanceledCallsTest {
   }
 
   @Test
+  @Tag("slow")
   void aFloodOfCallsThatAreCanceledBeforeTheirAnswerEndsTheConnection() throws Exception {
     for (int i = 0; i < 1000 && !lasting.ended.isDone(); i++) {
       Call next = new Call();

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -62,6 +63,7 @@ final class WatchServiceTest {
   }
 
   @Test
+  @Tag("slow")
   void aConnectionKeepsRoomForOtherCallsThanWatches() throws Exception {
     int most = TransportOptions.of("", 7, 1).maxCallsPerConnection() / 2;
     for (int i = 0; i < most; i++) {

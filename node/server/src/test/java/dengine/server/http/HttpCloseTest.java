@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Netty complains when its loop gets a task while it ends, or afterwards. A stop must be quiet.
@@ -67,6 +68,7 @@ class HttpCloseTest {
 
   /// After a signal, the shutdown hook and the main thread both close the server.
   @Test
+  @Tag("slow")
   void severalThreadsMayCloseAtOnce() throws Exception {
     for (int round = 0; round < 100; round++) {
       HttpEndpoints http = HttpEndpoints.listen(ANY_PORT, null);

@@ -73,6 +73,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void anAcknowledgedWriteInTheOperatingSystemSurvivesTheDeathOfAllProcesses() {
     Persistence memory = new Persistence.MemFirst(Duration.ofSeconds(60));
     acknowledgedWritesSurviveTheDeathOfAllNodes(

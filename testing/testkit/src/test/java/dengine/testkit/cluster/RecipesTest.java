@@ -334,6 +334,7 @@ final class RecipesTest {
   }
 
   @Test
+  @Tag("slow")
   void aCacheFollowsThroughAChangeOfTheLeader() {
     Client client = on(follower());
     client.put("/settings/a", "1");

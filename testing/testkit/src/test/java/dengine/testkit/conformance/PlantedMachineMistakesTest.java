@@ -12,10 +12,12 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /// Each rule for state machines is broken once, and the suite must say which.
+@Tag("slow")
 final class PlantedMachineMistakesTest {
 
   private static final Map<Mistake, String> FOUND_BY = new EnumMap<>(Mistake.class);

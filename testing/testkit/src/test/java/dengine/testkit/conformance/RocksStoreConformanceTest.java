@@ -1,6 +1,9 @@
 package dengine.testkit.conformance;
 
+import org.junit.jupiter.api.Tag;
+
 /// The key-value store on RocksDB.
+@Tag("slow")
 final class RocksStoreConformanceTest extends QuietConformanceTest {
 
   @Override

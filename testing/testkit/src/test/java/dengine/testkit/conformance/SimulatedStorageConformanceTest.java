@@ -1,6 +1,9 @@
 package dengine.testkit.conformance;
 
+import org.junit.jupiter.api.Tag;
+
 /// Our files, on a disk to which everything can be done.
+@Tag("slow")
 final class SimulatedStorageConformanceTest extends QuietConformanceTest {
 
   @Override

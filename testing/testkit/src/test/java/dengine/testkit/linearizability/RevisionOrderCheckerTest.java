@@ -15,6 +15,7 @@ class RevisionOrderCheckerTest {
   private static final long SEED = TestSeed.get();
 
   @Test
+  @Tag("slow")
   void rightHistoriesPassWhateverIsUnknown() {
     for (int round = 0; round < 3_000; round++) {
       RandomHistory shape =

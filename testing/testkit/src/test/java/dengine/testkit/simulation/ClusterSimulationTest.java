@@ -15,6 +15,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -58,6 +59,7 @@ class ClusterSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void deterministicMachinePasses() {
     ClusterSimulation.Report report =
         ClusterSimulation.of(Sum::new).reads(Sum::sum).digest(Sum::sum).run(40);
@@ -95,6 +97,7 @@ class ClusterSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void machineWithSnapshotsPasses() {
     ClusterSimulation.Report report =
         ClusterSimulation.of(Kept::new).reads(Sum::sum).digest(Sum::sum).run(40);
@@ -104,6 +107,7 @@ class ClusterSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void machineThatForgetsSomethingInItsSnapshotsIsFound() {
     class Forgetful extends Kept {
       @Override
@@ -117,6 +121,7 @@ class ClusterSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void machineWithRandomnessOfItsOwnIsFound() {
     int[] made = new int[1];
     class Moody extends Sum {
@@ -155,6 +160,7 @@ class ClusterSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void machineWhoseStateDependsOnTheSizeOfBatchesIsFoundByItsDigest() {
     class Batched extends Sum {
       private long batches;
