@@ -13,6 +13,7 @@ import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.engine.NodeException;
+import dengine.grpc.call.ResponseUnavailableException;
 import dengine.kv.lease.ForgottenReads;
 import dengine.raft.Refusal;
 import java.time.Duration;
@@ -116,7 +117,7 @@ final class NodeErrors {
   }
 
   static OutcomeUnknownException of(ForgottenReads known) {
-    return new OutcomeUnknownException(
+    return ResponseUnavailableException.afterWrite(
         "the transaction took place at revision "
             + known.revision()
             + (known.succeeded() ? ", its conditions were true" : ", a condition was not true")

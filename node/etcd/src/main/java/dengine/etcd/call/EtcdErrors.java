@@ -14,6 +14,7 @@ import dengine.api.PermissionDeniedException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.api.SnapshotFailedException;
+import dengine.grpc.call.ResponseUnavailableException;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;
@@ -143,7 +144,8 @@ public final class EtcdErrors {
       case ClusterUnavailableException _ when message.contains("not all members") ->
           error(Status.UNAVAILABLE, message);
       // It took place, but there is no memory for its answer: not a code that invites a retry.
-      case OutcomeUnknownException _ when message.contains("heap") ->
+      case OutcomeUnknownException _
+          when failure.getCause() instanceof ResponseUnavailableException ->
           error(Status.UNKNOWN, message);
       case ClusterUnavailableException _, OutcomeUnknownException _ ->
           error(Status.UNAVAILABLE, "etcdserver: request timed out");

@@ -1,6 +1,5 @@
 package dengine.grpc.call;
 
-import dengine.api.OutcomeUnknownException;
 import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.RateLimitedException;
@@ -85,6 +84,6 @@ public final class UnreadAnswers {
             .formatted(size, own, memory.limit());
     return read
         ? new RateLimitedException(why, RETRY_AFTER)
-        : new OutcomeUnknownException("the call was carried out, but there is " + why);
+        : ResponseUnavailableException.afterWrite("the call was carried out, but there is " + why);
   }
 }
