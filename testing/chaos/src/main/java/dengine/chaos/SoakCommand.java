@@ -97,6 +97,7 @@ final class SoakCommand implements Callable<Integer> {
                       1,
                       Thread.ofPlatform().daemon().name("steady").factory(),
                       _ -> writeAndPause(own))
+                  .expecting(DEngineException.class)
                   .start()) {
         Thread load = Thread.ofPlatform().daemon().name("bursts").start(() -> writeInBursts(end));
         observe(end);

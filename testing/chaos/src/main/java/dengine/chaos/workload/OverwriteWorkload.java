@@ -1,6 +1,7 @@
 package dengine.chaos.workload;
 
 import dengine.api.Bytes;
+import dengine.api.DEngineException;
 import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.cluster.TestClient;
@@ -50,6 +51,7 @@ public final class OverwriteWorkload implements AutoCloseable {
                 clients.size(),
                 Thread.ofVirtual().name("writer-", 0).factory(),
                 caller -> write(caller, values[caller.id()]))
+            .expecting(DEngineException.class)
             .withBackoff(PAUSE)
             .withLatencies(latencies::recordValue);
     this.run = loop.start();
