@@ -30,11 +30,8 @@ final class ChaosRun {
   /// The longest time until all nodes hold the same after the last fault.
   private static final Duration CONVERGENCE_PATIENCE = Duration.ofSeconds(30);
 
-  /// After the last fault, clients continue for this many responses, but for no longer than
-  /// [#MAX_TIME_AFTER_FAULTS]: the history budget may hold them back.
-  private static final int RESPONSES_AFTER_FAULTS = 1_000;
-
-  private static final Duration MAX_TIME_AFTER_FAULTS = Duration.ofMillis(1_500);
+  /// Clients continue after the last fault: the histories must show that the cluster serves again.
+  private static final Duration TIME_AFTER_FAULTS = Duration.ofMillis(1_500);
 
   private final ClusterUnderTest cluster;
   private final ChaosOptions options;
@@ -72,7 +69,7 @@ final class ChaosRun {
     nemesis.start();
     String lasted = letRun(nemesis, workload, watchers, coordination);
     nemesis.stop();
-    continueAfterFaults(workload);
+    Thread.sleep(TIME_AFTER_FAULTS);
     workload.stop();
     Optional<String> difference;
     WatchVerdict watched;
@@ -99,15 +96,6 @@ final class ChaosRun {
     return ChaosReport.of(options.seed, minimum(), faults, workload, failures)
         .plus(List.of(refused, coordination.summary(), lasted), uncoordinated)
         .plus(watched.lines(), watched.failures(options.minEvents, options.minOutcomes));
-  }
-
-  /// The histories must show that the cluster serves requests again.
-  private static void continueAfterFaults(RegisterWorkload workload) throws InterruptedException {
-    long enough = workload.answers() + RESPONSES_AFTER_FAULTS;
-    long end = System.nanoTime() + MAX_TIME_AFTER_FAULTS.toNanos();
-    while (workload.answers() < enough && System.nanoTime() - end < 0) {
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
   }
 
   private Optional<GreedyClient> greedyBeside(RegisterWorkload workload) {

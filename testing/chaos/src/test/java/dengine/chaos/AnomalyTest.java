@@ -27,8 +27,18 @@ class AnomalyTest {
   @TempDir Path directory;
 
   @Test
-  void aRunWithoutAnAnomalyPasses() throws InterruptedException {
-    ChaosReport report = runBriefly(Anomaly.NONE);
+  void aRunWithKillsButWithoutAnAnomalyPasses() throws InterruptedException {
+    ChaosReport report =
+        run(
+            ChaosOptions.parse(
+                "--seed=1",
+                "--seconds=12",
+                "--max-seconds=200",
+                "--min-kills=3",
+                "--min-ops=2000",
+                "--min-events=2000",
+                "--min-turns=1",
+                "--min-refusals=0"));
 
     assertThat(report.failures()).as("%s", report.lines()).isEmpty();
   }
@@ -77,6 +87,10 @@ class AnomalyTest {
             "--min-turns=0",
             "--min-refusals=" + (needsFullQuota ? 50 : 0),
             "--lie=" + anomaly.name().toLowerCase(Locale.ROOT));
+    return run(options);
+  }
+
+  private ChaosReport run(ChaosOptions options) throws InterruptedException {
     Cluster.Setup setup =
         Cluster.of(3).config(config -> options.configure(config).withDeadline(DEADLINE));
     try (ClusterUnderTest cluster = new MemoryCluster(setup.start(directory), DEADLINE)) {
