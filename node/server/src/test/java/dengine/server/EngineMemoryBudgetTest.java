@@ -44,6 +44,10 @@ final class EngineMemoryBudgetTest {
   private static final Duration LONG = Duration.ofMinutes(1);
   private static final MemoryBudget THIRD = MemoryBudget.ofBytes(192 * MIB).dividedBy(3);
   private static final Bytes LARGE = Bytes.of(new byte[MIB]);
+
+  /// Well below a G1 region. Larger values occupy whole regions, whose waste counts as data.
+  private static final Bytes VALUE = Bytes.of(new byte[MIB / 32]);
+
   private static final RangeQuery EVERYTHING = RangeQuery.of(KeyRange.all());
 
   @TempDir Path directory;
@@ -178,7 +182,7 @@ final class EngineMemoryBudgetTest {
   }
 
   private static void put(Client client, int mebibytes) {
-    for (int i = 0; i < mebibytes; i++) {
+    for (int i = 0; i < mebibytes * (MIB / VALUE.length()); i++) {
       Bytes key = Bytes.of("key" + i);
       await().until(() -> putUnlessBusy(client, key));
     }
@@ -188,7 +192,7 @@ final class EngineMemoryBudgetTest {
   /// pending.
   private static boolean putUnlessBusy(Client client, Bytes key) {
     try {
-      client.put(key, LARGE);
+      client.put(key, VALUE);
       return true;
     } catch (QuotaExceededException full) {
       throw full;

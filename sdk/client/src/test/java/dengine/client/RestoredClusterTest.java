@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.ClusterUnavailableException;
+import dengine.api.OutcomeUnknownException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -36,7 +37,14 @@ final class RestoredClusterTest {
       cluster.node(1).start();
       cluster.node(2).start();
 
-      assertThat(client.put("a", "2")).isPositive();
+      long revision;
+      try {
+        revision = client.put("a", "2");
+      } catch (OutcomeUnknownException sentOnTheOldConnection) {
+        // Correct if the client had not seen the disconnect yet: these servers do not deduplicate.
+        revision = client.put("a", "2");
+      }
+      assertThat(revision).isPositive();
     }
   }
 

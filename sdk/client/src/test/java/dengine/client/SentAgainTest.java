@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -186,15 +187,9 @@ final class SentAgainTest {
     }
   }
 
-  /// Repeated if need be: closing waits only briefly for the revocation to be sent.
   @Test
   void closingEndsTheSession() {
-    await()
-        .until(
-            () -> {
-              openAndCloseASession();
-              return leases.isEmpty();
-            });
+    closeASessionUntil(leases::isEmpty);
   }
 
   @Test
@@ -208,14 +203,18 @@ final class SentAgainTest {
           return command.getLease().hasRevoke();
         };
 
-    await()
-        .until(
-            () -> {
-              openAndCloseASession();
-              return asked.isDone();
-            });
+    closeASessionUntil(asked::isDone);
 
     assertThat(leases).hasSize(1);
+  }
+
+  /// Makes a second attempt if needed, because `close` waits only briefly for the revocation.
+  private void closeASessionUntil(BooleanSupplier revoked) {
+    openAndCloseASession();
+    if (!revoked.getAsBoolean()) {
+      openAndCloseASession();
+    }
+    await().until(revoked::getAsBoolean);
   }
 
   private void openAndCloseASession() {
