@@ -28,7 +28,7 @@
   </dependencies>
 
   <profiles>
-    <!-- JAVA_HOME=<jdk-25> mvn -Dfast -Dmutation=raft -pl core/raft process-test-classes -->
+    <!-- JAVA_HOME=<jdk-25> mvn -Pfull -Dmutation=raft -pl core/raft -am process-test-classes -->
     <profile>
       <id>mutation</id>
       <activation>

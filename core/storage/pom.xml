@@ -74,7 +74,7 @@
     </plugins>
   </build>
   <profiles>
-    <!-- JAVA_HOME=<jdk-25> mvn -Dfast -Dmutation=storage -pl core/storage -am process-test-classes -->
+    <!-- JAVA_HOME=<jdk-25> mvn -Pfull -Dmutation=storage -pl core/storage -am process-test-classes -->
     <profile>
       <id>mutation</id>
       <activation>
