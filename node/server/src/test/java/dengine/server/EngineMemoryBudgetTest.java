@@ -43,7 +43,6 @@ final class EngineMemoryBudgetTest {
   private static final int MIB = 1 << 20;
   private static final Duration LONG = Duration.ofMinutes(1);
   private static final MemoryBudget THIRD = MemoryBudget.ofBytes(192 * MIB).dividedBy(3);
-  private static final Bytes LARGE = Bytes.of(new byte[MIB]);
 
   /// Well below a G1 region. Larger values occupy whole regions, whose waste counts as data.
   private static final Bytes VALUE = Bytes.of(new byte[MIB / 32]);
