@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// `GrpcClient` moves a watch from one server to another.
-@Timeout(60)
+@Timeout(180)
 final class WatchClientTest {
 
   private static final Bytes A = Bytes.of("/a");
@@ -284,13 +285,25 @@ final class WatchClientTest {
   @Tag("slow")
   void moreWatchesThanOneConnectionCarriesAreBegun() throws Exception {
     int many = 2 * TransportOptions.of("", 7, 1).maxCallsPerConnection() + 100;
+    Client patient = client.withDeadline(Duration.ofMinutes(2));
     List<CompletableFuture<Watch>> begun = new ArrayList<>();
     for (int i = 0; i < many; i++) {
-      begun.add(client.async().watch(A, WatchOptions.DEFAULT));
+      begun.add(patient.async().watch(A, WatchOptions.DEFAULT));
     }
 
     for (CompletableFuture<Watch> each : begun) {
-      assertThat(each.get(30, TimeUnit.SECONDS).revision()).isNotNegative();
+      assertThat(each.get().revision()).isNotNegative();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aWatchBeginsOnServersThatAreSlowerThanItsFirstAttemptAllows() {
+    one.store.latency = Duration.ofSeconds(3);
+    two.store.latency = Duration.ofSeconds(3);
+
+    try (Watch watch = client.watch(A)) {
+      assertThat(watch.revision()).isNotNegative();
     }
   }
 

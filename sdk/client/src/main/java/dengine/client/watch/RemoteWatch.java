@@ -50,6 +50,8 @@ final class RemoteWatch implements BufferedWatch.Source {
   private static final long BUFFER_BYTES = 16L << 20;
   private static final long FIRST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int MAX_DOUBLINGS = 6;
+  private static final long FIRST_BEGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final int MAX_BEGIN_TIMEOUT_DOUBLINGS = 3;
 
   private final RemoteWatches owner;
   private final ClientLoop loop;
@@ -67,6 +69,7 @@ final class RemoteWatch implements BufferedWatch.Source {
   private @Nullable Future<?> retry;
   private @Nullable Future<?> expiry;
   private int failures;
+  private int beginTimeouts;
 
   /// The cluster that the watch's revisions belong to.
   private long clusterId;
@@ -145,7 +148,19 @@ final class RemoteWatch implements BufferedWatch.Source {
             .setPreviousValues(options.previousValues())
             .setBufferSize(options.bufferSize())
             .setFromRevision(watch == null ? options.fromRevision() : cursor.resumeFrom())
-            .build());
+            .build(),
+        beginTimeoutNanos());
+  }
+
+  /// Doubles after every second timeout. With a fixed limit, thousands of watches that together
+  /// take longer than it to begin would all time out and retry, again and again.
+  private long beginTimeoutNanos() {
+    return FIRST_BEGIN_TIMEOUT_NANOS << Math.min(beginTimeouts / 2, MAX_BEGIN_TIMEOUT_DOUBLINGS);
+  }
+
+  /// A server did not begin the watch in time.
+  void onBeginTimeout() {
+    beginTimeouts++;
   }
 
   /// A message of the present stream.
@@ -189,6 +204,7 @@ final class RemoteWatch implements BufferedWatch.Source {
     }
     owner.served(from.address);
     failures = 0;
+    beginTimeouts = 0;
     forbidden = false;
     deniedBy.clear();
     compacted.clear();

@@ -13,16 +13,12 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The stream of a watch from one server.
 ///
 /// Owned by the client's event loop.
 final class WatchStream implements StreamObserver<WatchKeysResponse> {
-
-  /// Longest time a server may take to begin the watch.
-  private static final long BEGIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   final String address;
   private final RemoteWatches owner;
@@ -40,11 +36,15 @@ final class WatchStream implements StreamObserver<WatchKeysResponse> {
     this.watch = watch;
   }
 
-  void start(WatchKeysRequest request) {
+  /// @param timeoutNanos how long the server may take to begin the watch
+  void start(WatchKeysRequest request, long timeoutNanos) {
     beginTimeout =
         loop.schedule(
-            () -> fail("it did not begin the watch within " + BEGIN_NANOS / 1_000_000 + " ms"),
-            BEGIN_NANOS);
+            () -> {
+              watch.onBeginTimeout();
+              fail("it did not begin the watch within " + timeoutNanos / 1_000_000 + " ms");
+            },
+            timeoutNanos);
     SharedChannel taken =
         owner.acquire(
             address, new SharedChannel.Waiter(opened -> begin(opened, request), this::fail));
