@@ -11,7 +11,10 @@ import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.UnknownHostException;
 import java.security.Security;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -63,20 +66,35 @@ final class ServerCommand implements Callable<Integer> {
     Logging.level(logLevel.name());
     config.auditFile().ifPresent(Logging::auditTo);
     forgetAddressesSoon(); // logs, and so must come after the level
+    // Installed first: a supervisor may send its signal as soon as the node logs that it started.
+    CompletableFuture<StandaloneEngine> started = new CompletableFuture<>();
+    SignalHandling signals = SignalHandling.onSignal(() -> closeOnceStarted(started));
     try (StandaloneEngine server = StandaloneEngine.start(config)) {
-      SignalHandling signals = SignalHandling.onSignal(server::close);
+      started.complete(server);
       if (stopWithParent) {
         Thread.ofPlatform().daemon().name("dengine-parent-watch").start(this::watchParent);
       }
       try {
         server.awaitTermination();
       } finally {
-        signals.completed();
+        signals.completed(); // a signal while it closes must not hide why the node stopped
       }
     } catch (UncheckedIOException e) {
       throw new CommandException(exitCode(e), "the node cannot start: " + e.getMessage());
+    } finally {
+      signals.completed(); // if it did not start
     }
     return ExitCode.OK;
+  }
+
+  /// A node that is still starting after two seconds, such as one that waits to join, is not
+  /// closed. Its process just ends, which is as safe as a crash.
+  private static void closeOnceStarted(CompletableFuture<StandaloneEngine> started) {
+    started
+        .thenApply(Optional::of)
+        .completeOnTimeout(Optional.empty(), 2, TimeUnit.SECONDS)
+        .join()
+        .ifPresent(StandaloneEngine::close);
   }
 
   private static int exitCode(UncheckedIOException failure) {

@@ -173,7 +173,7 @@ final class DevTest {
           CommandProcess.start(
               scratch,
               with(joins, "--listen", TestPorts.address(), "--set", "cluster.join=" + seed))) {
-        fourth.awaitLine("event=members node=4");
+        fourth.awaitLine("event=started node=4");
         fourth.terminate();
         assertThat(fourth.awaitExit()).isZero();
         assertThat(fourth.awaitOutput())
