@@ -1,5 +1,6 @@
 package dengine.examples.cluster;
 
+import dengine.api.Client;
 import dengine.api.KeyValue;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
@@ -30,16 +31,21 @@ final class ThreeNodesExample {
         nodes.add(EmbeddedEngine.builder(config).memory(third).start());
       }
       EmbeddedEngine first = leader(nodes);
-      first.client().put("greeting", "hello");
+      client(first).put("greeting", "hello");
       first.close();
       nodes.remove(first);
 
       EmbeddedEngine second = leader(nodes);
-      String text = second.client().get("greeting").map(KeyValue::text).orElse("nothing");
+      String text = client(second).get("greeting").map(KeyValue::text).orElse("nothing");
       System.out.println(text + " without node " + first.nodeId());
     } finally {
       nodes.forEach(EmbeddedEngine::close);
     }
+  }
+
+  /// A client that keeps working if leadership moves to another node.
+  private static Client client(EmbeddedEngine node) {
+    return node.client().viaLeader().withDeadline(PATIENCE);
   }
 
   /// Finds the leader. Every node knows which one leads.
