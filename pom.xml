@@ -512,15 +512,12 @@
             </dependency>
           </dependencies>
           <configuration>
-            <!-- Written sources only: generated ones are nobody's style. -->
+            <!-- It runs once, here at the root, over the written sources and tests of all modules. -->
             <sourceDirectories>
-              <sourceDirectory>${project.build.sourceDirectory}</sourceDirectory>
+              <sourceDirectory>${project.basedir}</sourceDirectory>
             </sourceDirectories>
-            <testSourceDirectories>
-              <testSourceDirectory>${project.build.testSourceDirectory}</testSourceDirectory>
-            </testSourceDirectories>
-            <includeTestSourceDirectory>true</includeTestSourceDirectory>
-            <excludes>module-info.java</excludes>
+            <includes>**/src/*/java/**/*.java</includes>
+            <excludes>**/module-info.java,**/target/**</excludes>
             <consoleOutput>true</consoleOutput>
             <violationSeverity>error</violationSeverity>
             <checkstyleRules>
@@ -782,6 +779,7 @@
             <executions>
               <execution>
                 <id>sizes-and-comments</id>
+                <inherited>false</inherited>
                 <phase>process-classes</phase>
                 <goals>
                   <goal>check</goal>

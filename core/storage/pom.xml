@@ -62,15 +62,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-checkstyle-plugin</artifactId>
-        <configuration>
-          <testSourceDirectories combine.children="append">
-            <testSourceDirectory>${project.basedir}/src/simulated/java</testSourceDirectory>
-          </testSourceDirectories>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
   <profiles>

@@ -399,7 +399,7 @@ final class WatchDispatcher {
   private void drop(StoreWatcher watcher) {
     String why =
         "the unread events of all watches took more than 1/16 of the memory budget"
- + " (by default the heap)";
+            + " (by default the heap)";
     if (watcher.watch.drop(last -> overflow(last, why)) && !watcher.hasEnded()) {
       countOverflow();
       remove(watcher);

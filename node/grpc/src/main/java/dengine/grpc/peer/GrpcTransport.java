@@ -7,7 +7,6 @@ import dengine.engine.spi.Transport;
 import dengine.grpc.auth.ConnectionTrust;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
-import dengine.grpc.direct.DirectMethods;
 import dengine.grpc.server.GrpcServer;
 import dengine.raft.Message;
 import dengine.tls.NodeCertificates;
@@ -283,7 +282,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     server.register(service.bindService(), leaderNeeded);
   }
 
-  /// Adds a service that needs a leader, and serves its unary methods as [DirectMethods].
+  /// Adds a service that needs a leader, and serves its unary methods as `DirectMethods`.
   public void registerDirect(BindableService service) {
     server.registerDirect(service.bindService());
   }

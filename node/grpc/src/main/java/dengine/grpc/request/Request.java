@@ -1,6 +1,5 @@
 package dengine.grpc.request;
 
-import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
@@ -24,7 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// A client's request, decoded from its protocol. Each one stands for a method of [AsyncClient].
+/// A client's request, decoded from its protocol. Each one stands for a method of `AsyncClient`.
 ///
 /// The stages of [RequestPipeline] switch over this type without a default, so a new request does
 /// not compile until it is audited, counted and executed.
