@@ -10,10 +10,10 @@ import java.util.concurrent.CompletableFuture;
 /// check the upper limit of a time to live.
 public interface ExpiringWrites {
 
-  /// See [AsyncClient#put(Bytes, Bytes)].
+  /// See `AsyncClient.put`.
   CompletableFuture<Long> put(Bytes key, Bytes value, Expiry expiry);
 
-  /// See [AsyncClient#compareAndSwap(Bytes, Optional, Bytes)].
+  /// See `AsyncClient.compareAndSwap`.
   CompletableFuture<Swap> compareAndSwap(
       Bytes key, Optional<Bytes> expected, Bytes value, Expiry expiry);
 }
