@@ -434,6 +434,17 @@
               <arg>-J-Xms256m</arg>
             </compilerArgs>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-compile</id>
+              <configuration>
+                <!-- In every build: a compiler inside Maven's JVM, as in the lint profile, does not check links in Markdown. -->
+                <compilerArgs combine.children="append">
+                  <arg>-Xdoclint:${java.doclint}</arg>
+                </compilerArgs>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -755,7 +766,6 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xdoclint:${java.doclint}</arg>
                     <arg>-Xplugin:ErrorProne ${errorprone.options} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
                   </compilerArgs>
                 </configuration>
