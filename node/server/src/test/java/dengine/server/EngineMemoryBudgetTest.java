@@ -43,9 +43,10 @@ final class EngineMemoryBudgetTest {
   private static final int MIB = 1 << 20;
   private static final Duration LONG = Duration.ofMinutes(1);
   private static final MemoryBudget THIRD = MemoryBudget.ofBytes(192 * MIB).dividedBy(3);
+  private static final Bytes LARGE = Bytes.of(new byte[MIB]);
 
   /// Well below a G1 region. Larger values occupy whole regions, whose waste counts as data.
-  private static final Bytes VALUE = Bytes.of(new byte[MIB / 32]);
+  private static final Bytes SMALL = Bytes.of(new byte[MIB / 32]);
 
   private static final RangeQuery EVERYTHING = RangeQuery.of(KeyRange.all());
 
@@ -56,7 +57,8 @@ final class EngineMemoryBudgetTest {
     try (EmbeddedEngine engine = start(StateMachineKind.MEMORY, THIRD)) {
       assertThat(engine.store().capacity().limitBytes()).isEqualTo(64 * MIB / 100 * 40);
 
-      assertThatThrownBy(() -> put(engine.client(), 27)).isInstanceOf(QuotaExceededException.class);
+      assertThatThrownBy(() -> fill(engine.client(), 27))
+          .isInstanceOf(QuotaExceededException.class);
 
       engine.client().deleteRange(KeyRange.all());
       engine.client().put("small", "fits again");
@@ -156,8 +158,7 @@ final class EngineMemoryBudgetTest {
       List<Watch> unread = IntStream.range(0, 8).mapToObj(i -> client.watch("key" + i)).toList();
       try (Watch read = client.watchPrefix("key")) {
         for (int i = 0; i < 8; i++) {
-          Bytes key = Bytes.of("key" + i);
-          await().until(() -> putUnlessBusy(client, key));
+          client.put(Bytes.of("key" + i), LARGE);
           assertThat(read.next()).isInstanceOf(WatchEvent.Put.class);
         }
       }
@@ -181,7 +182,13 @@ final class EngineMemoryBudgetTest {
   }
 
   private static void put(Client client, int mebibytes) {
-    for (int i = 0; i < mebibytes * (MIB / VALUE.length()); i++) {
+    for (int i = 0; i < mebibytes; i++) {
+      client.put(Bytes.of("key" + i), LARGE);
+    }
+  }
+
+  private static void fill(Client client, int mebibytes) {
+    for (int i = 0; i < mebibytes * (MIB / SMALL.length()); i++) {
       Bytes key = Bytes.of("key" + i);
       await().until(() -> putUnlessBusy(client, key));
     }
@@ -191,7 +198,7 @@ final class EngineMemoryBudgetTest {
   /// pending.
   private static boolean putUnlessBusy(Client client, Bytes key) {
     try {
-      client.put(key, VALUE);
+      client.put(key, SMALL);
       return true;
     } catch (QuotaExceededException full) {
       throw full;
