@@ -90,7 +90,8 @@
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.50.0</errorprone.version>
     <googlejavaformat.version>1.35.0</googlejavaformat.version>
-    <grpc.version>1.86.0</grpc.version>
+    <!-- 1.86 fails with the Netty 4.1 of Spring Boot 3.5. -->
+    <grpc.version>1.83.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.annotations.version>2.19.0</jackson.annotations.version>
     <jazzer.version>0.30.0</jazzer.version>
