@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dengine.api.KeyRange;
 import dengine.proto.etcd.CampaignRequest;
 import dengine.proto.etcd.CompactionRequest;
 import dengine.proto.etcd.DeleteRangeRequest;
@@ -63,6 +64,7 @@ final class EtcdAccountingTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
+  private static final ByteString NAME = ByteString.copyFromUtf8("name");
   private static final PutRequest PUT = PutRequest.newBuilder().setKey(KEY).build();
   private static final RangeRequest RANGE = RangeRequest.newBuilder().setKey(KEY).build();
 
@@ -211,6 +213,79 @@ final class EtcdAccountingTest {
   }
 
   @Test
+  void eachWatchIsAuditedWithItsKeysEvenIfItsClientCancelsTheStream() throws Exception {
+    var create = WatchCreateRequest.newBuilder().setKey(KEY).setRangeEnd(NAME).setWatchId(7);
+    var request = WatchRequest.newBuilder().setCreateRequest(create).build();
+
+    List<String> lines =
+        auditLines(
+            2,
+            () -> {
+              var stream = WatchGrpc.newBlockingV2Stub(channel).watch();
+              for (int i = 0; i < 2; i++) {
+                stream.write(request); // the second has a duplicate id
+                stream.read();
+              }
+              stream.cancel("done", null);
+              return stream;
+            });
+
+    String watch = "call=watch-range what=\"" + KeyRange.of("key", "name") + "\" result=";
+    assertThat(lines).containsExactly(watch + "ok", watch + "INVALID_ARGUMENT");
+  }
+
+  @Test
+  void callsThatWaitAreAuditedWithTheirName() throws Exception {
+    var locks = LockGrpc.newBlockingStub(channel);
+    var elections = ElectionGrpc.newBlockingStub(channel);
+    var lock = LockRequest.newBuilder().setName(NAME);
+
+    List<String> lines =
+        auditLines(
+            7,
+            () -> {
+              locks.lock(lock.build());
+              assertThatThrownBy(() -> locks.lock(lock.setLease(404).build()))
+                  .hasMessageContaining("lease not found");
+              var name = ByteString.copyFromUtf8("election");
+              elections.campaign(CampaignRequest.newBuilder().setName(name).build());
+              var observer =
+                  ElectionGrpc.newBlockingV2Stub(channel)
+                      .observe(LeaderRequest.newBuilder().setName(name).build());
+              observer.read();
+              observer.cancel("done", null);
+              return observer;
+            });
+
+    assertThat(lines)
+        .contains(
+            "call=lock what=\"name\" result=ok",
+            "call=lock what=\"name\" result=NotFound",
+            "call=campaign what=\"election\" result=ok")
+        .anyMatch(line -> line.startsWith("call=observe what=\"election\""));
+  }
+
+  @Test
+  void eachKeepaliveIsAudited() throws Exception {
+    var grant = LeaseGrantRequest.newBuilder().setID(255).setTTL(3600).build();
+    LeaseGrpc.newBlockingStub(channel).leaseGrant(grant);
+
+    List<String> lines =
+        auditLines(
+            1,
+            () -> {
+              var keepalives = LeaseGrpc.newBlockingV2Stub(channel).leaseKeepAlive();
+              keepalives.write(LeaseKeepAliveRequest.newBuilder().setID(255).build());
+              keepalives.read();
+              keepalives.cancel("done", null);
+              return keepalives;
+            });
+
+    assertCounted(2, 2);
+    assertThat(lines).containsExactly("call=lease what=\"keepalive ff\" result=ok");
+  }
+
+  @Test
   void theClusterPageIsAuditedButNotCounted() throws Exception {
     List<String> lines = auditLines(1, () -> get("/ui/keys?prefix=k&limit=1"));
 
@@ -226,7 +301,7 @@ final class EtcdAccountingTest {
 
     assertCounted(2, 2);
     assertThat(lines)
-        .extracting(line -> line.replaceAll(".* call=(\\S+) .*", "$1"))
+        .extracting(line -> line.replaceAll("call=(\\S+) .*", "$1"))
         .containsExactlyInAnyOrder("scan", "scan", "transaction", "etcdserverpb.KV/Txn");
   }
 
@@ -239,12 +314,12 @@ final class EtcdAccountingTest {
         .build();
   }
 
-  /// Turns the audit log on until the action has produced this many lines.
+  /// Turns the audit log on until the action has produced this many lines. Omits their callers.
   private static List<String> auditLines(int expected, Callable<?> action) throws Exception {
     List<String> lines = new CopyOnWriteArrayList<>();
     Logger audit = Logger.getLogger("dengine.audit");
     audit.setLevel(Level.ALL);
-    audit.setFilter(line -> !lines.add(line.getMessage()));
+    audit.setFilter(line -> !lines.add(line.getMessage().replaceFirst("user=.* call=", "call=")));
     try {
       action.call();
       await().pollDelay(Duration.ZERO).atMost(PATIENCE).until(() -> lines.size() >= expected);

@@ -13,6 +13,7 @@ import dengine.grpc.call.ProtoValues;
 import dengine.grpc.request.Metering;
 import dengine.grpc.request.Request;
 import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipeline.Outcome;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrantResponse;
@@ -117,14 +118,16 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private CompletableFuture<Long> renew(RequestPipeline pipeline, Caller who, long id) {
-    Runnable succeeded = pipeline.count(metering(id));
+    Outcome outcome =
+        pipeline.track(metering(id), "lease", () -> "keepalive " + Long.toHexString(id));
     try {
       rights.check(who, id);
     } catch (PermissionDeniedException denied) {
+      outcome.report(denied);
       return CompletableFuture.failedFuture(denied);
     }
     CompletableFuture<Long> seconds = renewals.renew(id);
-    var _ = seconds.thenRun(succeeded);
+    var _ = seconds.whenComplete((_, failure) -> outcome.report(failure));
     return seconds;
   }
 

@@ -1,11 +1,14 @@
 package dengine.etcd.lock;
 
+import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.request.Metering;
+import dengine.grpc.request.RequestPipeline.Outcome;
 import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.Caller;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Semaphore;
@@ -35,12 +38,14 @@ public final class BlockingCalls {
     this.pipelines = pipelines;
   }
 
-  /// Counts the call as a request, even if it is rejected. The operation uses the blocking client,
-  /// so its steps are not audited.
-  <R> void run(StreamObserver<R> caller, Function<Client, R> operation) {
-    var _ = pipelines.forCall().count(Metering.REQUEST);
-    stream(
+  /// Runs a call with one response. It counts as a request, even if it is rejected.
+  ///
+  /// @param action names the call in the audit log
+  /// @param name of the lock or election
+  <R> void run(StreamObserver<R> caller, String action, Bytes name, Function<Client, R> operation) {
+    start(
         caller,
+        pipelines.forCall().track(Metering.REQUEST, action, name::toString),
         (client, call) -> {
           R response = operation.apply(client);
           if (!call.isCancelled()) {
@@ -49,15 +54,26 @@ public final class BlockingCalls {
         });
   }
 
-  /// Runs a call with any number of responses. Like a watch, it is not counted.
+  /// Like [#run], for a call with any number of responses. Like a watch, it is not counted.
   <R> void stream(
-      StreamObserver<R> caller, BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
+      StreamObserver<R> caller,
+      String action,
+      Bytes name,
+      BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
+    start(caller, pipelines.forCall().track(Metering.NONE, action, name::toString), operation);
+  }
+
+  private <R> void start(
+      StreamObserver<R> caller,
+      Outcome outcome,
+      BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
     if (!(caller instanceof ServerCallStreamObserver<R> call)) {
       throw new IllegalArgumentException("not a server's call: " + caller);
     }
     if (!permits.tryAcquire()) {
-      caller.onError(
-          EtcdErrors.error(io.grpc.Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests"));
+      var rejection = EtcdErrors.error(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+      outcome.report(rejection);
+      caller.onError(rejection);
       return;
     }
     Client client = clients.apply(CallerInterceptor.ofThisCall());
@@ -66,14 +82,7 @@ public final class BlockingCalls {
             .unstarted(
                 () -> {
                   try {
-                    operation.accept(client, call);
-                    if (!call.isCancelled()) {
-                      call.onCompleted();
-                    }
-                  } catch (RuntimeException failure) {
-                    if (!call.isCancelled()) {
-                      call.onError(EtcdErrors.of(failure));
-                    }
+                    serve(call, outcome, () -> operation.accept(client, call));
                   } finally {
                     permits.release();
                   }
@@ -82,6 +91,24 @@ public final class BlockingCalls {
     call.setOnCloseHandler(thread::interrupt);
     call.setOnReadyHandler(() -> LockSupport.unpark(thread));
     thread.start();
+  }
+
+  private static void serve(ServerCallStreamObserver<?> call, Outcome outcome, Runnable operation) {
+    try {
+      operation.run();
+    } catch (RuntimeException failure) {
+      if (call.isCancelled()) {
+        outcome.report(Status.CANCELLED.asRuntimeException());
+      } else {
+        outcome.report(failure);
+        call.onError(EtcdErrors.of(failure));
+      }
+      return;
+    }
+    outcome.report(null);
+    if (!call.isCancelled()) {
+      call.onCompleted();
+    }
   }
 
   /// Waits until the caller has read what was sent, or has gone. For the thread of the call.

@@ -60,12 +60,14 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
+    Bytes name = ProtoValues.bytes(request.getName());
     calls.run(
         caller,
+        "campaign",
+        name,
         client -> {
           leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
-          Bytes name = ProtoValues.bytes(request.getName());
           Place place = keys.enter(name, request.getLease(), ProtoValues.bytes(request.getValue()));
           keys.awaitTurn(name, place);
           return CampaignResponse.newBuilder()
@@ -161,7 +163,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
-    calls.stream(caller, (client, stream) -> follow(client, request, stream));
+    Bytes name = ProtoValues.bytes(request.getName());
+    calls.stream(caller, "observe", name, (client, stream) -> follow(client, request, stream));
   }
 
   /// Reads the leader at the revision of each change, so that no proclamation is left out.

@@ -33,12 +33,14 @@ public final class LockService extends LockGrpc.LockImplBase {
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
+    Bytes name = ProtoValues.bytes(request.getName());
     calls.run(
         caller,
+        "lock",
+        name,
         client -> {
           leases.check(who, request.getLease());
           WaitingKeys keys = new WaitingKeys(client);
-          Bytes name = ProtoValues.bytes(request.getName());
           Place place = keys.enter(name, request.getLease(), Bytes.EMPTY);
           keys.awaitTurn(name, place);
           return LockResponse.newBuilder()

@@ -10,10 +10,14 @@ import dengine.etcd.watch.WatchHub.EtcdWatch;
 import dengine.etcd.watch.WatchHub.WatchKey;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipeline.Outcome;
 import dengine.proto.etcd.Event;
 import dengine.proto.etcd.WatchCreateRequest;
 import dengine.proto.etcd.WatchRequest;
 import dengine.proto.etcd.WatchResponse;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.net.SocketAddress;
@@ -43,6 +47,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
 
   private final long number = STREAMS.incrementAndGet();
   private final EtcdContext context;
+  private final RequestPipeline pipeline;
   private final WatchHub hub;
   private final ServerCallStreamObserver<WatchResponse> caller;
   private final Function<KeyRange, String> denial;
@@ -73,6 +78,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
       WatchStreamLimit.Place place,
       Consumer<EtcdWatchStream> whenClosed) {
     this.context = context;
+    this.pipeline = context.pipelines().forCall();
     this.hub = hub;
     this.caller = caller;
     this.denial = denial;
@@ -130,6 +136,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
     KeyRange keys = range(request);
     String refusal =
         request.getStartRevision() < 0 ? EtcdErrors.COMPACTED : refusal(request.getWatchId(), keys);
+    audit(keys, refusal);
     if (!refusal.isEmpty()) {
       caller.onNext(
           response(NO_WATCH, hub.revision())
@@ -153,6 +160,17 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, WatchHub.Re
       hub.add(watch, request.getStartRevision());
     } catch (CompactedException gone) {
       compacted(watch, gone.oldestRevision());
+    }
+  }
+
+  private void audit(KeyRange keys, String refusal) {
+    Outcome outcome = pipeline.track(Metering.NONE, "watch-range", keys::toString);
+    if (refusal.isEmpty()) {
+      outcome.report(null);
+    } else {
+      boolean permitted = denial.apply(keys).isEmpty();
+      outcome.report(
+          (permitted ? Status.INVALID_ARGUMENT : Status.PERMISSION_DENIED).asRuntimeException());
     }
   }
 

@@ -2,6 +2,7 @@ package dengine.etcd.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceActivity;
@@ -21,7 +22,7 @@ final class BlockingCallsTest {
     var pipelines = new RequestPipelines(unused, ServiceOptions.DEFAULT, counter);
     Call call = new Call();
 
-    new BlockingCalls(_ -> unused, pipelines, 0).run(call, _ -> "done");
+    new BlockingCalls(_ -> unused, pipelines, 0).run(call, "lock", Bytes.of("name"), _ -> "done");
 
     assertThat(call.status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(counter.activity()).isEqualTo(new ServiceActivity(1, 0, 0, 0));

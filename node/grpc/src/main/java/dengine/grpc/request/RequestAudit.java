@@ -9,6 +9,7 @@ import dengine.api.Operation;
 import dengine.api.Transaction;
 import dengine.grpc.auth.AuditLog;
 import dengine.kv.access.Caller;
+import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -38,6 +39,11 @@ record RequestAudit(Caller caller, String origin) {
               (_, failure) ->
                   AuditLog.write(caller, origin, line.call, line.what, outcome(failure)));
     }
+  }
+
+  /// Logs a request that has completed.
+  void log(String call, String subject, @Nullable Throwable failure) {
+    AuditLog.write(caller, origin, call, quoted(subject), outcome(failure));
   }
 
   /// Null for requests that touch no data.
@@ -97,6 +103,10 @@ record RequestAudit(Caller caller, String origin) {
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    return cause == null ? "ok" : cause.getClass().getSimpleName().replace("Exception", "");
+    return switch (cause) {
+      case null -> "ok";
+      case StatusRuntimeException error -> error.getStatus().getCode().name();
+      default -> cause.getClass().getSimpleName().replace("Exception", "");
+    };
   }
 }

@@ -11,6 +11,7 @@ import dengine.kv.access.Caller;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Takes one caller's requests to the engine: the reads and writes of the native protocol, of
@@ -25,12 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// 4. **Count.** [Metering] adds it to the node's [RequestCounter].
 /// 5. **Execute.** The engine runs it with the caller's permissions and the call's deadline.
 ///
-/// Some of etcd's calls are authenticated and authorized, but skip later stages:
-///
-/// - `Lock` and `Campaign` wait on a blocking client. They only use [#count].
-/// - Lease keepalives of all callers are batched into one log entry. They only use [#count].
-/// - `RangeStream` submits its first query here, then reads its pages from the store.
-/// - `Watch` reads the store's history and `Observe` uses a blocking client. Neither comes here.
+/// Some of etcd's requests are not a single call to the engine, so their service executes them and
+/// uses [#track] for the other stages: watches, calls that wait for a lock or an election, and
+/// lease keepalives, which share one log entry among all callers. `RangeStream` submits its first
+/// query here, then reads its pages from the store.
 ///
 /// Administration and authentication calls do not use a pipeline in any protocol.
 ///
@@ -101,15 +100,29 @@ public final class RequestPipeline {
     return result;
   }
 
-  /// Counts a request that the caller executes itself. It is not audited.
+  /// Audits and counts a request that its service executes.
   ///
-  /// @return run it if the request succeeds, to record a write and its latency
-  public Runnable count(Metering metering) {
-    if (counter == null) {
-      return () -> {};
-    }
-    long start = metering.start(counter);
-    return () -> metering.succeed(counter, start);
+  /// @param call names the request in the audit log
+  /// @param subject the keys or name that it concerns; only called while the audit log is on
+  public Outcome track(Metering metering, String call, Supplier<String> subject) {
+    long start = counter == null ? 0 : metering.start(counter);
+    return failure -> {
+      if (counter != null && failure == null) {
+        metering.succeed(counter, start);
+      }
+      if (audit != null) {
+        audit.log(call, subject.get(), failure);
+      }
+    };
+  }
+
+  /// Where the service reports how a [tracked][#track] request ended.
+  @FunctionalInterface
+  public interface Outcome {
+    /// Must be called once.
+    ///
+    /// @param failure null if the request succeeded
+    void report(@Nullable Throwable failure);
   }
 
   private <T> CompletableFuture<T> countAndExecute(Request<T> request, RequestCounter counter) {
