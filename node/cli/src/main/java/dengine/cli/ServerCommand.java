@@ -89,12 +89,17 @@ final class ServerCommand implements Callable<Integer> {
 
   /// A node that is still starting after two seconds, such as one that waits to join, is not
   /// closed. Its process just ends, which is as safe as a crash.
-  private static void closeOnceStarted(CompletableFuture<StandaloneEngine> started) {
+  private void closeOnceStarted(CompletableFuture<StandaloneEngine> started) {
     started
         .thenApply(Optional::of)
         .completeOnTimeout(Optional.empty(), 2, TimeUnit.SECONDS)
         .join()
-        .ifPresent(StandaloneEngine::close);
+        .ifPresentOrElse(
+            StandaloneEngine::close,
+            () -> {
+              context.err().println("dengine: stopped before the node had started");
+              context.err().flush();
+            });
   }
 
   private static int exitCode(UncheckedIOException failure) {

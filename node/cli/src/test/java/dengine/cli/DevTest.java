@@ -11,6 +11,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -157,6 +160,28 @@ final class DevTest {
       assertThat(server.awaitExit()).isZero();
       assertThat(server.awaitOutput().getLast())
           .matches("ts=\\S+Z level=INFO thread=\\S+ logger=StandaloneEngine event=stopped node=1");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aServerThatIsStoppedWhileItWaitsToJoinSaysSo() throws Exception {
+    String[] command = {"server", "--dir", scratch.resolve("data").toString(), "--node-id", "4"};
+    try (ServerSocket seed = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+        ChildProcess server =
+            CommandProcess.start(
+                scratch,
+                with(
+                    command,
+                    "--listen",
+                    TestPorts.address(),
+                    "--set",
+                    "cluster.join=127.0.0.1:" + seed.getLocalPort()));
+        Socket _ = seed.accept()) {
+      server.terminate();
+
+      assertThat(server.awaitExit()).isZero();
+      assertThat(server.awaitOutput()).contains("dengine: stopped before the node had started");
     }
   }
 
