@@ -21,6 +21,9 @@ final class JournalStateMachine implements StateMachine {
 
   volatile boolean closed;
 
+  /// Opens when the command "hang" is being applied.
+  final CountDownLatch hanging = new CountDownLatch(1);
+
   /// Releases the command "hang".
   final CountDownLatch goOn = new CountDownLatch(1);
 
@@ -70,6 +73,7 @@ final class JournalStateMachine implements StateMachine {
   }
 
   private void awaitGoOn() {
+    hanging.countDown();
     try {
       goOn.await();
     } catch (InterruptedException e) {

@@ -159,9 +159,10 @@ final class NodeTest extends NodesFixture {
   }
 
   @Test
-  void aStateMachineThatDoesNotReturnIsNotClosedUnderItsCall() {
+  void aStateMachineThatDoesNotReturnIsNotClosedUnderItsCall() throws InterruptedException {
     Node node = alone(QUICK.withCloseTimeout(Duration.ofMillis(50)));
     var _ = propose(node, "hang", LONG);
+    journals.get(1).hanging.await();
 
     node.close();
 

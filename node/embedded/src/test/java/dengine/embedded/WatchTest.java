@@ -254,8 +254,7 @@ final class WatchTest {
         Bytes value = Bytes.of(Integer.toString(i));
         written.add(put(engine.client().put(A, value), A, value));
       }
-      List<WatchEvent> seen = new ArrayList<>();
-      slow.iterator().forEachRemaining(seen::add);
+      List<WatchEvent> seen = readAfterOverflow(engine, slow);
 
       assertThat(seen.subList(0, 3)).isEqualTo(written.subList(0, 3));
       WatchEvent.Canceled last = (WatchEvent.Canceled) seen.getLast();
@@ -267,9 +266,16 @@ final class WatchTest {
       for (WatchEvent event : written.subList(3, 10)) {
         assertThat(next.next()).isEqualTo(event);
       }
-      assertThat(engine.watchActivity().overflows()).isEqualTo(1);
       assertThatThrownBy(slow::next).isInstanceOf(ClosedException.class);
     }
+  }
+
+  /// Events are dispatched after their writes return, so reading sooner could prevent the overflow.
+  private static List<WatchEvent> readAfterOverflow(EmbeddedEngine engine, Watch slow) {
+    await().until(() -> engine.watchActivity().overflows() == 1);
+    List<WatchEvent> seen = new ArrayList<>();
+    slow.iterator().forEachRemaining(seen::add);
+    return seen;
   }
 
   @Test
@@ -280,8 +286,7 @@ final class WatchTest {
       for (int i = 0; i < 10; i++) {
         engine.client().put(A, Bytes.of(Integer.toString(i)));
       }
-      List<WatchEvent> seen = new ArrayList<>();
-      slow.iterator().forEachRemaining(seen::add);
+      List<WatchEvent> seen = readAfterOverflow(engine, slow);
       assertThat(seen.getLast()).isInstanceOf(WatchEvent.Canceled.class);
 
       Watch next = engine.client().watch(A, options.from(seen.getLast().revision() + 1));

@@ -38,12 +38,15 @@ class DEngineLockRegistryTest {
   private static EmbeddedEngine engine;
 
   /// Those of two applications.
-  private final DEngineLockRegistry one = registry();
+  private final DEngineLockRegistry one = registry(Duration.ofMinutes(5));
 
-  private final DEngineLockRegistry other = registry();
+  private final DEngineLockRegistry other = registry(Duration.ofMinutes(5));
 
-  private static DEngineLockRegistry registry() {
-    return new DEngineLockRegistry(engine.client(), PREFIX, Duration.ofMillis(500));
+  /// Renews its locks often, and so soon notices that one is lost.
+  private final DEngineLockRegistry brief = registry(Duration.ofSeconds(2));
+
+  private static DEngineLockRegistry registry(Duration timeToLive) {
+    return new DEngineLockRegistry(engine.client(), PREFIX, timeToLive);
   }
 
   @BeforeAll
@@ -61,6 +64,7 @@ class DEngineLockRegistryTest {
   void unusedLocksTakeNoMemory() {
     assertThat(one.inUse()).isZero();
     assertThat(other.inUse()).isZero();
+    assertThat(brief.inUse()).isZero();
   }
 
   private static <T> FutureTask<T> inThread(Callable<T> task) {
@@ -221,7 +225,7 @@ class DEngineLockRegistryTest {
 
   @Test
   void aThreadLearnsThatItsLockWasLost() {
-    Lock lock = one.obtain("lost");
+    Lock lock = brief.obtain("lost");
     lock.lock();
     loseAllLocks();
 
@@ -246,7 +250,7 @@ class DEngineLockRegistryTest {
     BlockingQueue<String> events = new LinkedBlockingQueue<>();
     LockRegistryLeaderInitiator initiator =
         new LockRegistryLeaderInitiator(
-            one,
+            brief,
             new DefaultCandidate("node", "leader") {
               @Override
               public void onGranted(Context context) {
@@ -268,6 +272,6 @@ class DEngineLockRegistryTest {
     assertThat(events.poll(30, TimeUnit.SECONDS)).isEqualTo("granted");
     initiator.destroy();
     assertThat(events.poll(30, TimeUnit.SECONDS)).isEqualTo("revoked");
-    await().until(() -> participants() == 0 && one.inUse() == 0);
+    await().until(() -> participants() == 0 && brief.inUse() == 0);
   }
 }

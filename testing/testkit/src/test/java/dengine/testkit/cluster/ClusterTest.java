@@ -101,10 +101,7 @@ class ClusterTest {
       int leader = cluster.awaitLeader();
       int follower = leader % 3 + 1;
       cluster.crash(follower);
-      for (int i = 0; i < 200; i++) {
-        String value = "v" + i;
-        cluster.call(client -> client.put("k", value));
-      }
+      Overwrites.write(cluster, "k", 200);
 
       cluster.start(follower);
 

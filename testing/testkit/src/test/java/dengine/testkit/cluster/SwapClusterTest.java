@@ -144,10 +144,7 @@ class SwapClusterTest {
       assertThat(acquire(cluster, "a")).isTrue();
       int follower = cluster.awaitLeader() % 3 + 1;
       cluster.stop(follower);
-      for (int i = 0; i < 100; i++) {
-        String value = "v" + i;
-        cluster.call(client -> client.put("other", value));
-      }
+      Overwrites.write(cluster, "other", 100);
       int leader = cluster.awaitLeader();
       Cluster.await(
           "the lock's entry to leave the log",
