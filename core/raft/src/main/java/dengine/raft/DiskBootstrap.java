@@ -21,6 +21,8 @@ import java.util.TreeSet;
 ///
 /// Members restored from a backup found their cluster in the same way: the backup says who they
 /// are, but not on which disks. If their cluster has moved on, the restored log is as good as none.
+/// Raft assumes that what a snapshot covers is the same on all nodes, so a founder stops if it
+/// hears from one that starts from another backup, or from none.
 ///
 /// **Later.** A member answers an introduction by its committed configuration, which cannot be
 /// taken back. The new node takes on the term of the answer, so that no leader without that
@@ -32,6 +34,9 @@ final class DiskBootstrap {
 
   /// The members that found the cluster, with this node; [Membership#NONE] if this node joins one.
   private final Membership founders;
+
+  /// Identifies the backup that this founder starts from; 0 if it starts empty.
+  private final long backup;
 
   /// Incarnations that the founders reported of themselves, with that of this node.
   private final TreeMap<Integer, Long> heard = new TreeMap<>();
@@ -53,10 +58,21 @@ final class DiskBootstrap {
     this.address = start.address();
     this.founders =
         start.bootstrap() == Raft.Bootstrap.FOUND ? start.membership() : Membership.NONE;
+    this.backup = start.bootstrap() == Raft.Bootstrap.FOUND ? fingerprint(start.log()) : 0;
     if (founders.isMember(state.id())) {
       heard.put(state.id(), state.incarnation());
     }
     this.introductionDue = state.now();
+  }
+
+  /// The cluster time tells apart backups of different clusters that have the same position.
+  private static long fingerprint(RecoveredLog log) {
+    if (log.lastIndex() == 0) {
+      return 0;
+    }
+    long odd = 0x9e3779b97f4a7c15L;
+    long mixed = ((log.lastIndex() * odd + log.base().term()) * odd + log.lastTime()) * odd;
+    return Math.max(1, mixed >>> 1);
   }
 
   /// When [#onTick] is due.
@@ -96,6 +112,7 @@ final class DiskBootstrap {
       }
       return;
     }
+    requireSameBackup(from, message.term());
     Long before = heard.put(from, message.incarnation());
     if (before != null && before != message.incarnation()) {
       reported.clear(); // those lists may contain the disk that is gone
@@ -110,6 +127,25 @@ final class DiskBootstrap {
     if (complete && founders.members().stream().allMatch(this::agrees)) {
       foundWith(heard);
     }
+  }
+
+  private void requireSameBackup(int other, long its) {
+    if (its == backup) {
+      return;
+    }
+    String own =
+        backup == 0
+            ? "has an empty directory"
+            : "was restored from a backup at index " + state.log().base().index();
+    String others =
+        its == 0
+            ? "has an empty directory or runs release 0.2.0 or earlier"
+            : "was restored from "
+                + (backup == 0 ? "a backup" : "another backup, or with other options");
+    throw new IllegalStateException(
+        ("node %d %s, but node %d %s. They cannot form a cluster: delete the directories of all"
+                + " its members, and restore each from the same file with the same options")
+            .formatted(state.id(), own, other, others));
   }
 
   private boolean agrees(int founder) {
@@ -266,6 +302,6 @@ final class DiskBootstrap {
   }
 
   private void introduceTo(int other) {
-    state.send(other, new Message.Introduce(0, state.incarnation(), heard, false, address));
+    state.send(other, new Message.Introduce(backup, state.incarnation(), heard, false, address));
   }
 }

@@ -58,10 +58,15 @@ final class FollowerLogic {
     Position base = state.log().base();
     long known = base.index() - message.previous().index();
     List<Entry> entries = message.entries();
-    if (known <= entries.size() && entries.get((int) known - 1).term() != base.term()) {
+    int covered = (int) Math.min(known, entries.size());
+    Position last = covered == 0 ? message.previous() : entries.get(covered - 1).position();
+    // Terms never decrease along a log, so an entry before the base has at most its term.
+    if (last.index() == base.index() ? last.term() != base.term() : last.term() > base.term()) {
       throw new IllegalStateException(
-          "node %d leads term %d with %s, and %s is committed here (rule L5)"
-              .formatted(from, message.term(), entries.get((int) known - 1).position(), base));
+          ("node %d leads term %d with %s, and %s is committed here (rule L5). If this node was"
+                  + " restored from a backup after its cluster had started, start it with an empty"
+                  + " directory instead")
+              .formatted(from, message.term(), last, base));
     }
     if (known < entries.size()) {
       onReplicate(

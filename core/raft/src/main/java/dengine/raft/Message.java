@@ -8,7 +8,8 @@ import java.util.TreeMap;
 /// The protocol between nodes: the RPCs of the paper as one-way messages. The comments name the RPC
 /// that each message stands for.
 ///
-/// Every message carries its sender's term. The transport knows the sender and the receiver.
+/// Every message except [Introduce] carries its sender's term. The transport knows the sender and
+/// the receiver.
 ///
 /// A `session` is one period of replication from a leader to one peer within a term (rule L8); the
 /// leader ignores answers of another session. `sentAt` is the leader's own monotonic clock at the
@@ -100,7 +101,8 @@ public sealed interface Message {
   /// The sender has a new disk and asks whether the cluster knows it. Founders of a new cluster
   /// also report which disks they have heard of.
   ///
-  /// @param term 0
+  /// @param term not a term: the fingerprint of the backup that a founder was restored from, and
+  ///     otherwise 0. Earlier releases ignore it
   /// @param incarnation the random number of the sender's disk
   /// @param heard incarnations of the founders that the sender knows, with its own; empty if it
   ///     joins an existing cluster

@@ -26,7 +26,7 @@ public sealed interface Refusal {
   /// The command is larger than an entry may be.
   ///
   /// @param bytes its size
-  /// @param most [Entry#MAX_PAYLOAD_BYTES]
+  /// @param most the limit, at most [Entry#MAX_PAYLOAD_BYTES]
   record TooLarge(int bytes, int most) implements Refusal {}
 
   /// The request is not possible in this configuration.

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /// Makes data directories for new clusters from a backup, or from the one surviving node of an old
 /// cluster.
@@ -33,6 +34,26 @@ import java.util.function.Consumer;
 public final class NewDirectory {
 
   private static final int COPIED_BYTES = 1 << 20;
+
+  /// A restored cluster skips this many terms. Its entries then differ in their term from all of
+  /// the old cluster, so a node that is given another backup later notices the contradiction.
+  private static final long SKIPPED_TERMS = 1_000_000;
+
+  /// How a restored cluster leaves out the indexes that the old one may have used after the backup.
+  ///
+  /// @param indexes how many to skip, 0 or more; the same for all members
+  /// @param state adapts the state machine's bytes if they contain the index of their snapshot
+  public record Gap(long indexes, UnaryOperator<InputStream> state) {
+
+    /// The new log continues right after the backup.
+    public static final Gap NONE = new Gap(0, UnaryOperator.identity());
+
+    public Gap {
+      if (indexes < 0) {
+        throw new IllegalArgumentException("indexes = " + indexes + ", permitted: 0 or more");
+      }
+    }
+  }
 
   /// The node and the cluster for which a directory is made.
   ///
@@ -68,21 +89,26 @@ public final class NewDirectory {
   ///     refuses
   public static void restore(
       StorageOptions options, Path snapshot, Path directory, Founding founding) {
+    restore(options, snapshot, directory, founding, Gap.NONE);
+  }
+
+  /// The same with a gap between the backup and the first entry of the new cluster.
+  public static void restore(
+      StorageOptions options, Path snapshot, Path directory, Founding founding, Gap gap) {
     NewDirectory made = new NewDirectory(options, directory, founding);
     try (SnapshotFile source = SnapshotFile.open(options.disk(), snapshot)) {
-      made.make(engine -> made.restore(source, engine));
+      made.make(engine -> made.restore(source, gap, engine));
     }
   }
 
-  private void restore(SnapshotFile source, FileStorageEngine engine) {
+  private void restore(SnapshotFile source, Gap gap, FileStorageEngine engine) {
     Membership members = founding.members().withoutDisks();
-    SnapshotPoint point = copy(source, members, engine.snapshotFiles());
+    SnapshotPoint point = copy(source, gap, members, engine.snapshotFiles());
     IdentityFile identity =
         new IdentityFile(
             founding.owner(), founding.incarnation(), Optional.empty(), Optional.of(members));
-    engine
-        .identityFile()
-        .establish(identity, log -> log.append(List.of(beginning(point, point.position().term()))));
+    long term = point.position().term() + SKIPPED_TERMS;
+    engine.identityFile().establish(identity, log -> log.append(List.of(beginning(point, term))));
   }
 
   /// Makes the directory of a new cluster with one member from the directory of a surviving node,
@@ -204,7 +230,7 @@ public final class NewDirectory {
       return;
     }
     try (SnapshotFile snapshot = newest.get()) {
-      SnapshotPoint point = copy(snapshot, founding.members(), engine.snapshotFiles());
+      SnapshotPoint point = copy(snapshot, Gap.NONE, founding.members(), engine.snapshotFiles());
       Position position = point.position();
       boolean reached = position.equals(found.base()) || isIn(source, found, position);
       establish(
@@ -231,11 +257,14 @@ public final class NewDirectory {
 
   /// Copies a snapshot into the new cluster. All copies for the same members are the same, byte for
   /// byte.
-  private SnapshotPoint copy(SnapshotFile source, Membership members, FileSnapshotStore target) {
+  private SnapshotPoint copy(
+      SnapshotFile source, Gap gap, Membership members, FileSnapshotStore target) {
     SnapshotPoint old = source.snapshot().point();
-    SnapshotPoint point = new SnapshotPoint(old.position(), old.time(), members, 0);
+    Position at =
+        new Position(Math.addExact(old.position().index(), gap.indexes()), old.position().term());
+    SnapshotPoint point = new SnapshotPoint(at, old.time(), members, 0);
     try (Writing writing = target.create(point, source.snapshot().createdMillis());
-        InputStream stream = source.stream()) {
+        InputStream stream = gap.state().apply(source.stream())) {
       stream.transferTo(writing.stream());
       writing.finish();
       return point;

@@ -166,7 +166,9 @@ class OfflineDirectoryTest {
       assertThat(engine.log().recovered())
           .isEqualTo(
               new LogStore.Recovered(
-                  new HardState(2, 0), new RecoveredLog(COVERED, List.of(), 6, 1006), List.of()));
+                  new HardState(1_000_002, 0),
+                  new RecoveredLog(COVERED, List.of(), 6, 1006),
+                  List.of()));
       var point = engine.snapshots().latest().orElseThrow().point();
       assertThat(point.position()).isEqualTo(COVERED);
       assertThat(point.membership()).isEqualTo(FOUNDING.members().withoutDisks());

@@ -221,6 +221,8 @@ public final class SnapshotCommand {
             "The new cluster's id, never used before. Default for a single member: a random id.")
     @Nullable String clusterId;
 
+    @Mixin RevisionGap gap = new RevisionGap();
+
     Restore(CommandContext context) {
       this.context = context;
     }
@@ -303,7 +305,7 @@ public final class SnapshotCommand {
       PathCheck.file(file, "backup");
       PathCheck.toBeMade(directory);
       try {
-        NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding);
+        NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(file));
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);
       }

@@ -1,11 +1,16 @@
 package dengine.cli.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMembership;
+import dengine.api.CompactedException;
+import dengine.api.KeyValue;
 import dengine.api.ReadPolicy;
+import dengine.api.WatchOptions;
 import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
@@ -26,12 +31,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Restores a backup to a cluster of three nodes, as described in docs/operating.md.
 @Timeout(120)
@@ -83,6 +91,66 @@ final class RestoredClusterTest {
     EmbeddedEngine third = engines.get(3);
     Awaitility.await().until(() -> third.node().appliedIndex() >= revision);
     assertThat(third.client().get(Bytes.of("after"), ReadPolicy.EVENTUAL)).isPresent();
+  }
+
+  @Test
+  void revisionsContinueAboveThoseOfTheOldClusterAndKeysKeepTheirs() throws Exception {
+    Path backup = backup();
+    KeyValue before;
+    long lastOld;
+    try (EmbeddedEngine old = EmbeddedEngine.start(folder.resolve("old"))) {
+      old.waitReady(LONG);
+      before = old.client().get("greeting").orElseThrow();
+      lastOld = old.client().put("greeting", "lost");
+    }
+
+    Client client = restoreAlone(backup);
+
+    assertThat(client.get("greeting")).contains(before);
+    assertThat(client.put("greeting", "new")).isGreaterThan(lastOld + 999_999_999_000L);
+    assertThatThrownBy(
+            () -> client.watch(Bytes.of("greeting"), WatchOptions.DEFAULT.from(lastOld + 1)))
+        .isInstanceOf(CompactedException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 500})
+  void theOperatorChoosesHowManyRevisionsAreSkipped(long skipped) throws Exception {
+    Client client = restoreAlone(backup(), "--bump-revision=" + skipped);
+
+    long written = client.get("greeting").orElseThrow().modRevision();
+
+    // The new leader's no-op lies between them.
+    assertThat(client.put("greeting", "new")).isEqualTo(written + skipped + 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-1", "1000000000000001"})
+  void aBumpOutOfRangeWritesNothing(String skipped) throws Exception {
+    assertThat(shell.run(restoreAloneCommand(backup(), "--bump-revision=" + skipped))).isEqualTo(2);
+
+    assertThat(shell.err).contains("--bump-revision " + skipped + ": permitted: 0 to ");
+    assertThat(folder.resolve("alone")).doesNotExist();
+  }
+
+  private Client restoreAlone(Path backup, String... options) {
+    assertThat(shell.run(restoreAloneCommand(backup, options))).as(shell.err).isZero();
+    EngineConfig config = EngineConfig.of(1, members.subList(0, 1), folder.resolve("alone"));
+    engines.put(1, EmbeddedEngine.start(config.withClusterId(0x5eed)));
+    engines.get(1).waitReady(LONG);
+    return engines.get(1).client().withDeadline(LONG);
+  }
+
+  private String[] restoreAloneCommand(Path backup, String... options) {
+    Stream<String> command =
+        Stream.of(
+            "snapshot",
+            "restore",
+            backup.toString(),
+            "--dir=" + folder.resolve("alone"),
+            "--members=1=" + members.getFirst().address(),
+            "--cluster-id=5eed");
+    return Stream.concat(command, Stream.of(options)).toArray(String[]::new);
   }
 
   private Path backup() throws IOException {
