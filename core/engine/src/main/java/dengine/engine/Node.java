@@ -8,6 +8,7 @@ import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.ForwardedCalls;
 import dengine.engine.loop.LeadershipView;
 import dengine.engine.loop.LifecycleFeed;
+import dengine.engine.loop.Readiness;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
@@ -20,10 +21,10 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
-import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.MembershipChange;
 import dengine.raft.Message;
+import dengine.raft.Position;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
 import dengine.raft.RoleChange;
@@ -61,9 +62,15 @@ public final class Node implements AutoCloseable {
   /// Raft's own limits only apply once a command has reached the event loop.
   private final long maxPendingBytes;
 
-  /// Null until this node has heard from a leader.
-  private volatile @Nullable Contact firstContact;
+  /// The end of the log at this node's start.
+  private final Position recoveredLast;
 
+  /// Whether that log held all that was ever applied here. A new disk does not, and with `MemFirst`
+  /// a power cut may have removed its end.
+  private final boolean recoveredAll;
+
+  private final Readiness readiness;
+  private final int maxCommandBytes;
   private final NodeLifecycle life;
   private final StateMachine stateMachine;
   private final DataQuota quota;
@@ -71,6 +78,7 @@ public final class Node implements AutoCloseable {
   Node(NodeParts parts, MemoryBudget memory) {
     this.memory = memory;
     this.maxPendingBytes = MemoryShare.PENDING_WRITES.of(memory);
+    this.maxCommandBytes = parts.transport().maxCommandBytes();
     this.identity = parts.identity();
     this.options = parts.options();
     this.clock = parts.clock();
@@ -81,13 +89,20 @@ public final class Node implements AutoCloseable {
     this.quota =
         new DataQuota(identity.nodeId(), stateMachine, id -> membership().membership().isVoter(id));
     NodeRecovery recovery = NodeRecovery.recover(parts);
+    Raft raft = new Raft(recovery.start(), options.raft(), parts.random(), clock.nanoTime());
+    this.recoveredLast = raft.last();
+    this.recoveredAll =
+        options.persistence() instanceof Persistence.DiskFirst
+            && recovery.start().bootstrap() == Raft.Bootstrap.DONE;
+    this.readiness = new Readiness(identity.nodeId(), options.raft().oddVoters());
     this.loop =
         new EventLoop(
-            new Raft(recovery.start(), options.raft(), parts.random(), clock.nanoTime()),
+            raft,
             identity.nodeId(),
             identity.clusterId(),
             clock,
             new ForwardedCalls(clock.nanoTime(), quota, options.maxPendingCalls()),
+            readiness,
             options.raft().leaseDuration(),
             parts.execution()::execute,
             self -> NodeLifecycle.components(parts, recovery, self, this::stopItself),
@@ -99,6 +114,7 @@ public final class Node implements AutoCloseable {
 
   void start() {
     loop.components().applier().postNextDeadline();
+    stateMachine.onDamage(loop::fail);
     life.start(loop, receiver());
   }
 
@@ -111,9 +127,6 @@ public final class Node implements AutoCloseable {
     return new Transport.Receiver() {
       @Override
       public void received(int from, Message message) {
-        if (firstContact == null) {
-          firstContact = contact(message);
-        }
         switch (message) {
           case Message.Transfer transfer ->
               loop.components().snapshots().transfers().received(from, transfer);
@@ -135,30 +148,26 @@ public final class Node implements AutoCloseable {
     };
   }
 
-  /// The term and the commit index of a leader.
-  private record Contact(long term, long commit) {}
-
-  /// Null unless the message comes from a leader that is not known to be deposed.
-  private @Nullable Contact contact(Message message) {
-    Contact contact =
-        switch (message) {
-          case Message.Replicate entries -> new Contact(entries.term(), entries.commit());
-          case Message.Heartbeat heartbeat -> new Contact(heartbeat.term(), heartbeat.commit());
-          default -> null;
-        };
-    return contact != null && contact.term() >= condition().term() ? contact : null;
+  /// Whether this node has, at any time since its start, led the cluster or applied all that was
+  /// committed when it heard from a leader.
+  public boolean hasCaughtUp() {
+    return readiness.hasCaughtUp();
   }
 
-  /// Whether this node has applied all that was committed when it first heard from a leader after
-  /// its start, or leads itself.
-  public boolean hasCaughtUp() {
-    Contact first = firstContact;
-    // §8: a leader learns what its predecessors committed only by committing an entry of its own.
-    // After a restart of all nodes its commit index is 0 until then. Term 1 has no predecessor.
-    return isLeading()
-        || (first != null
-            && appliedIndex() >= first.commit()
-            && (first.term() == 1 || loop.lifecycle().appliedTerm() >= first.term()));
+  /// Whether the state machine is at least as new as it was before this node's last restart, so
+  /// that reading it does not go back in time. Once true, it stays true.
+  public boolean hasRegainedState() {
+    // Catching up is not enough: the leader's commit index may come from a delayed message. If the
+    // end of the old log has been replaced, an entry of a later term follows all that it committed.
+    return (recoveredAll || readiness.hasCaughtUp())
+        && (appliedIndex() >= recoveredLast.index()
+            || readiness.appliedTerm() > recoveredLast.term());
+  }
+
+  /// Why this node should get no traffic even though it may know a leader: it is catching up, is
+  /// seconds behind, or has yet to get its vote. Empty if it is ready.
+  public Optional<String> notReadyReason() {
+    return readiness.problem(appliedIndex(), clock.nanoTime());
   }
 
   /// This node's id within the cluster.
@@ -174,20 +183,20 @@ public final class Node implements AutoCloseable {
   /// Replicates a command and waits for its result.
   ///
   /// @param command belongs to the node from now on: do not change it. At most
-  ///     [dengine.engine.spi.StateMachine#MAX_COMMAND_BYTES], or the node refuses it
+  ///     [#maxCommandBytes], or the node refuses it
   /// @param timeout longest wait
   /// @return the result that the state machine gave for the command; null if it gave none
   /// @throws NodeException if there is no result; its type says what the caller may conclude
   public @Nullable Object propose(byte[] command, Duration timeout) {
     checkMayBlock();
-    PendingCall.Write call = write(command, timeout, null);
+    PendingCall.Write call = ownWrite(command, timeout, null);
     submit(call);
     return call.await();
   }
 
   /// Replicates a command and calls back with its result.
   public void propose(byte[] command, Duration timeout, Completion completion) {
-    submit(write(command, timeout, completion));
+    submit(ownWrite(command, timeout, completion));
   }
 
   /// Replicates a command, whichever node leads: this one passes it on, and waits for a leader if
@@ -209,13 +218,25 @@ public final class Node implements AutoCloseable {
 
   private PendingCall.Write writeForAnyNode(
       byte[] command, Duration timeout, @Nullable Completion completion) {
-    PendingCall.Write call = write(command, timeout, completion);
+    PendingCall.Write call = ownWrite(command, timeout, completion);
     call.passOnToLeader();
-    int most = Entry.MAX_PAYLOAD_BYTES;
-    if (command.length > most) {
-      call.fail(new NodeException.Refused(new Refusal.TooLarge(command.length, most)));
+    return call;
+  }
+
+  /// A write by a caller on this node. The node that passes a write on has checked its size.
+  private PendingCall.Write ownWrite(
+      byte[] command, Duration timeout, @Nullable Completion completion) {
+    PendingCall.Write call = write(command, timeout, completion);
+    if (command.length > maxCommandBytes) {
+      call.fail(new NodeException.Refused(new Refusal.TooLarge(command.length, maxCommandBytes)));
     }
     return call;
+  }
+
+  /// The largest command that this node accepts, in bytes: what its transport can deliver, and at
+  /// most [StateMachine#MAX_COMMAND_BYTES].
+  public int maxCommandBytes() {
+    return maxCommandBytes;
   }
 
   /// A write that has yet to be submitted. It has failed already if there is no room for it.

@@ -41,6 +41,13 @@ public interface Lifecycle {
   ///     it may block. An exception is logged, and the next state is delivered all the same
   Admin.Watching watch(Consumer<? super NodeState> listener);
 
+  /// Why a node in this process should get no traffic even though it may know a leader: it is
+  /// catching up, is seconds behind, or has yet to get its vote. A readiness probe requires both
+  /// [NodeState#isServing] and an empty result. Always empty for a node in another process.
+  default Optional<String> notReadyReason() {
+    return Optional.empty();
+  }
+
   /// The present leader, if the node knows one.
   default Optional<Leader> leader() {
     return state().leader();

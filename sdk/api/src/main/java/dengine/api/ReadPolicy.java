@@ -12,6 +12,7 @@ public enum ReadPolicy {
   LEASE,
 
   /// Any node answers from its applied state, which may be old. It is committed and consistent, and
-  /// on one node it never goes back in time.
+  /// on one node it never goes back in time. A restarted node therefore waits until it has caught
+  /// up, and fails with [ClusterUnavailableException] if it cannot.
   EVENTUAL
 }

@@ -1,6 +1,7 @@
 package dengine.engine.loop;
 
 import dengine.engine.Condition;
+import dengine.engine.Configuration;
 import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
 import dengine.engine.apply.Applier;
@@ -66,6 +67,7 @@ public final class EventLoop implements EventQueue {
   private final EffectBatch effects = new EffectBatch();
   private final LeadershipView leadership;
   private final LifecycleFeed lifecycle;
+  private final Readiness readiness;
   private final SuspensionDetector suspensions;
   private final long leaseNanos;
 
@@ -93,6 +95,7 @@ public final class EventLoop implements EventQueue {
       long clusterId,
       Clock clock,
       ForwardedCalls forwarded,
+      Readiness readiness,
       Duration leaseDuration,
       Executor carrier,
       Function<EventLoop, Components> outlets,
@@ -102,6 +105,7 @@ public final class EventLoop implements EventQueue {
     this.clusterId = clusterId;
     this.clock = clock;
     this.forwarded = forwarded;
+    this.readiness = readiness;
     this.suspensions = new SuspensionDetector(clock);
     this.leaseNanos = leaseDuration.toNanos();
     this.leadership = new LeadershipView(raft.roleChange(), clock);
@@ -356,6 +360,20 @@ public final class EventLoop implements EventQueue {
     }
     if (stopped == null) {
       raft.on(now, event, this::record);
+      if (event instanceof Event.Received(int from, Message message)) {
+        noteLeaderCommit(from, message);
+      }
+    }
+  }
+
+  private void noteLeaderCommit(int from, Message message) {
+    RoleChange role = leadership.role();
+    if (from == role.leader() && message.term() == role.term()) {
+      switch (message) {
+        case Message.Replicate entries -> readiness.heard(role.term(), entries.commit());
+        case Message.Heartbeat heartbeat -> readiness.heard(role.term(), heartbeat.commit());
+        default -> {}
+      }
     }
   }
 
@@ -452,7 +470,7 @@ public final class EventLoop implements EventQueue {
   /// the loop does the rest.
   private void endTurn(long now) {
     effects.toDisk(components);
-    publish();
+    publish(now);
     effects.toOthers(components);
     components.membership().disconnectRemoved();
     calls.endTurn(now);
@@ -462,15 +480,21 @@ public final class EventLoop implements EventQueue {
         .wakeAt(stopped == null ? Math.min(raft.nextDeadline(), calls.sweepDue()) : Long.MAX_VALUE);
   }
 
-  private void publish() {
+  private void publish(long now) {
     if (stopped != null) {
       return;
     }
     boolean leads = raft.leadsAndHasCaughtUp();
+    RoleChange role = leadership.role();
+    Configuration effective = components.membership().effective();
+    long firstApplied = raft.firstApplied();
+    long known = role.leader() == id ? raft.last().index() : raft.commit();
+    // First, so that whoever sees this node lead also sees that it is ready.
+    readiness.configured(effective.membership());
+    readiness.update(now, role, known, raft.applied(), firstApplied != 0);
     long offset = suspensions.look();
     leadership.publish(trustedLease(), offset, leads, raft.commit());
-    lifecycle.update(
-        leadership.role(), leads, raft.firstApplied(), components.membership().effective());
+    lifecycle.update(role, leads, firstApplied, effective);
   }
 
   /// The end of the lease. None if the machine stood still since the heartbeat that it rests on:

@@ -24,7 +24,6 @@ public final class LifecycleFeed {
   private final Executor carrier;
   private final List<StateSubscriber<Condition>> subscribers = new CopyOnWriteArrayList<>();
   private volatile Condition present;
-  private volatile long appliedTerm;
 
   // What the present condition was computed from. Owned by the event loop.
   private RoleChange role;
@@ -46,11 +45,6 @@ public final class LifecycleFeed {
             "",
             0,
             Optional.empty());
-  }
-
-  /// The latest term whose first entry this node has applied while the term lasted; 0 for none.
-  public long appliedTerm() {
-    return appliedTerm;
   }
 
   public Condition present() {
@@ -106,9 +100,6 @@ public final class LifecycleFeed {
         && first == before.firstCommit()
         && effective.equals(configuration)) {
       return; // almost every turn
-    }
-    if (first != 0) {
-      appliedTerm = now.term();
     }
     role = now;
     leads = mayAct;

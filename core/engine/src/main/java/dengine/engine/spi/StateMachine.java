@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// The application's replicated state. The engine calls [#apply] from one thread at a time, in log
 /// order, with each committed command exactly once per process. The application reads the state
@@ -144,6 +145,13 @@ public interface StateMachine extends AutoCloseable {
     @Override
     void close();
   }
+
+  /// Gives the machine a way to report that its state is damaged, if it finds that out outside of
+  /// [#apply], for example in a read. The node then hands over leadership and stops, so that
+  /// healthy nodes serve instead. Called once, when the node starts.
+  ///
+  /// @param report may be called from any thread, and more than once
+  default void onDamage(Consumer<Throwable> report) {}
 
   /// Releases the machine's resources. No call follows.
   @Override

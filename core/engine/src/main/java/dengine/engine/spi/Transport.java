@@ -28,6 +28,13 @@ public interface Transport extends AutoCloseable {
   /// @param own the present capacity; cheap, any thread
   default void announce(Supplier<Capacity> own) {}
 
+  /// The largest command that this transport can deliver to a peer, in bytes. The node rejects
+  /// larger ones, because an entry that cannot be replicated would block all writes after it. Asked
+  /// once, before [#start].
+  default int maxCommandBytes() {
+    return StateMachine.MAX_COMMAND_BYTES;
+  }
+
   /// A node is no longer a member: the transport may close the connection. The node may become a
   /// member again.
   default void forget(int id) {}

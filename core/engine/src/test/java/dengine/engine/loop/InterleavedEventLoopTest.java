@@ -208,6 +208,7 @@ public class InterleavedEventLoopTest {
               7,
               threads,
               new ForwardedCalls(0, new DataQuota(1, this, _ -> true), 100),
+              new Readiness(1, true),
               RaftOptions.DEFAULT.leaseDuration(),
               tasks::add,
               self -> outlets(threads, self),
