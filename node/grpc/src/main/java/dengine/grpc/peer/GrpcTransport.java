@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -136,7 +137,7 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
         new GrpcServer.PeerProtocol(
             peerService.definition(),
             FramedStream.PREFACE,
-            origin -> new FramedCall(peerService, origin, options.maxMessageBytes())),
+            origin -> new FramedCall(peerService, origin, options.maxPeerPacketBytes())),
         loops,
         requestMemory);
   }
@@ -344,6 +345,11 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     return loops;
   }
 
+  /// Runs short periodic tasks on the threads of the network.
+  public ScheduledExecutorService timer() {
+    return loops;
+  }
+
   /// Says that the node's calls arrive here, and not from threads of an application. If the machine
   /// is so small that there is one event loop, the node then works on it.
   public void expectCalls() {
@@ -353,6 +359,11 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
   @Override
   public Optional<Executor> sharedThread() {
     return sharesThread ? Optional.of(loops.next()) : Optional.empty();
+  }
+
+  @Override
+  public int maxCommandBytes() {
+    return options.maxCommandBytes();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.raft.Entry;
 import java.time.Duration;
 
 /// The identity and listen address of a node, and the limits of its connections.
@@ -101,6 +102,18 @@ public record TransportOptions(
   public TransportOptions withRoomFor(int message, int request) {
     int largest = Math.addExact(Math.addExact(message, ENVELOPE_BYTES), request);
     return largest > maxMessageBytes ? withMaxMessageBytes(largest) : this;
+  }
+
+  /// The largest command that fits into a message which peers with these options accept in any
+  /// case: over gRPC, and in earlier releases.
+  int maxCommandBytes() {
+    return Math.min(maxMessageBytes - ENVELOPE_BYTES / 2, Entry.MAX_PAYLOAD_BYTES);
+  }
+
+  /// The largest frame to accept from a member. It does not depend on this node's request limit:
+  /// the log may hold entries from a leader with a higher one.
+  int maxPeerPacketBytes() {
+    return Math.max(maxMessageBytes, Entry.MAX_PAYLOAD_BYTES + ENVELOPE_BYTES);
   }
 
   /// The same with other timeouts for the peers' connections.
