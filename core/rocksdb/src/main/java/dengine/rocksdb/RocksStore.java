@@ -37,6 +37,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +62,8 @@ import org.jspecify.annotations.Nullable;
 /// cut, or was copied from elsewhere; it discards such a state and builds it again.
 ///
 /// A failed write is final: all later ones fail with the same cause, and the next start finds out
-/// what is on disk. A failed read throws a [StorageException] to its caller.
+/// what is on disk. A failed read throws a [StorageException] to its caller, and is reported to
+/// the node, which stops.
 public final class RocksStore implements KeyValueStore {
 
   private final RocksOptions options;
@@ -86,6 +88,7 @@ public final class RocksStore implements KeyValueStore {
   private volatile Due nextDue;
 
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
+  private volatile Consumer<Throwable> damage = _ -> {};
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
 
@@ -197,6 +200,11 @@ public final class RocksStore implements KeyValueStore {
           history.published(revision());
           return batch;
         });
+  }
+
+  @Override
+  public void onDamage(Consumer<Throwable> report) {
+    damage = report;
   }
 
   @Override
@@ -535,6 +543,9 @@ public final class RocksStore implements KeyValueStore {
     ReadSnapshot snapshot = retainPublished();
     try {
       return read.apply(snapshot);
+    } catch (StorageException unreadable) {
+      damage.accept(unreadable);
+      throw unreadable;
     } finally {
       snapshot.release();
     }

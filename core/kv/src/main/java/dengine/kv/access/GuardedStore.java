@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A store that applies a command with a caller only if the rules permit it at the command's
@@ -404,6 +405,11 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public Optional<View> view() {
     return inner.view();
+  }
+
+  @Override
+  public void onDamage(Consumer<Throwable> report) {
+    inner.onDamage(report);
   }
 
   @Override

@@ -14,6 +14,7 @@ import dengine.api.PermissionDeniedException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.api.SnapshotFailedException;
+import dengine.engine.spi.StorageException;
 import dengine.grpc.call.ResponseUnavailableException;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -112,6 +113,7 @@ public final class EtcdErrors {
     return switch (cause) {
       case StatusRuntimeException known -> known;
       case DEngineException known -> of(known);
+      case StorageException _ -> serverStopped(); // the node cannot read its state
       default -> {
         System.getLogger(EtcdErrors.class.getName())
             .log(System.Logger.Level.ERROR, "a call failed with an unexpected exception", cause);
@@ -149,9 +151,12 @@ public final class EtcdErrors {
           error(Status.UNKNOWN, message);
       case ClusterUnavailableException _, OutcomeUnknownException _ ->
           error(Status.UNAVAILABLE, "etcdserver: request timed out");
-      case ClosedException _, EngineStoppedException _ ->
-          error(Status.UNAVAILABLE, "etcdserver: server stopped");
+      case ClosedException _, EngineStoppedException _ -> serverStopped();
     };
+  }
+
+  private static StatusRuntimeException serverStopped() {
+    return error(Status.UNAVAILABLE, "etcdserver: server stopped");
   }
 
   private static Throwable cause(Throwable failure) {

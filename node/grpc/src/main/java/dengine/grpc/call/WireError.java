@@ -15,6 +15,7 @@ import dengine.api.PermissionDeniedException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.api.SnapshotFailedException;
+import dengine.engine.spi.StorageException;
 import dengine.proto.error.ErrorCode;
 import dengine.proto.error.ErrorMetadata;
 import dengine.proto.v1.Failure;
@@ -60,6 +61,10 @@ public record WireError(
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
+    if (cause instanceof StorageException) {
+      // The node has logged it and is stopping. This code makes clients try another node.
+      return of(new EngineStoppedException("the node cannot read its state", cause));
+    }
     return cause instanceof DEngineException known ? of(known) : unexpected(cause);
   }
 

@@ -3,6 +3,7 @@ package dengine.testkit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.Bytes;
 import dengine.api.KeyValue;
 import dengine.api.Scan;
 import dengine.embedded.EmbeddedEngine;
@@ -15,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +43,32 @@ class RocksStoreNodeTest {
       assertThat(engine.client().get("key7").map(KeyValue::version)).contains(4L);
       assertThat(engine.client().scan(Scan.prefix("key")).entries()).hasSize(50);
       assertThat(engine.client().put("key7", "next")).isGreaterThan(last);
+    }
+  }
+
+  @Test
+  void aNodeStopsWhenAReadFindsItsStateDamaged() throws IOException {
+    byte[] value = new byte[10_000];
+    Random random = new Random(1);
+    try (EmbeddedEngine engine = start()) {
+      for (int i = 0; i < 40; i++) {
+        random.nextBytes(value);
+        engine.client().put(Bytes.of("key" + i), Bytes.of(value));
+      }
+    }
+    try (Stream<Path> files = Files.walk(directory.resolve("state"))) {
+      Path table = files.filter(file -> file.toString().endsWith(".sst")).findFirst().orElseThrow();
+      byte[] bytes = Files.readAllBytes(table);
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(table, bytes);
+    }
+
+    try (EmbeddedEngine engine = start()) {
+      assertThatThrownBy(() -> engine.client().scan(Scan.prefix("key")))
+          .isInstanceOf(StorageException.class);
+
+      assertThatThrownBy(() -> engine.terminated().get(60, TimeUnit.SECONDS))
+          .hasMessageContainingAll("Corruption", "move the directory away");
     }
   }
 
