@@ -95,6 +95,21 @@ record CallerStore(
     return gate.isOpen(store, node);
   }
 
+  /// Whether an `EVENTUAL` read may use this node's state as it is. After a restart that state is
+  /// older than what the node has served before, and such a read waits for the leader's read index.
+  ///
+  /// @throws ClusterUnavailableException for a remote caller if there is no leader to wait for, so
+  ///     that it can try another node
+  boolean mayReadLocally() {
+    if (node.hasRegainedState()) {
+      return true;
+    }
+    if (caller != null && node.role().leader() == 0) {
+      throw NodeErrors.notCaughtUp(node.id(), "no leader is known");
+    }
+    return false;
+  }
+
   /// The command as it travels through the log.
   ///
   /// @throws PermissionDeniedException if it would be refused now: that spares the log. The last
@@ -113,11 +128,35 @@ record CallerStore(
       requireMembersOfThisRelease();
     }
     return signed(
-        numbered(KnownCommands.forAllMembers(command, node, store).encode()),
+        numbered(forAllMembers(command).encode()),
         (rules, asking) ->
             command.key().length() == 0 || rules.mayWrite(asking, command.key())
                 ? Optional.empty()
                 : Optional.of("write " + command.key()));
+  }
+
+  /// Release 0.1.0 does not know writes that keep a deadline. While a member may still run it, such
+  /// a write gets the key's remaining time to live instead. That takes an up-to-date store, and a
+  /// cluster that has never had a lease, which the key could otherwise lose.
+  private Command forAllMembers(Command command) {
+    if (!command.keepsDeadline() || store.hasRules() || node.areMembersCurrent()) {
+      return command;
+    }
+    if (route == Route.VIA_LEADER) {
+      requireMembersOfThisRelease(); // this node's store may be behind
+      return command;
+    }
+    requireLeadership();
+    if (store.hasRules()) {
+      return command; // applied just before the node began to lead
+    }
+    long left = store.timeLeft(command.key());
+    return switch (command) {
+      case Command.Put put -> new Command.Put(put.key(), put.value(), left);
+      case Command.CompareAndSwap swap ->
+          new Command.CompareAndSwap(swap.key(), swap.expected(), swap.value(), left);
+      case Command.Delete delete -> delete;
+    };
   }
 
   /// The transaction as it travels through the log.

@@ -351,7 +351,10 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
 
   private <T> CompletableFuture<T> lookUp(ReadPolicy policy, Supplier<T> lookup, Executor where) {
     return switch (policy) {
-      case EVENTUAL -> CompletableFuture.completedFuture(lookup.get());
+      case EVENTUAL ->
+          store.mayReadLocally()
+              ? CompletableFuture.completedFuture(lookup.get())
+              : afterCatchingUp(lookup, where);
       case LEASE -> {
         Optional<T> value = node.readWithLease(lookup);
         yield value.isPresent()
@@ -360,6 +363,21 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
       }
       case LINEARIZABLE -> linearizable(lookup, where);
     };
+  }
+
+  private <T> CompletableFuture<T> afterCatchingUp(Supplier<T> lookup, Executor where) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    var _ =
+        node.read(true, lookup, where, deadline)
+            .whenComplete(
+                (value, failure) ->
+                    pass(
+                        value,
+                        failure instanceof NodeException late
+                            ? errors.ofCatchingUp(late, node.id())
+                            : failure,
+                        future));
+    return future;
   }
 
   /// Reads once this node has applied the least revision.

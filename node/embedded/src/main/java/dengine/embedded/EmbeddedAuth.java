@@ -1,37 +1,56 @@
 package dengine.embedded;
 
 import dengine.api.Auth;
-import dengine.api.Bytes;
-import dengine.api.ClusterUnavailableException;
-import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.Role;
-import dengine.api.Swap;
 import dengine.api.User;
-import dengine.engine.NodeException;
-import dengine.kv.Command;
+import dengine.kv.KeyValueStore;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Account;
 import dengine.kv.access.PasswordHash;
-import dengine.kv.access.RulesCodec;
+import java.nio.CharBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// Changes the rules by compare-and-swap, so that no change of another administrator is lost.
+/// Users and roles. Each method is one atomic change of the rules, and [#atomically] makes one
+/// change out of several calls.
 ///
-/// @param store as the caller who changes them sees it
-record EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) implements Auth {
+/// @param store only for its revision
+record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], PasswordHash> hasher)
+    implements Auth {
 
   private static final int SHORTEST_PASSWORD = 8;
   private static final int LONGEST_PASSWORD = 1024;
   private static final int TOKEN_KEY_BYTES = 32;
 
-  /// Other administrators may be as quick this often.
-  private static final int MOST_ATTEMPTS = 20;
+  /// The cluster's users and roles.
+  ///
+  /// @param store as the caller who changes them sees it
+  EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) {
+    this(new ReplicatedRules(store, errors, deadline), store.store(), EmbeddedAuth::hash);
+  }
+
+  /// Runs the steps on a draft of the rules, and stores the result unless they throw. They run
+  /// again if somebody else has changed the rules in the meantime.
+  void atomically(Consumer<Auth> steps) {
+    // Hashing takes so long that an attempt which repeated it would lose every race.
+    Map<CharBuffer, PasswordHash> hashes = new HashMap<>();
+    Function<char[], PasswordHash> once =
+        password -> hashes.computeIfAbsent(CharBuffer.wrap(password), _ -> hasher.apply(password));
+    change(
+        rules -> {
+          RulesEditor draft = new RulesEditor.Draft(rules);
+          steps.accept(new EmbeddedAuth(draft, store, once));
+          return draft.read();
+        });
+  }
 
   @Override
   public boolean isEnabled() {
@@ -62,7 +81,7 @@ record EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) imp
 
   @Override
   public void addUser(String name, Optional<char[]> password) {
-    Optional<PasswordHash> hash = password.map(EmbeddedAuth::hash);
+    Optional<PasswordHash> hash = password.map(hasher);
     byte[] tokenKey = new byte[TOKEN_KEY_BYTES];
     new SecureRandom().nextBytes(tokenKey);
     change(rules -> rules.withUser(new Account(name, generation(), List.of(), hash), tokenKey));
@@ -70,7 +89,7 @@ record EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) imp
 
   @Override
   public void setPassword(String name, Optional<char[]> password) {
-    Optional<PasswordHash> hash = password.map(EmbeddedAuth::hash);
+    Optional<PasswordHash> hash = password.map(hasher);
     change(
         rules -> {
           List<String> roles =
@@ -92,7 +111,7 @@ record EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) imp
 
   /// Greater than that of any earlier account: a change that succeeds has read what was there.
   private long generation() {
-    return store.store().revision();
+    return store.revision();
   }
 
   @Override
@@ -120,52 +139,11 @@ record EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) imp
     change(rules -> rules.withoutRole(name));
   }
 
-  /// The rules, linearizable.
   private AccessRules read() {
-    return read(() -> store.store().rules());
-  }
-
-  private <T> T read(Supplier<T> lookup) {
-    try {
-      return store.node().read(store.route() == Route.VIA_LEADER, lookup, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    return editor.read();
   }
 
   private void change(UnaryOperator<AccessRules> change) {
-    for (int attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
-      byte[] stored =
-          read(() -> Optional.ofNullable(store.store().value(AccessRules.KEY))).orElse(null);
-      if (stored == null && !store.node().areMembersCurrent()) {
-        throw new InvalidRequestException(
-            "not all members are known to run a release that has users: one that cannot be reached,"
-                + " or runs an earlier release, would decide otherwise; start and update all of"
-                + " them before the first user");
-      }
-      AccessRules before = stored == null ? AccessRules.NONE : RulesCodec.decode(stored);
-      AccessRules after = change.apply(before);
-      if (after.equals(before)
-          || swap(
-              Optional.ofNullable(stored).map(Bytes::wrap), Bytes.wrap(RulesCodec.encode(after)))) {
-        return;
-      }
-    }
-    throw new ClusterUnavailableException("other administrators change users all the time");
-  }
-
-  private boolean swap(Optional<Bytes> expected, Bytes rules) {
-    Object result;
-    try {
-      byte[] command =
-          store.encodeUnchecked(new Command.CompareAndSwap(AccessRules.KEY, expected, rules));
-      result = store.propose(command, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
-    if (result instanceof DEngineException refused) {
-      throw refused;
-    }
-    return ((Swap) result).succeeded();
+    editor.change(change);
   }
 }

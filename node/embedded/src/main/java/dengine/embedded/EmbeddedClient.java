@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// The client of an engine in the same JVM: no serialization, no socket. It asks this node only. On
@@ -132,6 +133,11 @@ public final class EmbeddedClient implements Client, CallerAware {
   @Override
   public Auth authAs(Caller caller) {
     return new EmbeddedAuth(store.as(caller), errors, deadline);
+  }
+
+  @Override
+  public void changeAuthAs(Caller caller, Consumer<Auth> steps) {
+    new EmbeddedAuth(store.as(caller), errors, deadline).atomically(steps);
   }
 
   @Override
@@ -319,7 +325,7 @@ public final class EmbeddedClient implements Client, CallerAware {
     scope.requireOpen();
     awaitLeastRevision();
     return switch (policy) {
-      case EVENTUAL -> lookup.get();
+      case EVENTUAL -> store.mayReadLocally() ? lookup.get() : afterCatchingUp(lookup);
       case LEASE -> {
         long term = node.leaseTerm();
         if (term != 0) {
@@ -332,6 +338,14 @@ public final class EmbeddedClient implements Client, CallerAware {
       }
       case LINEARIZABLE -> linearizable(lookup);
     };
+  }
+
+  private <T> T afterCatchingUp(Supplier<T> lookup) {
+    try {
+      return node.read(true, lookup, deadline);
+    } catch (NodeException failure) {
+      throw errors.ofCatchingUp(failure, node.id());
+    }
   }
 
   private void awaitLeastRevision() {

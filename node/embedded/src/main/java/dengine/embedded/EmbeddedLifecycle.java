@@ -32,6 +32,11 @@ final class EmbeddedLifecycle implements Lifecycle {
   }
 
   @Override
+  public Optional<String> notReadyReason() {
+    return node.notReadyReason();
+  }
+
+  @Override
   public Admin.Watching watch(Consumer<? super NodeState> listener) {
     return node.watchCondition(now -> listener.accept(state(now)))::close;
   }

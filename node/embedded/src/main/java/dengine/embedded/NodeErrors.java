@@ -56,6 +56,21 @@ final class NodeErrors {
     return new ClusterUnavailableException(String.valueOf(unknown.getMessage()), unknown);
   }
 
+  /// The error of an `EVENTUAL` read that waited for a restarted node to catch up.
+  DEngineException ofCatchingUp(NodeException failure, int node) {
+    DEngineException exception = toException(failure);
+    return exception instanceof ClusterUnavailableException
+        ? notCaughtUp(node, messageOf(failure))
+        : exception;
+  }
+
+  static ClusterUnavailableException notCaughtUp(int node, String cause) {
+    return new ClusterUnavailableException(
+        ("node %d has not caught up since its start (%s), so its data may be older than what it"
+                + " served before; use another node, or start a majority of the nodes")
+            .formatted(node, cause));
+  }
+
   private LongAdder counter(DEngineException exception) {
     return switch (exception) {
       case RateLimitedException _ -> overloaded;

@@ -2,6 +2,7 @@ package dengine.kv.access;
 
 import dengine.api.Auth;
 import dengine.api.Client;
+import java.util.function.Consumer;
 
 /// The client of an engine that can also act with the rights of a caller from the network.
 public interface CallerAware {
@@ -11,6 +12,12 @@ public interface CallerAware {
 
   /// Users and roles, changed by this caller.
   Auth authAs(Caller caller);
+
+  /// Makes one atomic change of users and roles out of several reads and changes by this caller.
+  /// Nothing is changed if the steps throw an exception.
+  ///
+  /// @param steps run again after a concurrent change, so they must have no other effects
+  void changeAuthAs(Caller caller, Consumer<Auth> steps);
 
   /// The rules as of the last entry that the node has applied.
   AccessRules rules();

@@ -106,7 +106,7 @@ public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
     calls.change(
         caller,
         _ -> {
-          change.accept(engine.authAs(who));
+          engine.changeAuthAs(who, change);
           return response;
         },
         done -> done);

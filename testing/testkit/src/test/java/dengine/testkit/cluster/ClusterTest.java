@@ -101,7 +101,7 @@ class ClusterTest {
       int leader = cluster.awaitLeader();
       int follower = leader % 3 + 1;
       cluster.crash(follower);
-      Overwrites.write(cluster, "k", 200);
+      IdempotentCalls.overwrite(cluster, "k", 200);
 
       cluster.start(follower);
 

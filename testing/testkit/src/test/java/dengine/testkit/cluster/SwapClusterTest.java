@@ -144,7 +144,7 @@ class SwapClusterTest {
       assertThat(acquire(cluster, "a")).isTrue();
       int follower = cluster.awaitLeader() % 3 + 1;
       cluster.stop(follower);
-      Overwrites.write(cluster, "other", 100);
+      IdempotentCalls.overwrite(cluster, "other", 100);
       int leader = cluster.awaitLeader();
       Cluster.await(
           "the lock's entry to leave the log",

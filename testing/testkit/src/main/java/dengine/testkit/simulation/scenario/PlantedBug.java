@@ -195,7 +195,12 @@ public enum PlantedBug {
   /// Conditions are looked at when a transaction is proposed, and not where it is applied.
   CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG,
   /// A write of unknown outcome is sent again, and the answer taken for the answer to the first.
-  WRITES_ARE_REPEATED;
+  WRITES_ARE_REPEATED,
+
+  // Restarts.
+
+  /// A restarted node serves local reads before it has caught up.
+  READS_IGNORE_A_RESTART;
 
   /// Whether there is something to find.
   public boolean isMistake() {

@@ -52,6 +52,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
   private final Optional<LeasedKeys> leases;
   private final Optional<MovingSets> sets;
   private final Optional<NumberedWrites> numbered;
+  private final MonotonicReads monotonicReads;
   private boolean running = true;
 
   /// The node that each client believes to lead. Each finds out for itself, so some stay with a
@@ -74,6 +75,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     this.random = cluster.random();
     this.parameters = cluster.parameters();
     this.remote = new ClientHost(cluster);
+    this.monotonicReads = new MonotonicReads(cluster);
     this.requestGenerator = new RequestGenerator(random, parameters.keys());
     // Who stores for ever must be found to work by itself: every other seed has nothing else.
     this.mortals =
@@ -233,6 +235,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     long term = 0;
     int leaders = 0;
     for (SimulatedMachine machine : cluster.machines().values()) {
+      monotonicReads.check(machine);
       SystemUnderTest.RunningNode running = machine.running();
       if (running != null && running.node().isLeading()) {
         leaders++;

@@ -1,0 +1,104 @@
+package dengine.embedded;
+
+import dengine.api.Bytes;
+import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
+import dengine.api.Swap;
+import dengine.engine.NodeException;
+import dengine.engine.spi.Clock;
+import dengine.kv.Command;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.RulesCodec;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/// The cluster's access rules. A change is a compare-and-swap of all rules, so it is never computed
+/// from rules that another administrator has changed in the meantime.
+///
+/// @param store as the caller who changes the rules sees it
+record ReplicatedRules(CallerStore store, NodeErrors errors, Duration deadline)
+    implements RulesEditor {
+
+  /// Room in a command for everything except the old and the new rules.
+  private static final int OVERHEAD_BYTES = 1024;
+
+  /// A linearizable read.
+  @Override
+  public AccessRules read() {
+    return read(() -> store.store().rules());
+  }
+
+  private <T> T read(Supplier<T> lookup) {
+    try {
+      return store.node().read(store.route() == Route.VIA_LEADER, lookup, deadline);
+    } catch (NodeException failure) {
+      throw errors.toException(failure);
+    }
+  }
+
+  @Override
+  public void change(UnaryOperator<AccessRules> change) {
+    Clock clock = store.node().clock();
+    long start = clock.nanoTime();
+    while (!tryChange(change)) {
+      if (clock.nanoTime() - start > deadline.toNanos()) {
+        throw new ClusterUnavailableException(
+            "users and roles were changed by others on every attempt for "
+                + deadline.toMillis()
+                + " ms; this change was not made, so retry it");
+      }
+    }
+  }
+
+  /// Returns false if the rules changed between the read and the swap.
+  private boolean tryChange(UnaryOperator<AccessRules> change) {
+    Optional<byte[]> stored = read(() -> Optional.ofNullable(store.store().value(AccessRules.KEY)));
+    AccessRules before = stored.map(RulesCodec::decode).orElse(AccessRules.NONE);
+    AccessRules after = change.apply(before);
+    if (after.equals(before)) {
+      return true;
+    }
+    if (stored.isEmpty() && !store.node().areMembersCurrent()) {
+      throw new InvalidRequestException(
+          "not all members are known to run a release that has users: one that cannot be reached,"
+              + " or runs an earlier release, would decide otherwise; start and update all of"
+              + " them before the first user");
+    }
+    byte[] encoded = RulesCodec.encode(after);
+    checkSize(stored.map(bytes -> bytes.length).orElse(0), encoded.length);
+    return swap(stored.map(Bytes::wrap), Bytes.wrap(encoded));
+  }
+
+  /// A command holds both the old and the new rules. Rules may only grow to half of it, so that
+  /// there is always room for the next change, which may be the removal of a user.
+  private void checkSize(int oldBytes, int newBytes) {
+    int room = store.node().maxCommandBytes() - OVERHEAD_BYTES;
+    if (oldBytes + newBytes > room || (newBytes > oldBytes && newBytes > room / 2)) {
+      throw new InvalidRequestException(
+          "bytes of all users and roles",
+          newBytes,
+          "0 to "
+              + room / 2
+              + "; remove unused roles or permissions, or raise limits.max_request_size on all"
+              + " nodes");
+    }
+  }
+
+  private boolean swap(Optional<Bytes> expected, Bytes rules) {
+    Object result;
+    try {
+      byte[] command =
+          store.encodeUnchecked(new Command.CompareAndSwap(AccessRules.KEY, expected, rules));
+      result = store.propose(command, deadline);
+    } catch (NodeException failure) {
+      throw errors.toException(failure);
+    }
+    if (result instanceof DEngineException refused) {
+      throw refused;
+    }
+    return ((Swap) result).succeeded();
+  }
+}
