@@ -12,6 +12,7 @@ import dengine.etcd.call.LongLivedStreams;
 import dengine.etcd.cluster.ClusterService;
 import dengine.etcd.cluster.LeaderForwarding;
 import dengine.etcd.cluster.MaintenanceService;
+import dengine.etcd.json.HealthChecks;
 import dengine.etcd.json.JsonGateway;
 import dengine.etcd.json.JsonRoutes;
 import dengine.etcd.kv.KvService;
@@ -131,8 +132,7 @@ public final class EtcdServices implements AutoCloseable {
             .toList();
     guarded.forEach(transport::registerDirect);
     JsonRoutes routes = new JsonRoutes(guarded);
-    transport.serveHttp(
-        () -> new JsonGateway(routes, hasLeader, () -> engine.admin().isDraining()));
+    transport.serveHttp(() -> new JsonGateway(routes, new HealthChecks(engine)));
     client.whenRulesChange(watches::checkRights);
     transport.requestCounter().includeWatches(watches::count);
     this.timers =

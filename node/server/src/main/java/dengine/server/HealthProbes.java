@@ -59,7 +59,15 @@ final class HealthProbes {
     if (engine.admin().isDraining()) {
       return HttpAnswer.no("draining " + text(now));
     }
-    return now.isServing() ? HttpAnswer.yes(text(now)) : HttpAnswer.no(text(now));
+    return now.isServing() ? unlessBehind(now) : HttpAnswer.no(text(now));
+  }
+
+  private HttpAnswer unlessBehind(NodeState now) {
+    return engine
+        .lifecycle()
+        .notReadyReason()
+        .map(reason -> HttpAnswer.no(reason + ": " + text(now)))
+        .orElseGet(() -> HttpAnswer.yes(text(now)));
   }
 
   /// Whether this node is the leader and no other node can be at this moment. A leader that was cut
@@ -79,7 +87,7 @@ final class HealthProbes {
             "no majority confirms that this node leads: " + unconfirmed.getMessage());
       }
     }
-    return HttpAnswer.yes(text(now));
+    return unlessBehind(now);
   }
 
   /// Whether the node is ready, as a follower or learner.

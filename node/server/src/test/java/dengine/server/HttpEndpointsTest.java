@@ -3,13 +3,21 @@ package dengine.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.NodeState;
+import dengine.engine.Node;
 import dengine.fixtures.TestPorts;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.tls.CertificateAuthority;
 import dengine.tls.NodeTls;
+import io.grpc.ManagedChannel;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.NettyChannelBuilder;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -28,6 +36,8 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
@@ -149,8 +159,73 @@ final class HttpEndpointsTest {
             });
     inService.engine().admin().drain(false);
     inService.engine().waitReady(LONG);
-    assertThat(get(inService, "/readyz").statusCode()).isEqualTo(200);
-    assertThat(etcdsProbe(inService, "/readyz")).isEqualTo(200);
+    Awaitility.await().untilAsserted(() -> assertThat(readiness(inService)).containsOnly(true));
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeWithAnEmptyDiskIsNotReadyUntilItHasTheDataAndItsVote() throws Exception {
+    List<String> addresses = List.of(TestPorts.address(), TestPorts.address(), TestPorts.address());
+    for (int id = 1; id <= 3; id++) {
+      start(id, slowTransfers(id, addresses));
+    }
+    Client client = servers.getFirst().engine().client().viaLeader().withDeadline(LONG);
+    byte[] value = new byte[400_000];
+    new Random(1).nextBytes(value);
+    long revision = client.put(Bytes.of("large"), Bytes.of(value));
+    for (StandaloneEngine server : servers) {
+      Node node = server.engine().node();
+      node.awaitApplied(revision, LONG);
+      node.snapshot().join();
+      Awaitility.await().until(() -> node.status().history().firstIndex() > revision);
+    }
+    servers.remove(2).close();
+
+    StandaloneEngine wiped =
+        StandaloneEngine.start(
+            slowTransfers(3, addresses)
+                .set("cluster.db_root_dir", folder.resolve("empty").toString())
+                .build());
+    servers.add(wiped);
+
+    Node node = wiped.engine().node();
+    AtomicBoolean seenBehind = new AtomicBoolean();
+    Awaitility.await()
+        .until(
+            () -> {
+              boolean knewLeader = node.role().leader() != 0;
+              List<Boolean> ready = readiness(wiped);
+              if (node.appliedIndex() < revision) {
+                assertThat(ready).containsOnly(false);
+                seenBehind.compareAndSet(false, knewLeader);
+              }
+              return !ready.contains(false);
+            });
+    assertThat(seenBehind).isTrue();
+    assertThat(node.membership().membership().isVoter(3)).isTrue();
+  }
+
+  private ServerConfigBuilder slowTransfers(int id, List<String> addresses) {
+    return three(id, addresses)
+        .set("raft.snapshot.retained_log_entries", "0")
+        .set("raft.snapshot.max_bandwidth_mbps", "1");
+  }
+
+  /// Whether each readiness endpoint of both ports passes.
+  private List<Boolean> readiness(StandaloneEngine server) throws Exception {
+    ManagedChannel channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
+    try {
+      return List.of(
+          get(server, "/readyz").statusCode() == 200,
+          etcdsProbe(server, "/readyz") == 200,
+          etcdsProbe(server, "/health") == 200,
+          HealthGrpc.newBlockingStub(channel)
+                  .check(HealthCheckRequest.getDefaultInstance())
+                  .getStatus()
+              == HealthCheckResponse.ServingStatus.SERVING);
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   private int leader() {

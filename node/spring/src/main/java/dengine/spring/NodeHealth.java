@@ -5,10 +5,11 @@ import dengine.api.Lifecycle;
 import dengine.api.NodeState;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /// The health of the node or the cluster, for either generation of Spring Boot.
 ///
-/// @param serving whether a leader is known that serves
+/// @param serving whether a leader is known that serves, and an embedded node keeps up with it
 /// @param details who leads, and what the node does
 record NodeHealth(boolean serving, Map<String, Object> details) {
 
@@ -34,6 +35,8 @@ record NodeHealth(boolean serving, Map<String, Object> details) {
             });
     details.put("term", now.term());
     now.cause().ifPresent(cause -> details.put("error", cause));
-    return new NodeHealth(now.isServing(), details);
+    Optional<String> notReady = now.isServing() ? node.notReadyReason() : Optional.empty();
+    notReady.ifPresent(reason -> details.put("notReady", reason));
+    return new NodeHealth(now.isServing() && notReady.isEmpty(), details);
   }
 }

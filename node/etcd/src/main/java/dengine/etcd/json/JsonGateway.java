@@ -30,7 +30,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// etcd's protocol for those who have no gRPC: JSON over HTTP/1.1, on the same port. One request of
@@ -39,8 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class JsonGateway extends ChannelDuplexHandler {
 
   private final JsonRoutes routes;
-  private final BooleanSupplier hasLeader;
-  private final BooleanSupplier isDraining;
+  private final HealthChecks checks;
   private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
 
   /// Whether a request is being answered.
@@ -58,12 +56,9 @@ public final class JsonGateway extends ChannelDuplexHandler {
   /// False for HTTP/1.0, whose answers end with their connection.
   private boolean knowsChunks;
 
-  /// @param hasLeader whether the node knows one
-  /// @param isDraining whether the node was taken out of service
-  public JsonGateway(JsonRoutes routes, BooleanSupplier hasLeader, BooleanSupplier isDraining) {
-    this.isDraining = isDraining;
+  public JsonGateway(JsonRoutes routes, HealthChecks checks) {
     this.routes = routes;
-    this.hasLeader = hasLeader;
+    this.checks = checks;
   }
 
   @Override
@@ -140,21 +135,16 @@ public final class JsonGateway extends ChannelDuplexHandler {
 
   private void get(ChannelHandlerContext context, QueryStringDecoder target) {
     String path = target.path();
-    // Probes of liveness ask so: a node without a majority gains nothing by a restart.
-    boolean alone =
-        path.equals("/livez")
-            || target.parameters().getOrDefault("serializable", List.of()).contains("true");
+    boolean serializable =
+        target.parameters().getOrDefault("serializable", List.of()).contains("true");
     switch (path) {
       case "/version" -> answer(context, HttpResponseStatus.OK, version());
-      case "/health", "/readyz", "/livez" -> {
-        if (path.equals("/readyz") && isDraining.getAsBoolean()) {
-          unhealthy(context, "DRAINING");
-        } else if (alone || hasLeader.getAsBoolean()) {
-          answer(context, HttpResponseStatus.OK, health(true, ""));
-        } else {
-          unhealthy(context, "RAFT NO LEADER");
-        }
-      }
+      case "/health", "/readyz", "/livez" ->
+          checks
+              .failure(path, serializable)
+              .ifPresentOrElse(
+                  reason -> unhealthy(context, reason),
+                  () -> answer(context, HttpResponseStatus.OK, health(true, "")));
       default -> fail(context, Status.NOT_FOUND.withDescription("Not Found"));
     }
   }

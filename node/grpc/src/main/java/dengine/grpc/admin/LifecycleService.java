@@ -11,6 +11,8 @@ import dengine.proto.v1.LifecycleGrpc.LifecycleImplBase;
 import dengine.proto.v1.WatchStateRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The service `dengine.v1.Lifecycle`: streams the states of this node until it stops. The last
@@ -25,6 +27,8 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
 
   /// Most callers that watch this node.
   static final int MAX_WATCHES = 1024;
+
+  private static final long HEALTH_MILLIS = 500;
 
   private final Lifecycle lifecycle;
   private final MetaStore.Identity identity;
@@ -52,12 +56,19 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
 
   /// Keeps the health service of the transport up to date.
   public void publishHealth(GrpcTransport transport) {
-    HealthUpdater updater = new HealthUpdater(transport);
+    HealthUpdater updater = new HealthUpdater(transport, lifecycle);
     health = updater;
-    Admin.Watching watching = lifecycle.watch(updater::show);
+    Admin.Watching watching = lifecycle.watch(_ -> updater.update());
+    // A node can fall behind, and catch up, without any change of its state.
+    Future<?> polling =
+        transport
+            .timer()
+            .scheduleWithFixedDelay(
+                updater::update, HEALTH_MILLIS, HEALTH_MILLIS, TimeUnit.MILLISECONDS);
     endHealth =
         () -> {
           watching.close();
+          polling.cancel(false);
           updater.end();
         };
   }
@@ -66,7 +77,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   public void drained(boolean out) {
     HealthUpdater updater = health;
     if (updater != null) {
-      updater.drained(out, lifecycle.state());
+      updater.drained(out);
     }
   }
 
@@ -74,22 +85,26 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   /// one: it could say that the node serves.
   private static final class HealthUpdater {
     private final GrpcTransport transport;
+    private final Lifecycle lifecycle;
     private boolean over;
     private boolean drained;
 
-    HealthUpdater(GrpcTransport transport) {
+    HealthUpdater(GrpcTransport transport, Lifecycle lifecycle) {
+      this.lifecycle = lifecycle;
       this.transport = transport;
     }
 
-    synchronized void show(NodeState now) {
+    synchronized void update() {
       if (!over) {
-        transport.setHealth(!now.isEnding(), now.isServing() && !drained);
+        NodeState now = lifecycle.state();
+        boolean ready = now.isServing() && !drained && lifecycle.notReadyReason().isEmpty();
+        transport.setHealth(!now.isEnding(), ready);
       }
     }
 
-    synchronized void drained(boolean out, NodeState now) {
+    synchronized void drained(boolean out) {
       drained = out;
-      show(now);
+      update();
     }
 
     synchronized void end() {
