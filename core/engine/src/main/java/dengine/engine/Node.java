@@ -114,7 +114,7 @@ public final class Node implements AutoCloseable {
 
   void start() {
     loop.components().applier().postNextDeadline();
-    stateMachine.onDamage(loop::fail);
+    stateMachine.onCorruption(loop::fail);
     life.start(loop, receiver());
   }
 
@@ -189,14 +189,14 @@ public final class Node implements AutoCloseable {
   /// @throws NodeException if there is no result; its type says what the caller may conclude
   public @Nullable Object propose(byte[] command, Duration timeout) {
     checkMayBlock();
-    PendingCall.Write call = ownWrite(command, timeout, null);
+    PendingCall.Write call = write(command, timeout, null);
     submit(call);
     return call.await();
   }
 
   /// Replicates a command and calls back with its result.
   public void propose(byte[] command, Duration timeout, Completion completion) {
-    submit(ownWrite(command, timeout, completion));
+    submit(write(command, timeout, completion));
   }
 
   /// Replicates a command, whichever node leads: this one passes it on, and waits for a leader if
@@ -218,18 +218,8 @@ public final class Node implements AutoCloseable {
 
   private PendingCall.Write writeForAnyNode(
       byte[] command, Duration timeout, @Nullable Completion completion) {
-    PendingCall.Write call = ownWrite(command, timeout, completion);
-    call.passOnToLeader();
-    return call;
-  }
-
-  /// A write by a caller on this node. The node that passes a write on has checked its size.
-  private PendingCall.Write ownWrite(
-      byte[] command, Duration timeout, @Nullable Completion completion) {
     PendingCall.Write call = write(command, timeout, completion);
-    if (command.length > maxCommandBytes) {
-      call.fail(new NodeException.Refused(new Refusal.TooLarge(command.length, maxCommandBytes)));
-    }
+    call.passOnToLeader();
     return call;
   }
 
@@ -248,6 +238,9 @@ public final class Node implements AutoCloseable {
     long pending = quota.pendingBytes().get();
     if (pending > 0 && pending + command.length > maxPendingBytes) {
       refusal = new NodeException.Refused(new Refusal.Overloaded("pendingBytes"));
+    }
+    if (command.length > maxCommandBytes) {
+      refusal = new NodeException.Refused(new Refusal.TooLarge(command.length, maxCommandBytes));
     }
     PendingCall.Write call =
         new PendingCall.Write(command, deadline, completion, quota.pendingBytes());

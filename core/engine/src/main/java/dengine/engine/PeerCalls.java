@@ -73,6 +73,9 @@ record PeerCalls(Node node, EventLoop loop) {
     } else if (why instanceof NodeException.Refused refused
         && refused.refusal() instanceof Refusal.Overloaded(String reached)) {
       limit = reached;
+    } else if (why instanceof NodeException.Refused refused
+        && refused.refusal() instanceof Refusal.TooLarge(_, int most)) {
+      limit = "of " + most + " bytes for a command on the leader";
     }
     send(
         to,

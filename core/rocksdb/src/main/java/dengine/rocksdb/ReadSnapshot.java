@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageException;
 import dengine.kv.PageBuilder;
 import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
@@ -19,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -280,8 +282,8 @@ final class ReadSnapshot {
   /// A view of the snapshot, which takes over the caller's hold.
   ///
   /// @param leases as they are now
-  StateMachine.View view(List<LeaseTable.Stored> leases) {
-    return new View(leases);
+  StateMachine.View view(List<LeaseTable.Stored> leases, Consumer<StorageException> onFailure) {
+    return new View(leases, onFailure);
   }
 
   /// While a view is open, files and memory keep what was replaced since.
@@ -294,8 +296,10 @@ final class ReadSnapshot {
     private final AtomicInteger state = new AtomicInteger(OPEN);
     private volatile boolean closed;
     private final List<LeaseTable.Stored> leases;
+    private final Consumer<StorageException> onFailure;
 
-    View(List<LeaseTable.Stored> leases) {
+    View(List<LeaseTable.Stored> leases, Consumer<StorageException> onFailure) {
+      this.onFailure = onFailure;
       this.leases = leases;
     }
 
@@ -317,6 +321,9 @@ final class ReadSnapshot {
         // The log may be cut off at a snapshot. So everything that the log had must be in files
         // here.
         database.flush();
+      } catch (StorageException failure) {
+        onFailure.accept(failure);
+        throw failure;
       } finally {
         state.set(OPEN);
         if (closed) {

@@ -3,6 +3,7 @@ package dengine.rocksdb;
 import dengine.engine.spi.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
@@ -27,8 +28,12 @@ final class RocksErrors {
       return new StorageException.DiskFull(where, 0, failure);
     }
     String code = status == null ? "" : status.getCode() + ": ";
-    return new StorageException.IoFailure(
-        what, where, new IOException(code + failure.getMessage() + ADVICE, failure));
+    String message = code + failure.getMessage() + ADVICE;
+    IOException cause =
+        status != null && status.getCode() == Status.Code.Corruption
+            ? new CorruptionException(message, failure)
+            : new IOException(message, failure);
+    return new StorageException.IoFailure(what, where, cause);
   }
 
   static StorageException of(String what, Path where, IOException failure) {
@@ -37,6 +42,20 @@ final class RocksErrors {
 
   /// The error for stored bytes that are not in the expected format.
   static StorageException damaged(Path where, String what) {
-    return new StorageException.IoFailure("reading", where, new IOException(what + ADVICE));
+    return new StorageException.IoFailure(
+        "reading", where, new CorruptionException(what + ADVICE, null));
+  }
+
+  /// Whether the stored bytes are wrong. Other failures may pass, such as a lack of file handles.
+  static boolean isCorruption(StorageException failure) {
+    return failure.getCause() instanceof CorruptionException;
+  }
+
+  private static final class CorruptionException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    CorruptionException(String message, @Nullable Throwable cause) {
+      super(message, cause);
+    }
   }
 }

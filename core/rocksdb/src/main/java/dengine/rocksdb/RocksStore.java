@@ -62,8 +62,8 @@ import org.jspecify.annotations.Nullable;
 /// cut, or was copied from elsewhere; it discards such a state and builds it again.
 ///
 /// A failed write is final: all later ones fail with the same cause, and the next start finds out
-/// what is on disk. A failed read throws a [StorageException] to its caller, and is reported to
-/// the node, which stops.
+/// what is on disk. A failed read throws a [StorageException] to its caller. If it found
+/// corruption, the store also reports that to the node, which stops.
 public final class RocksStore implements KeyValueStore {
 
   private final RocksOptions options;
@@ -88,7 +88,7 @@ public final class RocksStore implements KeyValueStore {
   private volatile Due nextDue;
 
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
-  private volatile Consumer<Throwable> damage = _ -> {};
+  private volatile Consumer<Throwable> corruption = _ -> {};
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
 
@@ -203,8 +203,14 @@ public final class RocksStore implements KeyValueStore {
   }
 
   @Override
-  public void onDamage(Consumer<Throwable> report) {
-    damage = report;
+  public void onCorruption(Consumer<Throwable> report) {
+    corruption = report;
+  }
+
+  private void reportIfCorrupt(StorageException failure) {
+    if (RocksErrors.isCorruption(failure)) {
+      corruption.accept(failure);
+    }
   }
 
   @Override
@@ -264,7 +270,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Optional<View> view() {
-    return Optional.of(retainPublished().view(leases.stored()));
+    return Optional.of(retainPublished().view(leases.stored(), this::reportIfCorrupt));
   }
 
   @Override
@@ -544,7 +550,7 @@ public final class RocksStore implements KeyValueStore {
     try {
       return read.apply(snapshot);
     } catch (StorageException unreadable) {
-      damage.accept(unreadable);
+      reportIfCorrupt(unreadable);
       throw unreadable;
     } finally {
       snapshot.release();

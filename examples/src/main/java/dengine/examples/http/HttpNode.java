@@ -7,6 +7,7 @@ import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
+import dengine.api.Lifecycle;
 import dengine.api.NodeState;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
@@ -62,13 +63,14 @@ final class HttpNode implements AutoCloseable {
             new InetSocketAddress(InetAddress.getByName(own.getHost()), own.getPort()), 0);
     server.setExecutor(workers);
     server.createContext("/primary", it -> health(it, engine.lifecycle().state().isLeader()));
-    server.createContext("/replica", it -> health(it, isReplica(engine.lifecycle().state())));
+    server.createContext("/replica", it -> health(it, isReplica(engine.lifecycle())));
     server.createContext(KEYS, this::onKey);
     server.start();
   }
 
-  private static boolean isReplica(NodeState state) {
-    return state.isServing() && !state.isLeader();
+  private static boolean isReplica(Lifecycle node) {
+    NodeState state = node.state();
+    return state.isServing() && !state.isLeader() && node.notReadyReason().isEmpty();
   }
 
   private static void health(HttpExchange call, boolean well) throws IOException {

@@ -167,7 +167,7 @@ final class DevTest {
   @Tag("slow")
   void aServerThatIsStoppedWhileItWaitsToJoinSaysSo() throws Exception {
     String[] command = {"server", "--dir", scratch.resolve("data").toString(), "--node-id", "4"};
-    try (ServerSocket seed = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+    try (ServerSocket seed = silentPort();
         ChildProcess server =
             CommandProcess.start(
                 scratch,
@@ -218,6 +218,13 @@ final class DevTest {
           .asString()
           .endsWith(" event=stopped node=" + id);
     }
+  }
+
+  /// Accepts connections and never responds.
+  private static ServerSocket silentPort() throws IOException {
+    ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+    socket.setSoTimeout(120_000);
+    return socket;
   }
 
   /// Ignores the warnings that appear when the test machine pauses for seconds.

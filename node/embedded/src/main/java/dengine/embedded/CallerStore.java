@@ -98,16 +98,28 @@ record CallerStore(
   /// Whether an `EVENTUAL` read may use this node's state as it is. After a restart that state is
   /// older than what the node has served before, and such a read waits for the leader's read index.
   ///
-  /// @throws ClusterUnavailableException for a remote caller if there is no leader to wait for, so
-  ///     that it can try another node
+  /// @throws ClusterUnavailableException for a remote caller, which is better served by another
+  ///     node than by waiting
   boolean mayReadLocally() {
-    if (node.hasRegainedState()) {
-      return true;
+    if (caller != null) {
+      requireRegainedState();
     }
-    if (caller != null && node.role().leader() == 0) {
-      throw NodeErrors.notCaughtUp(node.id(), "no leader is known");
+    return node.hasRegainedState();
+  }
+
+  private void requireRegainedState() {
+    if (!node.hasRegainedState()) {
+      throw NodeErrors.notCaughtUp(
+          node.id(), node.role().leader() == 0 ? "no leader is known" : "it is catching up");
     }
-    return false;
+  }
+
+  /// A watch from the present on a restarted node would report the replayed log as new changes. An
+  /// application may open its watches before its node has a leader, and gets those changes.
+  private void checkStart(WatchOptions options) {
+    if (caller != null && options.fromRevision() == 0) {
+      requireRegainedState();
+    }
   }
 
   /// The command as it travels through the log.
@@ -142,13 +154,13 @@ record CallerStore(
     if (!command.keepsDeadline() || store.hasRules() || node.areMembersCurrent()) {
       return command;
     }
-    if (route == Route.VIA_LEADER) {
-      requireMembersOfThisRelease(); // this node's store may be behind
-      return command;
+    if (route == Route.THIS_NODE) {
+      requireLeadership();
+    } else {
+      requireRegainedState();
     }
-    requireLeadership();
     if (store.hasRules()) {
-      return command; // applied just before the node began to lead
+      return command; // applied while the node caught up
     }
     long left = store.timeLeft(command.key());
     return switch (command) {
@@ -405,6 +417,7 @@ record CallerStore(
       store.limits().checkKey(what.bytes());
       checkRead(what.bytes());
     }
+    checkStart(options);
     Caller asking = caller;
     return asking == null
         ? watches.watch(what, options)
@@ -415,6 +428,7 @@ record CallerStore(
   CompletableFuture<Watch> watch(KeyRange keys, WatchOptions options) {
     store.limits().checkRange(keys);
     checkReadAll(keys);
+    checkStart(options);
     Caller asking = caller;
     return watches.watchRange(
         keys, options, () -> asking == null || store.rules().mayReadAll(asking, keys));

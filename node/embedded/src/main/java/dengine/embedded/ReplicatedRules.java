@@ -77,13 +77,12 @@ record ReplicatedRules(CallerStore store, NodeErrors errors, Duration deadline)
   private void checkSize(int oldBytes, int newBytes) {
     int room = store.node().maxCommandBytes() - OVERHEAD_BYTES;
     if (oldBytes + newBytes > room || (newBytes > oldBytes && newBytes > room / 2)) {
+      // Rules from before this limit, or from when it was higher, may be too large even to shrink.
+      String remove = oldBytes > room / 2 ? "" : "remove unused roles or permissions, or ";
       throw new InvalidRequestException(
           "bytes of all users and roles",
           newBytes,
-          "0 to "
-              + room / 2
-              + "; remove unused roles or permissions, or raise limits.max_request_size on all"
-              + " nodes");
+          "0 to %d; %sraise limits.max_request_size on all nodes".formatted(room / 2, remove));
     }
   }
 

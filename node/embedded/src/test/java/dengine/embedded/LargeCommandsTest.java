@@ -74,6 +74,18 @@ final class LargeCommandsTest {
   }
 
   @Test
+  void aLeaderRejectsAForwardedCommandAboveItsOwnLimit() {
+    Limits large = new Limits(4096, 8 << 20, 9 << 20, 1024);
+    StableCluster.start(
+        folder, engines, config -> config.nodeId() == 2 ? config.withLimits(large) : config);
+    int max = engines.getFirst().node().maxCommandBytes();
+
+    assertThatThrownBy(() -> engines.get(1).node().proposeViaLeader(new byte[max + 1], LONG))
+        .isInstanceOf(NodeException.Refused.class)
+        .hasMessageContaining(max + " bytes for a command on the leader");
+  }
+
+  @Test
   void rulesStopGrowingWhileTheyCanStillBeChanged() {
     StableCluster.start(folder, engines, config -> config.withDeadline(LONG));
     Auth auth = engines.getFirst().admin().auth();

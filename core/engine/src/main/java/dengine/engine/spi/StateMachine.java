@@ -146,12 +146,12 @@ public interface StateMachine extends AutoCloseable {
     void close();
   }
 
-  /// Gives the machine a way to report that its state is damaged, if it finds that out outside of
+  /// Gives the machine a way to report that its state is corrupt, if it finds that out outside of
   /// [#apply], for example in a read. The node then hands over leadership and stops, so that
   /// healthy nodes serve instead. Called once, when the node starts.
   ///
   /// @param report may be called from any thread, and more than once
-  default void onDamage(Consumer<Throwable> report) {}
+  default void onCorruption(Consumer<Throwable> report) {}
 
   /// Releases the machine's resources. No call follows.
   @Override

@@ -408,8 +408,8 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
-  public void onDamage(Consumer<Throwable> report) {
-    inner.onDamage(report);
+  public void onCorruption(Consumer<Throwable> report) {
+    inner.onCorruption(report);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dengine.cli.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterMember;
@@ -15,7 +16,13 @@ import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.etcd.EtcdServer;
 import dengine.fixtures.TestPorts;
+import dengine.proto.etcd.WatchCreateRequest;
+import dengine.proto.etcd.WatchGrpc;
+import dengine.proto.etcd.WatchRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -111,6 +118,28 @@ final class RestoredClusterTest {
     assertThatThrownBy(
             () -> client.watch(Bytes.of("greeting"), WatchOptions.DEFAULT.from(lastOld + 1)))
         .isInstanceOf(CompactedException.class);
+  }
+
+  /// The key looks unchanged since that revision, but the client has seen a value that is lost.
+  @Test
+  void anEtcdWatchOfOneKeyCannotResumeFromARevisionOfTheOldCluster() throws Exception {
+    restoreAlone(backup());
+    var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("greeting"));
+
+    try (EtcdServer etcd = EtcdServer.start(engines.get(1), "127.0.0.1:0")) {
+      ManagedChannel channel = NettyChannelBuilder.forTarget(etcd.address()).usePlaintext().build();
+      try {
+        var stream = WatchGrpc.newBlockingV2Stub(channel).watch();
+        stream.write(
+            WatchRequest.newBuilder().setCreateRequest(create.setStartRevision(50)).build());
+        assertThat(stream.read().getCreated()).isTrue();
+        engines.get(1).client().put("greeting", "new");
+
+        assertThat(stream.read().getCompactRevision()).isPositive();
+      } finally {
+        channel.shutdownNow();
+      }
+    }
   }
 
   @ParameterizedTest

@@ -113,7 +113,11 @@ public final class EtcdErrors {
     return switch (cause) {
       case StatusRuntimeException known -> known;
       case DEngineException known -> of(known);
-      case StorageException _ -> serverStopped(); // the node cannot read its state
+      case StorageException _ -> {
+        System.getLogger(EtcdErrors.class.getName())
+            .log(System.Logger.Level.ERROR, "a call could not read the node's state", cause);
+        yield serverStopped(); // makes clients try another node
+      }
       default -> {
         System.getLogger(EtcdErrors.class.getName())
             .log(System.Logger.Level.ERROR, "a call failed with an unexpected exception", cause);

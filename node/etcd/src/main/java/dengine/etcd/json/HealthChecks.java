@@ -18,7 +18,7 @@ public record HealthChecks(EmbeddedEngine engine) {
     if (path.equals("/readyz") && engine.admin().isDraining()) {
       return Optional.of("DRAINING");
     }
-    if (serializable) {
+    if (serializable && path.equals("/health")) {
       return Optional.empty(); // the liveness probe from before etcd had /livez
     }
     Node node = engine.node();

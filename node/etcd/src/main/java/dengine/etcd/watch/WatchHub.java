@@ -33,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 /// One task at a time does all the work; only it touches the watches.
 final class WatchHub {
 
+  /// A revision that is further back may be one that a restore has skipped. Its client has then
+  /// seen writes that are lost, although the key looks unchanged.
+  private static final long MAX_RESUME_DISTANCE = 1_000_000_000;
+
   /// Changes that one watch that is behind looks at before the others have their turn.
   private static final int MOST_AT_A_TIME = 10_000;
 
@@ -145,6 +149,7 @@ final class WatchHub {
     if (!watch.keys.isOneKey()
         || watch.from >= history.oldestChanges()
         || watch.from < history.compacted()
+        || history.oldestChanges() - watch.from > MAX_RESUME_DISTANCE
         || store.revision() < revision) { // a snapshot is about to replace the store
       return false;
     }

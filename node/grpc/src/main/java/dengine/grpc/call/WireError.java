@@ -62,7 +62,9 @@ public record WireError(
             ? failure.getCause()
             : failure;
     if (cause instanceof StorageException) {
-      // The node has logged it and is stopping. This code makes clients try another node.
+      System.getLogger(WireError.class.getName())
+          .log(System.Logger.Level.ERROR, "a call could not read the node's state", cause);
+      // This code makes clients try another node.
       return of(new EngineStoppedException("the node cannot read its state", cause));
     }
     return cause instanceof DEngineException known ? of(known) : unexpected(cause);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
 import dengine.api.TimeToLive;
+import dengine.embedded.EmbeddedEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,11 @@ final class KeptExpiryTest {
       crashAFollower(cluster);
 
       retrying(cluster, client -> client.put("k", "2", TimeToLive.KEEP));
+      for (int node : cluster.nodes().stream().filter(cluster::isRunning).toList()) {
+        EmbeddedEngine engine = cluster.engine(node);
+        Cluster.await("the key", () -> engine.store().get(Bytes.of("k")).isPresent());
+        retrying(cluster, _ -> engine.client().viaLeader().put("k", "3", TimeToLive.KEEP));
+      }
 
       assertThat(cluster.engine(cluster.awaitLeader()).store().timeLeft(Bytes.of("k")))
           .isBetween(1L, Duration.ofHours(1).toMillis());

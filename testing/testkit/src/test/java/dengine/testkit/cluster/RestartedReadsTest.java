@@ -14,6 +14,7 @@ import dengine.kv.access.Caller;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,8 @@ final class RestartedReadsTest {
           .hasMessageContaining("node 1 has not caught up");
       assertThatThrownBy(() -> read(client.as(Caller.NOBODY)))
           .hasMessageContaining("no leader is known");
+      assertThatThrownBy(() -> client.as(Caller.NOBODY).watch(KEY))
+          .hasMessageContaining("node 1 has not caught up");
 
       var waiting = client.withDeadline(Cluster.PATIENCE).async().get(KEY, ReadPolicy.EVENTUAL);
       cluster.start(2);
@@ -54,20 +57,27 @@ final class RestartedReadsTest {
 
   @Test
   void aNodeWhoseSnapshotCoversItsLogServesReadsWithoutAMajority() {
-    try (Cluster cluster = Cluster.of(3).start(directory)) {
+    assertThat(IntStream.range(0, 5).anyMatch(i -> readsAlone(directory.resolve("try" + i))))
+        .isTrue();
+  }
+
+  /// Returns false, without a read, if the snapshot happens not to cover the log.
+  private static boolean readsAlone(Path folder) {
+    try (Cluster cluster = Cluster.of(3).start(folder)) {
       IdempotentCalls.overwrite(cluster, KEY.text(), 1);
       Cluster.await("the key on node 1", () -> read(cluster.engine(1).client()).isPresent());
-      cluster.crash(2);
-      cluster.crash(3);
+      cluster.isolate(1);
       Node node = cluster.engine(1).node();
-      boolean coversLog =
-          node.snapshot().join().point().position().index() == node.status().lastIndex();
-      cluster.crash(1);
+      Cluster.await("node 1 to lose its leader", () -> node.role().leader() == 0);
+      if (node.snapshot().join().point().position().index() < node.status().lastIndex()) {
+        return false; // an election has left an uncommitted entry
+      }
+      cluster.nodes().forEach(cluster::crash);
 
       cluster.start(1);
 
-      // It does not if an election has just left an uncommitted entry.
-      assertThat(cluster.engine(1).node().hasRegainedState()).isEqualTo(coversLog);
+      assertThat(read(cluster.engine(1).client().withDeadline(BRIEF))).isPresent();
+      return true;
     }
   }
 

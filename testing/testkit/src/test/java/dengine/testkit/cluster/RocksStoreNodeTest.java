@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RocksStoreNodeTest {
 
@@ -46,8 +48,9 @@ class RocksStoreNodeTest {
     }
   }
 
-  @Test
-  void aNodeStopsWhenAReadFindsItsStateDamaged() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeStopsWhenAReadOrASnapshotFindsItsStateCorrupt(boolean snapshot) throws IOException {
     byte[] value = new byte[10_000];
     Random random = new Random(1);
     try (EmbeddedEngine engine = start()) {
@@ -64,8 +67,12 @@ class RocksStoreNodeTest {
     }
 
     try (EmbeddedEngine engine = start()) {
-      assertThatThrownBy(() -> engine.client().scan(Scan.prefix("key")))
-          .isInstanceOf(StorageException.class);
+      if (snapshot) {
+        var _ = engine.node().snapshot();
+      } else {
+        assertThatThrownBy(() -> engine.client().scan(Scan.prefix("key")))
+            .isInstanceOf(StorageException.class);
+      }
 
       assertThatThrownBy(() -> engine.terminated().get(60, TimeUnit.SECONDS))
           .hasMessageContainingAll("Corruption", "move the directory away");
