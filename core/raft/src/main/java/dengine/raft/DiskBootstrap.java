@@ -133,18 +133,16 @@ final class DiskBootstrap {
     if (its == backup) {
       return;
     }
-    String own =
-        backup == 0
-            ? "has an empty directory"
-            : "was restored from a backup at index " + state.log().base().index();
+    String own = backup == 0 ? "has an empty directory" : "was restored from a backup";
     String others =
         its == 0
             ? "has an empty directory or runs release 0.2.0 or earlier"
             : "was restored from "
                 + (backup == 0 ? "a backup" : "another backup, or with other options");
     throw new IllegalStateException(
-        ("node %d %s, but node %d %s. They cannot form a cluster: delete the directories of all"
-                + " its members, and restore each from the same file with the same options")
+        ("node %d %s, but node %d %s. They cannot form a cluster: all members must be restored"
+                + " from the same file with the same options. Delete the directory of the one that"
+                + " differs, and restore it again")
             .formatted(state.id(), own, other, others));
   }
 

@@ -2,6 +2,8 @@ package dengine.embedded;
 
 import dengine.api.Admin;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
+import dengine.api.EngineStoppedException;
 import dengine.api.Leader;
 import dengine.api.Lifecycle;
 import dengine.api.RejectedException;
@@ -393,9 +395,20 @@ public final class EmbeddedEngine implements AutoCloseable {
         ports.forEach(port -> started.shutdown.closeFirst(port.apply(started)));
         return started;
       } catch (RuntimeException failure) {
+        RuntimeException explained = explain(failure, started.node);
         started.close();
-        throw failure;
+        throw explained;
       }
+    }
+
+    /// A node that stops itself closes its transport, which makes the rest of a start fail in ways
+    /// that hide the reason.
+    private static RuntimeException explain(RuntimeException failure, @Nullable Node node) {
+      Optional<Throwable> cause = node == null ? Optional.empty() : node.condition().cause();
+      return cause.isEmpty() || failure instanceof DEngineException
+          ? failure
+          : new EngineStoppedException(
+              "the node stopped itself: " + cause.get().getMessage(), cause.get());
     }
 
     private EmbeddedEngine startNode() {
@@ -439,13 +452,14 @@ public final class EmbeddedEngine implements AutoCloseable {
         }
         return started;
       } catch (RuntimeException failure) {
+        RuntimeException explained = explain(failure, node);
         if (node != null) {
           // It closes what it was built with.
           node.close();
         } else {
           release(network, engine, machine);
         }
-        throw failure;
+        throw explained;
       }
     }
 

@@ -161,13 +161,31 @@ public final class StandaloneEngine implements AutoCloseable {
     EmbeddedEngine engine =
         start(
             config, EngineSetup.reachableAt(config, engineConfig, transport.address()), transport);
+    try {
+      return serve(config, transport, engine, http);
+    } catch (RuntimeException failure) {
+      // A node that stops itself closes the transport, and the failure that follows hides why.
+      Optional<Throwable> cause = engine.node().condition().cause();
+      engine.close();
+      throw cause.isEmpty()
+          ? failure
+          : new EngineStoppedException(
+              "the node stopped itself: " + cause.get().getMessage(), cause.get());
+    }
+  }
+
+  private static StandaloneEngine serve(
+      ServerConfig config,
+      GrpcTransport transport,
+      EmbeddedEngine engine,
+      @Nullable HttpEndpoints http) {
     StandaloneEngine server = new StandaloneEngine(config, transport, engine, http);
     LOG.log(
         System.Logger.Level.INFO,
         "event=started node={0} cluster={1} listen={2} members={3} data={4} persistence={5}"
             + " http={6} data_limit={7}",
         String.valueOf(config.nodeId()),
-        Long.toHexString(engineConfig.effectiveClusterId()),
+        Long.toHexString(engine.node().identity().clusterId()),
         transport.address(),
         server.engine.node().membership().membership().equals(Membership.NONE)
             ? ServerConfig.text(config.members())
