@@ -2,6 +2,7 @@ package dengine.engine;
 
 import dengine.engine.event.PendingCall;
 import dengine.engine.loop.EventLoop;
+import dengine.engine.loop.ForwardedCalls;
 import dengine.engine.spi.Capacity;
 import dengine.raft.Message;
 import dengine.raft.Refusal;
@@ -74,8 +75,9 @@ record PeerCalls(Node node, EventLoop loop) {
         && refused.refusal() instanceof Refusal.Overloaded(String reached)) {
       limit = reached;
     } else if (why instanceof NodeException.Refused refused
-        && refused.refusal() instanceof Refusal.TooLarge(_, int most)) {
-      limit = "of " + most + " bytes for a command on the leader";
+        && refused.refusal() instanceof Refusal.TooLarge(_, int max)) {
+      limit = ForwardedCalls.COMMAND_BYTES;
+      capacity = new Capacity(0, max);
     }
     send(
         to,

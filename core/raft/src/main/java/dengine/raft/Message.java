@@ -178,7 +178,7 @@ public sealed interface Message {
     /// @param limit the limit that is reached; empty if the receiver does not lead, or is too late
     /// @param full id of the node whose state is full, or 0
     /// @param usedBytes how full it is; 0 if none is
-    /// @param limitBytes how full it may be; 0 if none is
+    /// @param limitBytes how full it may be, or the largest size of a command; otherwise 0
     record Refused(long term, long call, String limit, int full, long usedBytes, long limitBytes)
         implements Forward {}
   }

@@ -30,7 +30,8 @@ final class RocksErrors {
     String code = status == null ? "" : status.getCode() + ": ";
     String message = code + failure.getMessage() + ADVICE;
     IOException cause =
-        status != null && status.getCode() == Status.Code.Corruption
+        (status != null && status.getCode() == Status.Code.Corruption)
+                || message.contains("Input/output error")
             ? new CorruptionException(message, failure)
             : new IOException(message, failure);
     return new StorageException.IoFailure(what, where, cause);
@@ -46,7 +47,8 @@ final class RocksErrors {
         "reading", where, new CorruptionException(what + ADVICE, null));
   }
 
-  /// Whether the stored bytes are wrong. Other failures may pass, such as a lack of file handles.
+  /// Whether the stored bytes are wrong, or the disk cannot read them. Other failures may be
+  /// temporary, such as a lack of file handles.
   static boolean isCorruption(StorageException failure) {
     return failure.getCause() instanceof CorruptionException;
   }

@@ -114,8 +114,8 @@ record CallerStore(
     }
   }
 
-  /// A watch from the present on a restarted node would report the replayed log as new changes. An
-  /// application may open its watches before its node has a leader, and gets those changes.
+  /// On a restarted node, a watch without a start revision would report the replayed log as new
+  /// changes. An application may open its watches before its node has a leader, and gets them.
   private void checkStart(WatchOptions options) {
     if (caller != null && options.fromRevision() == 0) {
       requireRegainedState();
@@ -148,19 +148,30 @@ record CallerStore(
   }
 
   /// Release 0.1.0 does not know writes that keep a deadline. While a member may still run it, such
-  /// a write gets the key's remaining time to live instead. That takes an up-to-date store, and a
-  /// cluster that has never had a lease, which the key could otherwise lose.
+  /// a write gets the key's remaining time to live instead. That would take a key out of its lease,
+  /// but only clusters with rules have leases, and they have no such member.
+  boolean needsRemainingTtl(Command command) {
+    return command.keepsDeadline() && !store.hasRules() && !node.areMembersCurrent();
+  }
+
   private Command forAllMembers(Command command) {
-    if (!command.keepsDeadline() || store.hasRules() || node.areMembersCurrent()) {
+    if (!needsRemainingTtl(command)) {
       return command;
     }
-    if (route == Route.THIS_NODE) {
-      requireLeadership();
-    } else {
-      requireRegainedState();
+    if (route == Route.VIA_LEADER && !node.isLeading()) {
+      // Waiting for a read index here would let later asynchronous writes overtake this one.
+      throw new ClusterUnavailableException(
+          "not all members are known to run a release that has TimeToLive.KEEP, and this node's"
+              + " data may be outdated; send this write to the leader, or use the blocking client");
     }
-    if (store.hasRules()) {
-      return command; // applied while the node caught up
+    requireLeadership();
+    return withRemainingTtl(command);
+  }
+
+  /// The command for all members, see [#needsRemainingTtl]. The store must be up to date.
+  Command withRemainingTtl(Command command) {
+    if (!needsRemainingTtl(command)) {
+      return command;
     }
     long left = store.timeLeft(command.key());
     return switch (command) {

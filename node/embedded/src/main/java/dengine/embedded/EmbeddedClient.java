@@ -301,6 +301,10 @@ public final class EmbeddedClient implements Client, CallerAware {
   }
 
   private Object write(Command command) {
+    if (store.route() == Route.VIA_LEADER && store.needsRemainingTtl(command)) {
+      store.store().limits().check(command);
+      return write(() -> store.encode(linearizable(() -> store.withRemainingTtl(command))));
+    }
     return write(() -> store.encode(command));
   }
 

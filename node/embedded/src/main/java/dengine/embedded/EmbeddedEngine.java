@@ -2,7 +2,6 @@ package dengine.embedded;
 
 import dengine.api.Admin;
 import dengine.api.ClusterUnavailableException;
-import dengine.api.DEngineException;
 import dengine.api.EngineStoppedException;
 import dengine.api.Leader;
 import dengine.api.Lifecycle;
@@ -389,23 +388,23 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// @throws ClusterUnavailableException if the node joins a cluster and no member added it in
     ///     time
     /// @throws RejectedException if the cluster refuses to add it
+    /// @throws EngineStoppedException if the node stops itself before it has started
     public EmbeddedEngine start() {
       EmbeddedEngine started = startNode();
       try {
         ports.forEach(port -> started.shutdown.closeFirst(port.apply(started)));
         return started;
       } catch (RuntimeException failure) {
-        RuntimeException explained = explain(failure, started.node);
-        started.close();
-        throw explained;
+        throw abandon(started.node, started::close, failure);
       }
     }
 
-    /// A node that stops itself closes its transport, which makes the rest of a start fail in ways
-    /// that hide the reason.
-    private static RuntimeException explain(RuntimeException failure, @Nullable Node node) {
-      Optional<Throwable> cause = node == null ? Optional.empty() : node.condition().cause();
-      return cause.isEmpty() || failure instanceof DEngineException
+    /// Ends a failed start, and returns the exception to throw. A node that stops itself closes its
+    /// transport, which makes the rest of the start fail in ways that hide the reason.
+    private static RuntimeException abandon(Node node, Runnable close, RuntimeException failure) {
+      Optional<Throwable> cause = node.condition().cause();
+      close.run();
+      return cause.isEmpty()
           ? failure
           : new EngineStoppedException(
               "the node stopped itself: " + cause.get().getMessage(), cause.get());
@@ -452,14 +451,11 @@ public final class EmbeddedEngine implements AutoCloseable {
         }
         return started;
       } catch (RuntimeException failure) {
-        RuntimeException explained = explain(failure, node);
         if (node != null) {
-          // It closes what it was built with.
-          node.close();
-        } else {
-          release(network, engine, machine);
+          throw abandon(node, node::close, failure); // it closes what it was built with
         }
-        throw explained;
+        release(network, engine, machine);
+        throw failure;
       }
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.Auth;
 import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.InvalidRequestException;
 import dengine.api.Permission;
 import dengine.api.Role;
@@ -79,10 +80,11 @@ final class LargeCommandsTest {
     StableCluster.start(
         folder, engines, config -> config.nodeId() == 2 ? config.withLimits(large) : config);
     int max = engines.getFirst().node().maxCommandBytes();
+    Client follower = engines.get(1).client().viaLeader().withDeadline(LONG);
 
-    assertThatThrownBy(() -> engines.get(1).node().proposeViaLeader(new byte[max + 1], LONG))
-        .isInstanceOf(NodeException.Refused.class)
-        .hasMessageContaining(max + " bytes for a command on the leader");
+    assertThatThrownBy(() -> follower.put(Bytes.of("k"), Bytes.of(new byte[max])))
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("permitted: 0 to " + max);
   }
 
   @Test

@@ -125,6 +125,7 @@ public final class StandaloneEngine implements AutoCloseable {
   /// @throws UncheckedIOException if the address cannot be listened on
   /// @throws ClusterUnavailableException if the node is to join a cluster and no member accepted it
   ///     in time
+  /// @throws EngineStoppedException if the node stops itself before it has started
   public static StandaloneEngine start(ServerConfig config) {
     config.warnings().forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
     PeerSecurity security = PeerSecurity.of(config.tls());
@@ -161,12 +162,20 @@ public final class StandaloneEngine implements AutoCloseable {
     EmbeddedEngine engine =
         start(
             config, EngineSetup.reachableAt(config, engineConfig, transport.address()), transport);
+    StandaloneEngine server = null;
     try {
-      return serve(config, transport, engine, http);
+      server = new StandaloneEngine(config, transport, engine, http);
+      server.logStart(transport);
+      server.startReporting();
+      return server;
     } catch (RuntimeException failure) {
       // A node that stops itself closes the transport, and the failure that follows hides why.
       Optional<Throwable> cause = engine.node().condition().cause();
-      engine.close();
+      if (server == null) {
+        engine.close();
+      } else {
+        server.close();
+      }
       throw cause.isEmpty()
           ? failure
           : new EngineStoppedException(
@@ -174,12 +183,7 @@ public final class StandaloneEngine implements AutoCloseable {
     }
   }
 
-  private static StandaloneEngine serve(
-      ServerConfig config,
-      GrpcTransport transport,
-      EmbeddedEngine engine,
-      @Nullable HttpEndpoints http) {
-    StandaloneEngine server = new StandaloneEngine(config, transport, engine, http);
+  private void logStart(GrpcTransport transport) {
     LOG.log(
         System.Logger.Level.INFO,
         "event=started node={0} cluster={1} listen={2} members={3} data={4} persistence={5}"
@@ -187,18 +191,16 @@ public final class StandaloneEngine implements AutoCloseable {
         String.valueOf(config.nodeId()),
         Long.toHexString(engine.node().identity().clusterId()),
         transport.address(),
-        server.engine.node().membership().membership().equals(Membership.NONE)
+        engine.node().membership().membership().equals(Membership.NONE)
             ? ServerConfig.text(config.members())
-            : ClusterReporter.text(server.engine.admin().listMembers()),
+            : ClusterReporter.text(engine.admin().listMembers()),
         config.dataDir().toAbsolutePath().normalize(),
         config.strategy(),
-        server.httpAddress().orElse("none"),
+        httpAddress().orElse("none"),
         String.valueOf(engine.node().capacity().limitBytes()));
     for (String warning : transport.warnings()) {
       LOG.log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
     }
-    server.startReporting();
-    return server;
   }
 
   /// Starts reports and probes. They must not reference this object: it would never become

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// node's own, and this node's state machine gives the result.
 public final class ForwardedCalls {
 
+  /// The limit that a leader names when it rejects a command as too large.
+  public static final String COMMAND_BYTES = "commandBytes";
+
   /// Between two attempts to find a leader that takes the calls.
   private static final long PAUSE_NANOS = 20_000_000;
 
@@ -242,6 +245,9 @@ public final class ForwardedCalls {
       if (why.full() != 0) {
         Capacity capacity = new Capacity(why.usedBytes(), why.limitBytes());
         call.fail(new NodeException.QuotaExceeded(why.full(), capacity));
+      } else if (why.limit().equals(COMMAND_BYTES) && call instanceof PendingCall.Write write) {
+        int max = Math.clamp(why.limitBytes(), 0, Integer.MAX_VALUE);
+        call.fail(new NodeException.Refused(new Refusal.TooLarge(write.command().length, max)));
       } else if (!why.limit().isEmpty()) {
         call.fail(new NodeException.Refused(new Refusal.Overloaded(why.limit())));
       } else {

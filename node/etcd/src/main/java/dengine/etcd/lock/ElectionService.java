@@ -171,6 +171,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private void follow(
       Client client, LeaderRequest request, ServerCallStreamObserver<LeaderResponse> stream) {
     var _ = context.history().begin().join();
+    var _ = client.query(oldest(request)); // a restarted node rejects watches until it catches up
     try (Watch watch = client.watchPrefix(candidates(request).from())) {
       RangeResult found = client.query(oldest(request));
       long first = found.revision();

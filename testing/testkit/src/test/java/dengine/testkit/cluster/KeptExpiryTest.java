@@ -4,8 +4,8 @@ import static dengine.testkit.cluster.IdempotentCalls.retrying;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.TimeToLive;
-import dengine.embedded.EmbeddedEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -46,13 +46,36 @@ final class KeptExpiryTest {
 
       retrying(cluster, client -> client.put("k", "2", TimeToLive.KEEP));
       for (int node : cluster.nodes().stream().filter(cluster::isRunning).toList()) {
-        EmbeddedEngine engine = cluster.engine(node);
-        Cluster.await("the key", () -> engine.store().get(Bytes.of("k")).isPresent());
-        retrying(cluster, _ -> engine.client().viaLeader().put("k", "3", TimeToLive.KEEP));
+        Client anyNode = cluster.engine(node).client().viaLeader();
+        retrying(cluster, _ -> anyNode.put("k", "3", TimeToLive.KEEP));
       }
 
       assertThat(cluster.engine(cluster.awaitLeader()).store().timeLeft(Bytes.of("k")))
           .isBetween(1L, Duration.ofHours(1).toMillis());
+    }
+  }
+
+  @Test
+  void aFollowerThatLagsDoesNotUseItsOwnViewOfTheKey() {
+    try (Cluster cluster = Cluster.of(5).start(directory)) {
+      crashAFollower(cluster);
+      int leader = cluster.awaitLeader();
+      int lagging =
+          cluster.nodes().stream()
+              .filter(id -> id != leader && cluster.isRunning(id))
+              .findFirst()
+              .orElseThrow();
+      Client stale = cluster.engine(lagging).client().viaLeader().withDeadline(Cluster.PATIENCE);
+      Duration delay = Duration.ofMillis(100);
+      cluster
+          .network()
+          .oneWay(leader, lagging, new MemoryNetwork.Condition(false, 0, delay, delay));
+
+      retrying(cluster, client -> client.put("k", "1", Duration.ofHours(1)));
+      long revision = retrying(cluster, _ -> stale.put("k", "2", TimeToLive.KEEP));
+
+      cluster.engine(lagging).node().awaitApplied(revision, Cluster.PATIENCE);
+      assertThat(cluster.engine(lagging).store().timeLeft(Bytes.of("k"))).isPositive();
     }
   }
 
