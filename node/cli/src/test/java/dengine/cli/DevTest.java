@@ -222,7 +222,7 @@ final class DevTest {
 
   /// Accepts connections and never responds.
   private static ServerSocket silentPort() throws IOException {
-    ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+    ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     socket.setSoTimeout(120_000);
     return socket;
   }
