@@ -45,10 +45,6 @@ final class KeptExpiryTest {
       crashAFollower(cluster);
 
       retrying(cluster, client -> client.put("k", "2", TimeToLive.KEEP));
-      for (int node : cluster.nodes().stream().filter(cluster::isRunning).toList()) {
-        Client anyNode = cluster.engine(node).client().viaLeader();
-        retrying(cluster, _ -> anyNode.put("k", "3", TimeToLive.KEEP));
-      }
 
       assertThat(cluster.engine(cluster.awaitLeader()).store().timeLeft(Bytes.of("k")))
           .isBetween(1L, Duration.ofHours(1).toMillis());
@@ -65,6 +61,11 @@ final class KeptExpiryTest {
               .filter(id -> id != leader && cluster.isRunning(id))
               .findFirst()
               .orElseThrow();
+      // Followers do not talk to each other, so only a restart makes this one miss a member.
+      cluster.crash(lagging);
+      cluster.start(lagging);
+      Cluster.await("the follower to catch up", cluster.engine(lagging).node()::hasCaughtUp);
+      assertThat(cluster.engine(lagging).node().areMembersCurrent()).isFalse();
       Client stale = cluster.engine(lagging).client().viaLeader().withDeadline(Cluster.PATIENCE);
       Duration delay = Duration.ofMillis(100);
       cluster
