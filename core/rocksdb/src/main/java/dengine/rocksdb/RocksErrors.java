@@ -3,6 +3,7 @@ package dengine.rocksdb;
 import dengine.engine.spi.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -13,6 +14,9 @@ final class RocksErrors {
   private static final String ADVICE =
       "; the log has everything: if the directory is damaged, stop the node, move the directory"
           + " away, and start the node again";
+
+  /// RocksDB passes `EIO` on only as text. These are glibc's and musl's, in English.
+  private static final Pattern UNREADABLE = Pattern.compile("Input/output error|I/O error");
 
   private RocksErrors() {}
 
@@ -31,7 +35,7 @@ final class RocksErrors {
     String message = code + failure.getMessage() + ADVICE;
     IOException cause =
         (status != null && status.getCode() == Status.Code.Corruption)
-                || message.contains("Input/output error")
+                || UNREADABLE.matcher(message).find()
             ? new CorruptionException(message, failure)
             : new IOException(message, failure);
     return new StorageException.IoFailure(what, where, cause);

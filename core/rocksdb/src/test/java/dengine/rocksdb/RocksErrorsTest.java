@@ -14,6 +14,7 @@ final class RocksErrorsTest {
   @CsvSource({
     "Corruption, block checksum mismatch, true",
     "IOError, While pread offset 0 len 4096: 000009.sst: Input/output error, true",
+    "IOError, While pread offset 0 len 4096: 000009.sst: I/O error, true",
     "IOError, While open a file for random read: 000009.sst: Too many open files, false"
   })
   void onlyLostDataCountsAsCorruption(Status.Code code, String text, boolean expected) {

@@ -149,7 +149,7 @@ record CallerStore(
 
   /// Release 0.1.0 does not know writes that keep a deadline. While a member may still run it, such
   /// a write gets the key's remaining time to live instead. That would take a key out of its lease,
-  /// but only clusters with rules have leases, and they have no such member.
+  /// but the first lease stores access rules, which 0.1.0 rejects, so no such member is left then.
   boolean needsRemainingTtl(Command command) {
     return command.keepsDeadline() && !store.hasRules() && !node.areMembersCurrent();
   }

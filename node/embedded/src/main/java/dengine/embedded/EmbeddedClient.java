@@ -302,10 +302,22 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   private Object write(Command command) {
     if (store.route() == Route.VIA_LEADER && store.needsRemainingTtl(command)) {
-      store.store().limits().check(command);
-      return write(() -> store.encode(linearizable(() -> store.withRemainingTtl(command))));
+      return writeWithRemainingTtl(command);
     }
     return write(() -> store.encode(command));
+  }
+
+  /// The read and the write share one deadline.
+  private Object writeWithRemainingTtl(Command command) {
+    store.store().limits().check(command);
+    scope.requireOpen();
+    long start = node.clock().nanoTime();
+    Command exact = linearizable(() -> store.withRemainingTtl(command));
+    Duration left = deadline.minusNanos(node.clock().nanoTime() - start);
+    if (!left.isPositive()) {
+      throw new ClusterUnavailableException("the deadline passed before the write was sent");
+    }
+    return withDeadline(left).write(() -> store.encode(exact));
   }
 
   private Object write(Supplier<byte[]> encoded) {

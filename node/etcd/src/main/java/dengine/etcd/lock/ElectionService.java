@@ -15,6 +15,7 @@ import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
+import dengine.api.WatchOptions;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.kv.KvMessages;
@@ -171,10 +172,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private void follow(
       Client client, LeaderRequest request, ServerCallStreamObserver<LeaderResponse> stream) {
     var _ = context.history().begin().join();
-    var _ = client.query(oldest(request)); // a restarted node rejects watches until it catches up
-    try (Watch watch = client.watchPrefix(candidates(request).from())) {
-      RangeResult found = client.query(oldest(request));
-      long first = found.revision();
+    RangeResult found = client.query(oldest(request));
+    long first = found.revision();
+    WatchOptions later = WatchOptions.DEFAULT.from(first + 1);
+    try (Watch watch = client.watchPrefix(candidates(request).from(), later)) {
       long told = 0;
       while (!stream.isCancelled()) {
         for (Entry leader : found.entries()) {

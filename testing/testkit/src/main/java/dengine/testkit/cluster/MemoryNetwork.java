@@ -91,6 +91,16 @@ public final class MemoryNetwork {
     if (attached.putIfAbsent(node, transport) != null) {
       throw new IllegalStateException("node " + node + " has a transport already");
     }
+    // As on a real network, followers know of each other without exchanging messages.
+    attached.forEach(
+        (peer, other) -> {
+          if (peer != node
+              && !condition(node, peer).blocked()
+              && !condition(peer, node).blocked()) {
+            transport.connected(peer, other);
+            other.connected(node, transport);
+          }
+        });
   }
 
   void closed(int node, MemoryTransport transport) {

@@ -64,6 +64,14 @@ final class MemoryTransport implements Transport {
     return true;
   }
 
+  /// Reports the capacity of a peer that can be reached.
+  void connected(int peer, MemoryTransport its) {
+    Receiver present = receiver;
+    if (!closed && !its.closed && present != null) {
+      present.capacity(peer, its.capacity());
+    }
+  }
+
   void unreachable(int peer) {
     Receiver present = receiver;
     if (!closed && present != null) {

@@ -2,12 +2,15 @@ package dengine.testkit.cluster;
 
 import static dengine.testkit.cluster.IdempotentCalls.retrying;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
+import dengine.api.ClusterUnavailableException;
 import dengine.api.TimeToLive;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,7 +80,27 @@ final class KeptExpiryTest {
 
       cluster.engine(lagging).node().awaitApplied(revision, Cluster.PATIENCE);
       assertThat(cluster.engine(lagging).store().timeLeft(Bytes.of("k"))).isPositive();
+      assertThatThrownBy(keepAsynchronously(cluster, lagging)::join)
+          .hasCauseInstanceOf(ClusterUnavailableException.class)
+          .hasMessageContaining("or use the blocking client");
     }
+  }
+
+  @Test
+  void everyNodeOfAHealthyClusterTakesAnAsynchronousWrite() {
+    try (Cluster cluster = Cluster.of(3).start(directory)) {
+      cluster.awaitLeader();
+
+      for (int node : cluster.nodes()) {
+        assertThat(cluster.engine(node).node().areMembersCurrent()).isTrue();
+        assertThat(keepAsynchronously(cluster, node).join()).isPositive();
+      }
+    }
+  }
+
+  private static CompletableFuture<Long> keepAsynchronously(Cluster cluster, int node) {
+    Client client = cluster.engine(node).client().viaLeader().withDeadline(Cluster.PATIENCE);
+    return client.async().put(Bytes.of("k"), Bytes.of("3"), TimeToLive.KEEP);
   }
 
   private static void crashAFollower(Cluster cluster) {
