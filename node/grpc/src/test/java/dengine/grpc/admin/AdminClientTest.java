@@ -257,7 +257,7 @@ final class AdminClientTest {
     client.put("k", "v");
     CompletableFuture<Replacement> replacing =
         CompletableFuture.supplyAsync(() -> admin.replace(2, 9, "h:9"), Thread::startVirtualThread);
-    leader.admin.awaitAsked(1);
+    await().until(() -> leader.admin.listMembers().member(9).isPresent());
     assertThat(leader.admin.asked).containsExactly("add " + new NewMember(9, "h:9", false, 0, 2));
 
     for (FakeAdmin each : List.of(leader.admin, follower.admin)) {
