@@ -44,6 +44,7 @@ public interface Lifecycle {
   /// Why a node in this process should get no traffic even though it may know a leader: it is
   /// catching up, is seconds behind, or has yet to get its vote. A readiness probe requires both
   /// [NodeState#isServing] and an empty result. Always empty for a node in another process.
+  /// Never blocks.
   default Optional<String> notReadyReason() {
     return Optional.empty();
   }

@@ -58,7 +58,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   public void publishHealth(GrpcTransport transport) {
     HealthUpdater updater = new HealthUpdater(transport, lifecycle);
     health = updater;
-    Admin.Watching watching = lifecycle.watch(_ -> updater.update());
+    Admin.Watching watching = lifecycle.watch(updater::show);
     // A node can fall behind, and catch up, without any change of its state.
     Future<?> polling =
         transport
@@ -86,6 +86,10 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   private static final class HealthUpdater {
     private final GrpcTransport transport;
     private final Lifecycle lifecycle;
+
+    /// The last state that was delivered. Asking for it while holding this lock could deadlock.
+    private @Nullable NodeState now;
+
     private boolean over;
     private boolean drained;
 
@@ -94,9 +98,13 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
       this.transport = transport;
     }
 
+    synchronized void show(NodeState state) {
+      now = state;
+      update();
+    }
+
     synchronized void update() {
-      if (!over) {
-        NodeState now = lifecycle.state();
+      if (!over && now != null) {
         boolean ready = now.isServing() && !drained && lifecycle.notReadyReason().isEmpty();
         transport.setHealth(!now.isEnding(), ready);
       }
