@@ -38,7 +38,7 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
   }
 
   /// Runs the steps on a draft of the rules, and stores the result unless they throw. They run
-  /// again if somebody else has changed the rules in the meantime.
+  /// again if another caller has changed the rules in the meantime.
   void atomically(Consumer<Auth> steps) {
     // Hashing takes so long that an attempt which repeated it would lose every race.
     Map<CharBuffer, PasswordHash> hashes = new HashMap<>();

@@ -489,7 +489,7 @@ public final class EventLoop implements EventQueue {
     Configuration effective = components.membership().effective();
     long firstApplied = raft.firstApplied();
     long known = role.leader() == id ? raft.last().index() : raft.commit();
-    // First, so that whoever sees this node lead also sees that it is ready.
+    // Before leadership is published, so that a node that is seen to lead is also ready.
     readiness.configured(effective.membership());
     readiness.update(now, role, known, raft.applied(), firstApplied != 0);
     long offset = suspensions.look();
