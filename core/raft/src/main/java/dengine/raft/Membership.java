@@ -3,17 +3,17 @@ package dengine.raft;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// A configuration of the cluster: its voters and learners. While `outgoing` is not empty the
 /// configuration is joint (§6): elections, commits, reads and leases then need a majority of
-/// `voters` **and** a majority of `outgoing`.
+/// `voters` **and** a majority of `outgoing`. It also holds the cluster's [#version].
 ///
 /// @param voters ids of the voters, ascending; in a joint configuration those of the new one. Empty
 ///     only in [#NONE]
@@ -33,7 +33,11 @@ public record Membership(
   /// The empty configuration of a node that has not joined a cluster yet.
   public static final Membership NONE = new Membership(List.of(), List.of(), List.of());
 
-  private static final byte VERSION = 1;
+  private static final byte ENCODING = 1;
+
+  /// The encoding with a cluster version. Releases up to 0.2.0 reject it.
+  private static final byte VERSIONED_ENCODING = 2;
+
   static final int MAX_MEMBERS = 1024;
   static final int MAX_ADDRESS_BYTES = 1024;
 
@@ -77,7 +81,7 @@ public record Membership(
     if (!members.containsAll(known.keySet())) {
       throw new IllegalArgumentException("details of " + known.keySet() + ", members " + members);
     }
-    details = Collections.unmodifiableSortedMap(known);
+    details = new VersionedDetails(known, VersionedDetails.versionOf(details));
   }
 
   /// A configuration without details of its members.
@@ -141,19 +145,55 @@ public record Membership(
 
   /// The same configuration with other details, which may contain members only.
   public Membership withDetails(Map<Integer, Member> others) {
-    return new Membership(voters, outgoing, learners, demoted, new TreeMap<>(others));
+    return with(others, version());
   }
 
-  /// Encodes it for the payload of an entry or for a snapshot: version, the four lists, the
-  /// details; all numbers big-endian. Equal configurations have equal bytes.
+  /// The cluster's version; [ClusterVersion#OLDEST] if it has not recorded one.
+  public ClusterVersion version() {
+    return VersionedDetails.versionOf(details);
+  }
+
+  /// The same configuration with another version. [#NONE] has no version and stays as it is.
+  public Membership withVersion(ClusterVersion version) {
+    return voters.isEmpty() ? this : with(details, version);
+  }
+
+  private Membership with(Map<Integer, Member> others, ClusterVersion version) {
+    return new Membership(
+        voters, outgoing, learners, demoted, new VersionedDetails(new TreeMap<>(others), version));
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Membership that
+        && voters.equals(that.voters)
+        && outgoing.equals(that.outgoing)
+        && learners.equals(that.learners)
+        && demoted.equals(that.demoted)
+        && details.equals(that.details)
+        && version().equals(that.version());
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(voters, outgoing, learners, demoted, details, version());
+  }
+
+  /// Encodes it for the payload of an entry or for a snapshot: the encoding's number, the
+  /// cluster version unless it is the oldest, the four lists and the details. All numbers are
+  /// big-endian. Equal configurations have equal bytes.
   public byte[] encode() {
     int size = 1 + 4 * 4 + 4 * (voters.size() + outgoing.size() + learners.size() + demoted.size());
-    size += 4;
+    boolean versioned = !version().equals(ClusterVersion.OLDEST);
+    size += 4 + (versioned ? 2 * 4 : 0);
     for (Member member : details.values()) {
       size += 4 + 8 + 1 + 4 + 4 + member.address.getBytes(StandardCharsets.UTF_8).length;
     }
     ByteBuffer out = ByteBuffer.allocate(size);
-    out.put(VERSION);
+    out.put(versioned ? VERSIONED_ENCODING : ENCODING);
+    if (versioned) {
+      out.putInt(version().engine()).putInt(version().stateMachine());
+    }
     for (List<Integer> ids : List.of(voters, outgoing, learners, demoted)) {
       out.putInt(ids.size());
       ids.forEach(out::putInt);
@@ -174,10 +214,7 @@ public record Membership(
   public static Membership decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      byte version = in.get();
-      if (version != VERSION) {
-        throw new IllegalArgumentException("membership of version " + version);
-      }
+      ClusterVersion version = readVersion(in);
       List<Integer> voters = ids(in);
       List<Integer> outgoing = ids(in);
       List<Integer> learners = ids(in);
@@ -197,10 +234,26 @@ public record Membership(
       if (in.hasRemaining()) {
         throw new IllegalArgumentException(in.remaining() + " bytes after a membership");
       }
-      return new Membership(voters, outgoing, learners, demoted, details);
+      return new Membership(
+          voters, outgoing, learners, demoted, new VersionedDetails(details, version));
     } catch (java.nio.BufferUnderflowException e) {
       throw new IllegalArgumentException("a membership that ends early", e);
     }
+  }
+
+  private static ClusterVersion readVersion(ByteBuffer in) {
+    byte encoding = in.get();
+    if (encoding == ENCODING) {
+      return ClusterVersion.OLDEST;
+    }
+    if (encoding != VERSIONED_ENCODING) {
+      throw new IllegalArgumentException("membership of version " + encoding);
+    }
+    ClusterVersion version = new ClusterVersion(in.getInt(), in.getInt());
+    if (version.equals(ClusterVersion.OLDEST)) {
+      throw new IllegalArgumentException("a membership that records the oldest cluster version");
+    }
+    return version;
   }
 
   private static List<Integer> ids(ByteBuffer in) {

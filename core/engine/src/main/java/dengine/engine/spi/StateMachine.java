@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /// The application's replicated state. The engine calls [#apply] from one thread at a time, in log
@@ -139,6 +140,9 @@ public interface StateMachine extends AutoCloseable {
 
     /// Writes the whole state. Called once, on another thread than [StateMachine#apply] and
     /// concurrently with it.
+    ///
+    /// @throws DigestMismatchException after writing everything, if the records no longer add up to
+    ///     the [StateMachine#digest] that the machine had when the view was taken
     void writeTo(OutputStream out) throws IOException;
 
     /// Releases the view. Called exactly once, on any thread, also if [#writeTo] was not called.
@@ -146,9 +150,47 @@ public interface StateMachine extends AutoCloseable {
     void close();
   }
 
-  /// Gives the machine a way to report that its state is corrupt, if it finds that out outside of
-  /// [#apply], for example in a read. The node then hands over leadership and stops, so that
-  /// healthy nodes serve instead. Called once, when the node starts.
+  /// The newest version of its commands and formats that this machine can run; 1 by default.
+  ///
+  /// Increase it in a release that adds a command, changes the meaning of one, or changes the
+  /// format of snapshots or the [#digest]. The cluster moves to the new version once every member
+  /// runs such a release. Until [#setVersion] says so, behave exactly as the old release did.
+  default int newestVersion() {
+    return 1;
+  }
+
+  /// The oldest version that this machine can still run; 1 by default. Rather than apply a command
+  /// or restore a snapshot of an older version, the node stops.
+  default int oldestVersion() {
+    return 1;
+  }
+
+  /// The lowest version that knows this command. The leader rejects the command while the cluster's
+  /// version is lower. Called on the event loop, so it must be quick.
+  default int requiredVersion(byte[] command) {
+    return 1;
+  }
+
+  /// Sets the version under which the following calls of [#apply], [#restore], [#view] and
+  /// [#digest] run. Every node changes it at the same place in the log, between two batches. Called
+  /// before the first of those calls too.
+  default void setVersion(int version) {}
+
+  /// A digest of the whole replicated state, which the nodes compare to find one that differs.
+  /// Equal states must have equal digests on every node, however they were reached. Called on the
+  /// thread that applies, between two batches and a few times per second, so it must take constant
+  /// time: keep a sum of the hashes of all records, add new ones and subtract old ones.
+  ///
+  /// @return empty (the default) if the nodes should not compare their states
+  default OptionalLong digest() {
+    return OptionalLong.empty();
+  }
+
+  /// Gives the machine a way to report that it cannot read its state. The node then hands over
+  /// leadership and stops serving. If repair is on and there are other voters, it passes a healthy
+  /// member's snapshot to [#restore], which must work in spite of the corruption. Otherwise it
+  /// stops. If [#apply] finds the corruption, report it before throwing. Called once, when the node
+  /// starts.
   ///
   /// @param report may be called from any thread, and more than once
   default void onCorruption(Consumer<Throwable> report) {}

@@ -1,0 +1,42 @@
+package dengine.raft;
+
+/// The version of a cluster: which commands and formats all of its members must understand. It is
+/// part of the [Membership], so it is stored in the log and in snapshots. It never decreases.
+///
+/// @param engine the version of the engine's own formats, at least 1
+/// @param stateMachine the version of the state machine's commands and formats, at least 1
+public record ClusterVersion(int engine, int stateMachine) {
+
+  /// The version of a cluster that has not recorded one. Releases up to 0.2.0 can only run this.
+  public static final ClusterVersion OLDEST = new ClusterVersion(1, 1);
+
+  public ClusterVersion {
+    if (engine < 1 || stateMachine < 1) {
+      throw new IllegalArgumentException(
+          "cluster version = " + engine + "." + stateMachine + ", permitted: 1.1 or higher");
+    }
+  }
+
+  /// Whether both parts of this version are at least those of the other.
+  public boolean isAtLeast(ClusterVersion other) {
+    return engine >= other.engine && stateMachine >= other.stateMachine;
+  }
+
+  /// The lower engine version with the lower state machine version.
+  public ClusterVersion min(ClusterVersion other) {
+    return new ClusterVersion(
+        Math.min(engine, other.engine), Math.min(stateMachine, other.stateMachine));
+  }
+
+  /// The higher engine version with the higher state machine version.
+  public ClusterVersion max(ClusterVersion other) {
+    return new ClusterVersion(
+        Math.max(engine, other.engine), Math.max(stateMachine, other.stateMachine));
+  }
+
+  /// Both parts, such as `2.3`.
+  @Override
+  public String toString() {
+    return engine + "." + stateMachine;
+  }
+}

@@ -1,0 +1,73 @@
+package dengine.raft;
+
+import dengine.raft.Membership.Member;
+import java.util.AbstractMap;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/// The unmodifiable details of a [Membership], together with its [ClusterVersion].
+///
+/// The version cannot be a component of that record, because a new component would break the record
+/// patterns of released programs. Here it also survives when a program copies a configuration
+/// through the canonical constructor.
+final class VersionedDetails extends AbstractMap<Integer, Member>
+    implements SortedMap<Integer, Member> {
+
+  private final SortedMap<Integer, Member> details;
+  private final ClusterVersion version;
+
+  VersionedDetails(SortedMap<Integer, Member> details, ClusterVersion version) {
+    this.details = Collections.unmodifiableSortedMap(details);
+    this.version = version;
+  }
+
+  static ClusterVersion versionOf(SortedMap<Integer, Member> details) {
+    return details instanceof VersionedDetails versioned
+        ? versioned.version
+        : ClusterVersion.OLDEST;
+  }
+
+  @Override
+  public @Nullable Member get(@Nullable Object id) {
+    return details.get(id);
+  }
+
+  @Override
+  public Set<Map.Entry<Integer, Member>> entrySet() {
+    return details.entrySet();
+  }
+
+  @Override
+  public @Nullable Comparator<? super Integer> comparator() {
+    return details.comparator();
+  }
+
+  @Override
+  public SortedMap<Integer, Member> subMap(Integer from, Integer to) {
+    return details.subMap(from, to);
+  }
+
+  @Override
+  public SortedMap<Integer, Member> headMap(Integer to) {
+    return details.headMap(to);
+  }
+
+  @Override
+  public SortedMap<Integer, Member> tailMap(Integer from) {
+    return details.tailMap(from);
+  }
+
+  @Override
+  public Integer firstKey() {
+    return details.firstKey();
+  }
+
+  @Override
+  public Integer lastKey() {
+    return details.lastKey();
+  }
+}
