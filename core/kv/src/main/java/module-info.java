@@ -8,6 +8,7 @@ module dengine.kv {
 
   exports dengine.kv;
   exports dengine.kv.access;
+  exports dengine.kv.encoding;
   exports dengine.kv.lease;
   exports dengine.kv.watch;
 }

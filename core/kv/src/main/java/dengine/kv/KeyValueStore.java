@@ -14,6 +14,7 @@ import dengine.api.Values;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
+import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 /// **Snapshots.** The view writes, and [#restore] reads, the stream that `docs/disk-formats.md`
 /// describes; it is the same for every store. [#restore] refuses a snapshot that is older than the
 /// state: readers would go back in time.
+///
+/// **Digest.** The [#digest] covers keys, values, revisions, deadlines, leases, sessions and access
+/// rules, and is the same for every store. Writing a view verifies it against the records.
 public interface KeyValueStore extends StateMachine {
 
   /// Sets the recorder of all changes; the thread that applies calls it. Call this at most once,
@@ -69,6 +73,18 @@ public interface KeyValueStore extends StateMachine {
   /// has changed it.
   default MemoryBudget memoryBudget() {
     return MemoryBudget.wholeHeap();
+  }
+
+  /// Returns 2. Version 1 has puts, deletes and swaps of single keys, with or without a time to
+  /// live. Version 2 adds all other commands.
+  @Override
+  default int newestVersion() {
+    return 2;
+  }
+
+  @Override
+  default int requiredVersion(byte[] command) {
+    return EncodedCommand.requiredVersion(command);
   }
 
   /// The size limits of requests.

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// The key-value store in memory.
@@ -139,6 +140,11 @@ public final class KvStore implements KeyValueStore {
     }
     MvccState now = state;
     return now == null ? command.length : now.growth(command, excess(now.footprint()) <= 0);
+  }
+
+  @Override
+  public OptionalLong digest() {
+    return OptionalLong.of(present().digest());
   }
 
   @Override

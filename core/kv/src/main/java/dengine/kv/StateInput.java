@@ -302,7 +302,7 @@ public final class StateInput {
     if (count != records) {
       throw malformed(at + 1, count + " records promised, but there were " + records);
     }
-    long leasesDigest = leases.values().stream().mapToLong(LeaseTable.Stored::digest).sum();
+    long leasesDigest = LeaseTable.digestOf(leases.values());
     if ((long) BigEndian.LONG.get(buffer, from + 9) != digest.value() + leasesDigest) {
       throw malformed(at + 9, "the records' digest is another one: some of them are damaged");
     }

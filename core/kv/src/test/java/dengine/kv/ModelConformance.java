@@ -125,6 +125,7 @@ public abstract class ModelConformance extends NumberedConformance {
       assertThat(all(other, Bytes.EMPTY)).as(seed).isEqualTo(viewed);
       if (viewedAt == revision) {
         assertThat(other.stateHash()).as(seed).isEqualTo(store.stateHash());
+        assertThat(other.digest()).as(seed).isEqualTo(store.digest());
         assertThat(other.leases()).as(seed).isEqualTo(store.leases());
         store = other;
       }

@@ -1,9 +1,13 @@
 package dengine.rocksdb;
 
 import dengine.engine.spi.StorageException;
+import dengine.kv.encoding.RecordSum;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
 
 /// The applied index with its term and time, whose state the database is, and totals. Stored in the
 /// same write as the changes of a batch, so that the two never disagree.
@@ -14,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// @param time cluster time of that entry in milliseconds
 /// @param keys number of keys
 /// @param liveBytes bytes of keys and stored values
+/// @param recordSum see [RecordSum]
 record AppliedPosition(
-    Owner owner, long revision, long term, long time, long keys, long liveBytes) {
+    Owner owner, long revision, long term, long time, long keys, long liveBytes, long recordSum) {
 
   /// A node and its data directory.
   ///
@@ -27,7 +32,13 @@ record AppliedPosition(
   /// The database's key for it.
   static final byte[] KEY = {0};
 
-  static final AppliedPosition EMPTY = new AppliedPosition(Owner.UNKNOWN, 0, 0, 0, 0, 0);
+  /// The key of `revision:8 recordSum:8`. Earlier releases ignore it, because it sorts before the
+  /// records and they never iterate there. They do not update it either, hence the revision.
+  static final byte[] SUM_KEY = {0, 1};
+
+  private static final int SUM_BYTES = 2 * Long.BYTES;
+
+  static final AppliedPosition EMPTY = new AppliedPosition(Owner.UNKNOWN, 0, 0, 0, 0, 0, 0);
 
   /// The current format. The second one had another [DeadlineIndex].
   private static final byte FORMAT = 3;
@@ -42,8 +53,43 @@ record AppliedPosition(
 
   private static final int FIRST_BYTES = 1 + 4 * Long.BYTES;
 
+  /// Adds the position to a write.
+  ///
   /// @param hasLeases whether the state has leases
-  byte[] encode(boolean hasLeases) {
+  void write(WriteBatch batch, boolean hasLeases) throws RocksDBException {
+    batch.put(KEY, encode(hasLeases));
+    batch.put(SUM_KEY, ByteBuffer.allocate(SUM_BYTES).putLong(revision).putLong(recordSum).array());
+  }
+
+  /// Reads the position. If an earlier release was the last to write, this scans all records.
+  static AppliedPosition read(Database database) {
+    AppliedPosition stored = decode(database.get(KEY), database.path);
+    long sum =
+        storedSum(database, stored.revision).orElseGet(() -> RecordScan.recount(database).value());
+    return new AppliedPosition(
+        stored.owner,
+        stored.revision,
+        stored.term,
+        stored.time,
+        stored.keys,
+        stored.liveBytes,
+        sum);
+  }
+
+  /// The stored sum, unless it is missing or belongs to another revision.
+  static OptionalLong storedSum(Database database, long revision) {
+    byte[] stored = database.get(SUM_KEY);
+    if (stored == null) {
+      return OptionalLong.empty();
+    }
+    if (stored.length != SUM_BYTES) {
+      throw RocksErrors.damaged(database.path, "a digest of " + stored.length + " bytes");
+    }
+    ByteBuffer in = ByteBuffer.wrap(stored);
+    return in.getLong() == revision ? OptionalLong.of(in.getLong()) : OptionalLong.empty();
+  }
+
+  private byte[] encode(boolean hasLeases) {
     return ByteBuffer.allocate(BYTES)
         .put(hasLeases ? WITH_LEASES : FORMAT)
         .putLong(revision)
@@ -63,7 +109,7 @@ record AppliedPosition(
     return stored != null && stored.length > 0 && stored[0] < FORMAT;
   }
 
-  /// Reads what [#encode] wrote.
+  /// Reads what [#encode] wrote, which does not include the sum.
   ///
   /// @param stored null in a new database
   static AppliedPosition decode(byte @Nullable [] stored, Path where) {
@@ -85,13 +131,13 @@ record AppliedPosition(
     long keys = in.getLong();
     long liveBytes = in.getLong();
     if (first) {
-      return new AppliedPosition(Owner.UNKNOWN, revision, 0, time, keys, liveBytes);
+      return new AppliedPosition(Owner.UNKNOWN, revision, 0, time, keys, liveBytes, 0);
     }
     long term = in.getLong();
     Owner owner =
         format >= FORMAT
             ? new Owner(in.getLong(), in.getInt(), in.getLong())
             : Owner.UNKNOWN; // so that the engine builds the state again
-    return new AppliedPosition(owner, revision, term, time, keys, liveBytes);
+    return new AppliedPosition(owner, revision, term, time, keys, liveBytes, 0);
   }
 }

@@ -18,6 +18,7 @@ import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
 import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
+import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.NumberedCommand;
@@ -43,11 +44,9 @@ final class BatchWriter {
 
   /// The record of a key as the next command of the batch finds it.
   ///
-  /// @param size length of the stored bytes
-  /// @param stored the stored bytes; null if only the header was read
   /// @param deadline cluster time at which the record expires, 0 for never
-  private record Found(
-      long create, long mod, long version, long deadline, int size, byte @Nullable [] stored) {
+  /// @param stored header and value
+  private record Found(long create, long mod, long version, long deadline, byte[] stored) {
 
     Due due() {
       return new Due(deadline, mod);
@@ -59,7 +58,7 @@ final class BatchWriter {
   private final ChangeRecorder changes;
   private final VersionHistory history;
   private final LeaseTable leases;
-  private final byte[] header = new byte[RecordFormat.LONGEST_HEADER];
+  private final RecordSum sum;
 
   /// The records that this batch has written so far; null for a deleted key.
   private final Map<Bytes, @Nullable Found> changed = new HashMap<>();
@@ -112,6 +111,7 @@ final class BatchWriter {
     latestTime = before.time();
     keys = before.keys();
     liveBytes = before.liveBytes();
+    sum = new RecordSum(before.recordSum());
   }
 
   /// Applies the batch.
@@ -128,7 +128,13 @@ final class BatchWriter {
       int last = batch.size() - 1;
       AppliedPosition after =
           new AppliedPosition(
-              owner, batch.index(last), batch.term(last), batch.time(last), keys, liveBytes);
+              owner,
+              batch.index(last),
+              batch.term(last),
+              batch.time(last),
+              keys,
+              liveBytes,
+              sum.value());
       write(after);
       next = firstAfterwards();
       return after;
@@ -204,16 +210,16 @@ final class BatchWriter {
   private Object change(Command command, Expiry expiry, long revision, long time) {
     return switch (command) {
       case Command.Put put -> {
-        Found now = findBeforeChange(put.key());
+        Found now = read(put.key());
         store(put.key(), put.value(), now, revision, deadline(expiry, time, now));
         yield revision;
       }
       case Command.Delete delete -> {
-        delete(delete.key(), findBeforeChange(delete.key()), revision, false);
+        delete(delete.key(), read(delete.key()), revision, false);
         yield revision;
       }
       case Command.CompareAndSwap swap -> {
-        Found now = swap.expected().isPresent() ? read(swap.key()) : findBeforeChange(swap.key());
+        Found now = read(swap.key());
         boolean expected =
             swap.expected().isPresent() ? holds(now, swap.expected().get()) : now == null;
         if (expected) {
@@ -238,7 +244,7 @@ final class BatchWriter {
   }
 
   private LeaseTable.Keys keysOfLeases(long revision) {
-    return (key, expired) -> delete(key, findBeforeChange(key), revision, expired);
+    return (key, expired) -> delete(key, read(key), revision, expired);
   }
 
   private TransactionCommand.Steps steps(long revision, long time, boolean someAreLeft) {
@@ -249,9 +255,7 @@ final class BatchWriter {
           expire(key, time, revision);
         }
         Found now = read(key);
-        return now == null || now.stored() == null
-            ? null
-            : RecordFormat.entry(key, now.stored(), true);
+        return now == null ? null : RecordFormat.entry(key, now.stored(), true);
       }
 
       @Override
@@ -295,7 +299,7 @@ final class BatchWriter {
           }
         }
         byte[] stored = records.value();
-        Found found = own.containsKey(key) ? own.remove(key) : found(stored, stored.length, stored);
+        Found found = own.containsKey(key) ? own.remove(key) : found(stored);
         if (!pass(key, found, values, visitor, time)) {
           return;
         }
@@ -311,12 +315,11 @@ final class BatchWriter {
 
   private static boolean pass(
       Bytes key, @Nullable Found found, boolean values, RecordVisitor visitor, long time) {
-    byte[] stored = found == null ? null : found.stored();
-    if (found == null || stored == null || RecordFormat.hasExpired(stored, 0, time)) {
+    if (found == null || StoredDeadline.hasExpired(found.deadline(), time)) {
       return true;
     }
     return visitor.visit(
-        found.create(), found.mod(), () -> RecordFormat.entry(key, stored, values));
+        found.create(), found.mod(), () -> RecordFormat.entry(key, found.stored(), values));
   }
 
   private static long deadline(Expiry expiry, long time, @Nullable Found now) {
@@ -324,7 +327,7 @@ final class BatchWriter {
   }
 
   private static boolean holds(@Nullable Found now, Bytes expected) {
-    if (now == null || now.stored() == null) {
+    if (now == null) {
       return false;
     }
     byte[] stored = now.stored();
@@ -339,7 +342,7 @@ final class BatchWriter {
   private boolean expire(long time, long revision, int most) {
     ExpiringKey first = firstDue(time);
     for (int i = 0; first != null && i < most; i++) {
-      delete(first.key(), findBeforeChange(first.key()), revision, true);
+      delete(first.key(), read(first.key()), revision, true);
       first = firstDue(time);
     }
     return first != null;
@@ -348,7 +351,7 @@ final class BatchWriter {
   /// Removes the key of a command if it has expired and the entry's budget left it there: a command
   /// never sees an expired key.
   private void expire(Bytes key, long time, long revision) {
-    Found now = findBeforeChange(key);
+    Found now = read(key);
     if (now != null && StoredDeadline.hasExpired(now.deadline(), time)) {
       delete(key, now, revision, true);
     }
@@ -431,7 +434,9 @@ final class BatchWriter {
     noteOutdatedDue(key, now);
     keepVersion(key, revision, now);
     leases.written(now == null ? 0 : now.deadline(), deadline, key);
-    changed.put(key, new Found(create, revision, version, deadline, record.length, record));
+    Found written = new Found(create, revision, version, deadline, record);
+    changed.put(key, written);
+    sum.add(hash(key, written));
     if (StoredDeadline.isTime(deadline)) {
       newDeadlines.add(new ExpiringKey(new Due(deadline, revision), key));
     }
@@ -439,7 +444,8 @@ final class BatchWriter {
       keys++;
       liveBytes += key.length();
     } else {
-      liveBytes -= now.size();
+      liveBytes -= now.stored().length;
+      sum.add(-hash(key, now));
     }
     liveBytes += record.length;
   }
@@ -452,14 +458,14 @@ final class BatchWriter {
       leases.removed(now.deadline(), key);
       changed.put(key, null);
       keys--;
-      liveBytes -= key.length() + now.size();
+      liveBytes -= key.length() + now.stored().length;
+      sum.add(-hash(key, now));
     }
   }
 
   private void keepVersion(Bytes key, long revision, @Nullable Found now) {
     if (history.isOn()) {
-      byte[] stored = now == null ? null : now.stored();
-      Entry before = stored == null ? null : RecordFormat.entry(key, stored, true);
+      Entry before = now == null ? null : RecordFormat.entry(key, now.stored(), true);
       history.changed(revision, latestTime, key, before, now == null ? 0 : now.deadline());
     } else if (key.length() > 0) {
       history.forgotten(revision);
@@ -468,7 +474,7 @@ final class BatchWriter {
 
   /// The stored value, if a watch wants previous values.
   private @Nullable Bytes previous(@Nullable Found now) {
-    if (now == null || now.stored() == null || !changes.wantsPrevious()) {
+    if (now == null || !changes.wantsPrevious()) {
       return null;
     }
     return Bytes.wrap(RecordFormat.content(now.stored()));
@@ -482,39 +488,34 @@ final class BatchWriter {
     }
   }
 
-  /// The record of a key that is about to change, with its value if a watch or the history wants
-  /// it.
-  private @Nullable Found findBeforeChange(Bytes key) {
-    return changes.wantsPrevious() || history.isOn() ? read(key) : readHeader(key);
-  }
-
-  /// The record of a key without its value.
-  private @Nullable Found readHeader(Bytes key) {
-    if (changed.containsKey(key)) {
-      return changed.get(key);
-    }
-    int size = database.get(RecordFormat.key(key), header);
-    return size < 0 ? null : found(header, size, null);
-  }
-
-  /// The record of a key with its value.
+  /// The record of a key; null if there is none.
   private @Nullable Found read(Bytes key) {
     if (changed.containsKey(key)) {
       return changed.get(key);
     }
     byte[] stored = database.get(RecordFormat.key(key));
-    return stored == null ? null : found(stored, stored.length, stored);
+    return stored == null ? null : found(stored);
   }
 
-  private Found found(byte[] header, int size, byte @Nullable [] stored) {
-    RecordFormat.check(header, 0, size, database.path);
+  private Found found(byte[] stored) {
+    RecordFormat.check(stored, 0, stored.length, database.path);
     return new Found(
-        RecordFormat.create(header, 0),
-        RecordFormat.mod(header, 0),
-        RecordFormat.version(header, 0),
-        RecordFormat.deadline(header, 0),
-        size,
+        RecordFormat.create(stored, 0),
+        RecordFormat.mod(stored, 0),
+        RecordFormat.version(stored, 0),
+        RecordFormat.deadline(stored, 0),
         stored);
+  }
+
+  private long hash(Bytes key, Found record) {
+    return sum.hash(
+        key.unsafeArray(),
+        record.stored(),
+        RecordFormat.headerBytes(record.stored(), 0),
+        record.create(),
+        record.mod(),
+        record.version(),
+        record.deadline());
   }
 
   private void write(AppliedPosition after) {
@@ -523,14 +524,14 @@ final class BatchWriter {
         byte[] key = RecordFormat.key(each.getKey());
         Found found = each.getValue();
         writeDeadline(batch, each.getKey(), found);
-        if (found == null || found.stored() == null) {
+        if (found == null) {
           batch.delete(key);
         } else {
           batch.put(key, found.stored());
         }
       }
       writeLeases(batch);
-      batch.put(AppliedPosition.KEY, after.encode(leases.size() > 0));
+      after.write(batch, leases.size() > 0);
       database.write(batch);
     } catch (RocksDBException e) {
       throw RocksErrors.of("collecting a batch", database.path, e);

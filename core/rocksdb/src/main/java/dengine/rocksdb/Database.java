@@ -3,6 +3,7 @@ package dengine.rocksdb;
 import dengine.api.Bytes;
 import dengine.engine.spi.StorageException;
 import dengine.kv.StateInput;
+import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.StoredDeadline;
 import dengine.rocksdb.DeadlineIndex.Due;
@@ -147,21 +148,21 @@ final class Database {
 
   /// Fills an empty database with the records of a snapshot, durably.
   ///
-  /// @param origin owner, revision, term and time of the state; keys and bytes are counted here
-  /// @return what is stored now
-  ///
+  /// @param origin owner, revision, term and time of the state; the totals are computed here
   /// @param leases gets those of the snapshot
+  /// @return what is stored now
   AppliedPosition load(StateInput state, AppliedPosition origin, LeaseTable leases)
       throws IOException {
     long keys = 0;
     long liveBytes = 0;
+    RecordSum sum = new RecordSum(0);
     try (WriteBatch batch = new WriteBatch()) {
       for (LeaseTable.Stored lease : state.leases()) {
         leases.load(lease);
         LeaseRecords.write(batch, lease, lease.id());
       }
       while (state.next()) {
-        liveBytes += put(batch, state, leases);
+        liveBytes += put(batch, state, leases, sum);
         keys++;
         if (batch.getDataSize() >= LOAD_BATCH_BYTES) {
           write(batch);
@@ -170,8 +171,14 @@ final class Database {
       }
       AppliedPosition loaded =
           new AppliedPosition(
-              origin.owner(), origin.revision(), origin.term(), origin.time(), keys, liveBytes);
-      batch.put(AppliedPosition.KEY, loaded.encode(leases.size() > 0));
+              origin.owner(),
+              origin.revision(),
+              origin.term(),
+              origin.time(),
+              keys,
+              liveBytes,
+              sum.value());
+      loaded.write(batch, leases.size() > 0);
       write(batch);
       flush();
       return loaded;
@@ -181,7 +188,7 @@ final class Database {
   }
 
   /// @return bytes of the key and the stored value
-  private static int put(WriteBatch batch, StateInput state, LeaseTable leases)
+  private static int put(WriteBatch batch, StateInput state, LeaseTable leases, RecordSum sum)
       throws RocksDBException {
     int keyLength = state.keyLength();
     byte[] value =
@@ -194,6 +201,15 @@ final class Database {
             state.version(),
             state.deadline());
     batch.put(RecordFormat.key(state.content(), keyLength), value);
+    sum.add(
+        state.content(),
+        0,
+        keyLength,
+        state.valueLength(),
+        state.create(),
+        state.mod(),
+        state.version(),
+        state.deadline());
     if (StoredDeadline.isLease(state.deadline())) {
       Bytes key = Bytes.wrap(Arrays.copyOf(state.content(), keyLength));
       leases.written(0, state.deadline(), key);
@@ -209,17 +225,6 @@ final class Database {
   byte @Nullable [] get(byte[] key) {
     try {
       return db.get(key);
-    } catch (RocksDBException e) {
-      throw RocksErrors.of("reading", path, e);
-    }
-  }
-
-  /// Reads the first bytes of a value.
-  ///
-  /// @return the size of the whole value; -1 if there is none
-  int get(byte[] key, byte[] beginning) {
-    try {
-      return db.get(key, beginning);
     } catch (RocksDBException e) {
       throw RocksErrors.of("reading", path, e);
     }

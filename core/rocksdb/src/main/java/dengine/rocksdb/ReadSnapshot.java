@@ -12,6 +12,7 @@ import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
 import dengine.kv.StateDigest;
 import dengine.kv.StateOutput;
+import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.LeaseTable;
 import dengine.rocksdb.DeadlineIndex.Due;
 import java.io.IOException;
@@ -32,31 +33,6 @@ import org.rocksdb.Snapshot;
 /// Reference-counted. The store holds the published one, each reader holds one while it reads, and
 /// each view until it is closed; the last one to release it frees it.
 final class ReadSnapshot {
-
-  /// Bytes to read ahead when all records are read.
-  private static final long READ_AHEAD = 1 << 20;
-
-  private static final int LONGEST_KEY = 1 << 16;
-
-  /// Takes records in ascending order of keys.
-  @FunctionalInterface
-  interface Sink {
-
-    /// Takes the next record.
-    ///
-    /// @param content holds the key at `at`, and the value right behind it
-    /// @param deadline cluster time at which the record expires, 0 for never
-    void add(
-        byte[] content,
-        int at,
-        int keyLength,
-        int valueLength,
-        long create,
-        long mod,
-        long version,
-        long deadline)
-        throws IOException;
-  }
 
   final AppliedPosition applied;
   final Database database;
@@ -227,56 +203,16 @@ final class ReadSnapshot {
     return true;
   }
 
-  /// Passes all records to a sink. Does not displace from the cache what reads put there.
-  void forEach(Sink sink) throws IOException {
-    byte[] buffer = new byte[LONGEST_KEY + RecordFormat.LONGEST_HEADER];
-    try (ReadOptions all = new ReadOptions()) {
-      all.setSnapshot(snapshot).setFillCache(false).setReadaheadSize(READ_AHEAD);
-      try (RocksIterator records = database.db.newIterator(all)) {
-        records.seek(new byte[] {RecordFormat.RECORD});
-        while (records.isValid() && RecordFormat.isKey(records.key())) {
-          buffer = pass(records, buffer, sink);
-          records.next();
-        }
-        database.check(records);
-      }
-    }
+  /// The running digest of records and leases.
+  long digest() {
+    return applied.recordSum() + leasesDigest;
   }
 
   /// Digest of all records.
   long stateHash() {
     StateDigest digest = new StateDigest();
-    try {
-      forEach(digest::add);
-    } catch (IOException impossible) {
-      throw new IllegalStateException(impossible); // a digest writes nothing
-    }
+    RecordScan.forEach(database, snapshot, digest::add);
     return digest.value() + leasesDigest;
-  }
-
-  /// Passes the current record to a sink.
-  ///
-  /// @return the buffer for the next record: this one, or a larger one
-  private byte[] pass(RocksIterator records, byte[] buffer, Sink sink) throws IOException {
-    byte[] room = buffer;
-    int size = records.value(room, LONGEST_KEY, room.length - LONGEST_KEY);
-    if (size > room.length - LONGEST_KEY) {
-      room = Arrays.copyOf(room, LONGEST_KEY + size);
-      records.value(room, LONGEST_KEY, size);
-    }
-    RecordFormat.check(room, LONGEST_KEY, size, database.path);
-    long create = RecordFormat.create(room, LONGEST_KEY);
-    long mod = RecordFormat.mod(room, LONGEST_KEY);
-    long version = RecordFormat.version(room, LONGEST_KEY);
-    long deadline = RecordFormat.deadline(room, LONGEST_KEY);
-    int header = RecordFormat.headerBytes(room, LONGEST_KEY);
-    byte[] key = records.key();
-    int keyLength = key.length - 1;
-    // Over the header, which has been read, so that the key ends where the value begins.
-    int at = LONGEST_KEY + header - keyLength;
-    System.arraycopy(key, 1, room, at, keyLength);
-    sink.add(room, at, keyLength, size - header, create, mod, version, deadline);
-    return room;
   }
 
   /// A view of the snapshot, which takes over the caller's hold.
@@ -310,14 +246,19 @@ final class ReadSnapshot {
       }
       try {
         StateOutput stream = new StateOutput(out, applied.revision(), applied.time(), leases);
-        forEach(
+        RecordSum recount = new RecordSum(0);
+        RecordScan.forEach(
+            database,
+            snapshot,
             (content, at, keyLength, valueLength, create, mod, version, deadline) -> {
               if (closed) {
                 throw new IOException("the view was closed before all of it was written");
               }
               stream.add(content, at, keyLength, valueLength, create, mod, version, deadline);
+              recount.add(content, at, keyLength, valueLength, create, mod, version, deadline);
             });
         stream.finish();
+        recount.verify(LeaseTable.digestOf(leases), digest());
         // The log may be cut off at a snapshot. So everything that the log had must be in files
         // here.
         database.flush();

@@ -18,8 +18,8 @@ import java.util.Arrays;
 /// ```
 ///
 /// Bit 0 of the flags says that there is a [StoredDeadline]. The key is then also in the
-/// [DeadlineIndex] or, if it has a lease, in [LeaseRecords]. The database's key of a single byte 0
-/// has the [AppliedPosition].
+/// [DeadlineIndex] or, if it has a lease, in [LeaseRecords]. The database's keys that begin with 0
+/// hold the [AppliedPosition].
 final class RecordFormat {
 
   /// Length of a header without a deadline.

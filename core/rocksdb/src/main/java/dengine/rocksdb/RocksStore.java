@@ -37,6 +37,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +104,7 @@ public final class RocksStore implements KeyValueStore {
     this.directory = directory;
     this.database = database;
     byte[] stored = database.get(AppliedPosition.KEY);
-    AppliedPosition applied = AppliedPosition.decode(stored, database.path);
+    AppliedPosition applied = AppliedPosition.read(database);
     owner = applied.owner();
     nextDue =
         AppliedPosition.isOutdated(stored) ? Due.NEVER : DeadlineIndex.first(database, Due.FIRST);
@@ -269,6 +270,11 @@ public final class RocksStore implements KeyValueStore {
   }
 
   @Override
+  public OptionalLong digest() {
+    return OptionalLong.of(current().digest());
+  }
+
+  @Override
   public Optional<View> view() {
     return Optional.of(retainPublished().view(leases.stored(), this::reportIfCorrupt));
   }
@@ -295,7 +301,8 @@ public final class RocksStore implements KeyValueStore {
     LeaseTable freshLeases = new LeaseTable(true);
     AppliedPosition loaded;
     try {
-      loaded = fresh.load(state, new AppliedPosition(owner, index, term, time, 0, 0), freshLeases);
+      loaded =
+          fresh.load(state, new AppliedPosition(owner, index, term, time, 0, 0, 0), freshLeases);
     } catch (IOException | RuntimeException | Error e) {
       fresh.releaseAndDelete();
       throw e;

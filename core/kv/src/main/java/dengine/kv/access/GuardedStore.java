@@ -15,6 +15,7 @@ import dengine.api.Values;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
+import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
@@ -29,10 +30,12 @@ import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +51,11 @@ public final class GuardedStore implements KeyValueStore {
 
   /// Copying a larger command out of its wrapping costs more than waking a thread for it.
   private static final int LARGE_BYTES = 16 << 10;
+
+  private static final byte[] MARKER =
+      new Command.CompareAndSwap(
+              AccessRules.KEY, Optional.empty(), Bytes.wrap(RulesCodec.encode(AccessRules.NONE)))
+          .encode();
 
   private final KeyValueStore inner;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -67,6 +75,12 @@ public final class GuardedStore implements KeyValueStore {
     byte[] encoded = inner.value(AccessRules.KEY);
     hasRules = encoded != null;
     return encoded == null ? AccessRules.NONE : RulesCodec.decode(encoded);
+  }
+
+  /// The encoded command that stores empty access rules unless there are rules already. Release
+  /// 0.1.0 rejects any state with rules, so they mark a cluster that has left that release behind.
+  public static byte[] marker() {
+    return MARKER.clone();
   }
 
   /// The store behind.
@@ -400,6 +414,34 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public Capacity capacity() {
     return inner.capacity();
+  }
+
+  @Override
+  public int newestVersion() {
+    return inner.newestVersion();
+  }
+
+  @Override
+  public int oldestVersion() {
+    return inner.oldestVersion();
+  }
+
+  /// Release 0.2.0 knows every command of version 2, but reports version 1. It writes the [#marker]
+  /// once no member runs 0.1.0, so a store with rules accepts all of those commands.
+  @Override
+  public int requiredVersion(byte[] command) {
+    int required = inner.requiredVersion(command);
+    return required == 2 && (hasRules || Arrays.equals(command, MARKER)) ? 1 : required;
+  }
+
+  @Override
+  public void setVersion(int version) {
+    inner.setVersion(version);
+  }
+
+  @Override
+  public OptionalLong digest() {
+    return inner.digest();
   }
 
   @Override

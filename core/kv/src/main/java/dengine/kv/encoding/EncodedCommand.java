@@ -57,6 +57,26 @@ public final class EncodedCommand {
     return kindOfCommand >= PUT && kindOfCommand <= SWAP_IF_EQUAL;
   }
 
+  /// The first version of the state machine that can apply a command of any kind. Reads only the
+  /// header. Bytes that no version accepts may yield either result.
+  public static int requiredVersion(byte[] encoded) {
+    if (encoded.length < 2 || encoded[0] != VERSION) {
+      return 1;
+    }
+    if (!isOfOneKey(encoded[1])) {
+      return 2;
+    }
+    if (encoded.length < HEADER_BYTES) {
+      return 1;
+    }
+    int keyBytes = (short) BigEndian.SHORT.get(encoded, 2) & 0xffff;
+    int ttlAt = HEADER_BYTES + keyBytes;
+    // The empty key holds the access rules. A negative time to live means KEEP or a lease.
+    boolean hasNegativeTtl =
+        (encoded[1] & WITH_TTL) != 0 && ttlAt < encoded.length && encoded[ttlAt] < 0;
+    return keyBytes == 0 || hasNegativeTtl ? 2 : 1;
+  }
+
   /// Reads a command. Allocates nothing unless it has a time to live, a lease or a fault.
   ///
   /// @return what is wrong with the bytes, or null; after a fault the fields mean nothing

@@ -10,6 +10,7 @@ import dengine.kv.MalformedCommandException;
 import dengine.kv.encoding.EncodedCommand;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -202,6 +203,11 @@ public final class LeaseTable {
   /// A number that depends on all leases; 0 if there are none.
   public long digest() {
     return digest;
+  }
+
+  /// Computes [#digest] from scratch.
+  public static long digestOf(Collection<Stored> leases) {
+    return leases.stream().mapToLong(Stored::digest).sum();
   }
 
   /// Bytes of memory that the leases take, roughly.

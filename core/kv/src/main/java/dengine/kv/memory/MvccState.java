@@ -24,6 +24,7 @@ import dengine.kv.StateOutput;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.StoredDeadline;
 import dengine.kv.memory.Slabs.Slab;
@@ -288,6 +289,11 @@ public final class MvccState {
     }
   }
 
+  /// The running digest of records and leases.
+  public long digest() {
+    return published.digest();
+  }
+
   /// Digest of all records, see [StateDigest].
   public long stateHash() {
     int pin = pins.pin(published.revision());
@@ -405,6 +411,7 @@ public final class MvccState {
     public void writeTo(OutputStream out) throws IOException {
       StateOutput stream = new StateOutput(out, pinned.revision(), pinned.time(), leases);
       RecordSink<IOException> sink = stream::add;
+      RecordSum recount = new RecordSum(0);
       VersionedRecords.Cursor record = records.new Cursor(pinned.revision());
       IOException[] failure = new IOException[1];
       pinned
@@ -414,6 +421,7 @@ public final class MvccState {
                 try {
                   moveTo(slot, record);
                   record.passTo(sink);
+                  recount.add(RecordLayout.hash(record.slab, record.at, recount));
                   return true;
                 } catch (IOException e) {
                   failure[0] = e;
@@ -424,6 +432,7 @@ public final class MvccState {
         throw failure[0];
       }
       stream.finish();
+      recount.verify(LeaseTable.digestOf(leases), pinned.digest());
     }
 
     private void moveTo(int slot, VersionedRecords.Cursor record) throws IOException {

@@ -13,6 +13,7 @@ package dengine.kv.memory;
 /// @param nextDeadline cluster time at which the next key expires, [Long#MAX_VALUE] if none does;
 ///     not after `time` if expired keys are left
 /// @param leasesDigest see [dengine.kv.lease.LeaseTable#digest]
+/// @param recordSum see [dengine.kv.encoding.RecordSum]
 record PublishedRevision(
     long revision,
     long time,
@@ -22,10 +23,16 @@ record PublishedRevision(
     long heldBytes,
     long indexBytes,
     long nextDeadline,
-    long leasesDigest) {
+    long leasesDigest,
+    long recordSum) {
 
   static final PublishedRevision EMPTY =
-      new PublishedRevision(0, 0, OrderedIndex.Leaf.EMPTY, 0, 0, 0, 0, Long.MAX_VALUE, 0);
+      new PublishedRevision(0, 0, OrderedIndex.Leaf.EMPTY, 0, 0, 0, 0, Long.MAX_VALUE, 0, 0);
+
+  /// See [dengine.engine.spi.StateMachine#digest].
+  long digest() {
+    return recordSum + leasesDigest;
+  }
 
   /// Whether a record has expired at this revision, and no reader may see it.
   boolean hasExpired(byte[] slab, int at) {

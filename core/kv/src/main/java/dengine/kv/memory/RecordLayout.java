@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyValue;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.StoredDeadline;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -137,6 +138,19 @@ public final class RecordLayout {
   /// Whether the record has expired at this cluster time.
   static boolean hasExpired(byte[] slab, int at, long time) {
     return StoredDeadline.hasExpired(deadline(slab, at), time);
+  }
+
+  /// The record's share of a [RecordSum]. Not for tombstones.
+  static long hash(byte[] slab, int at, RecordSum sum) {
+    return sum.hash(
+        slab,
+        at + HEADER_BYTES,
+        keyLength(slab, at),
+        valueLength(slab, at),
+        create(slab, at),
+        mod(slab, at),
+        version(slab, at),
+        deadline(slab, at));
   }
 
   /// Whether the record's key is `key[offset, offset + length)`.

@@ -20,6 +20,7 @@ import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.NumberedCommand;
@@ -49,6 +50,7 @@ final class StoreWriter {
   private final OrderedIndex orderedIndex;
   private final DeadlineHeap deadlines = new DeadlineHeap();
   private final LeaseTable leases = new LeaseTable(false);
+  private final RecordSum sum = new RecordSum(0);
   private final SlabCompactor compactor;
   private final long seed;
   private final ExpiryBudget budget;
@@ -169,7 +171,8 @@ final class StoreWriter {
             + deadlines.bytes()
             + leases.bytes(),
         Math.min(deadlines.earliest(), leases.earliest()),
-        leases.digest());
+        leases.digest(),
+        sum.value());
   }
 
   /// Compacts slabs, and frees records and tombstones that no reader needs: a piece of work whose
@@ -407,6 +410,7 @@ final class StoreWriter {
       orderedIndex.add(command.bytes, command.keyAt, command.keyLength, slot);
       count++;
     } else {
+      sum.add(-RecordLayout.hash(slab.bytes, at, sum));
       long version = RecordLayout.version(slab.bytes, at) + 1;
       write(slot, revision, previous, RecordLayout.create(slab.bytes, at), version);
     }
@@ -426,6 +430,8 @@ final class StoreWriter {
 
   private void write(int slot, long mod, long previous, long create, long version) {
     written += records.write(command, slot, false, mod, previous, create, version);
+    // From the command, not from the copy: a recount then also detects a faulty copy.
+    sum.add(sum.hash(command, create, mod, version));
   }
 
   /// Sets or removes the deadline of the key that was just written.
@@ -471,6 +477,7 @@ final class StoreWriter {
         revision, key.bytes, key.keyAt, key.keyLength, previousValue(slab, at), isExpiry);
     keepVersion(key, revision, slab.bytes, at);
     int slot = RecordLayout.slot(slab.bytes, at);
+    sum.add(-RecordLayout.hash(slab.bytes, at, sum));
     written += records.write(key, slot, true, revision, previous(slab, at, newest), 0, 0);
     orderedIndex.remove(key.bytes, key.keyAt, key.keyLength, slot);
     long deadline = RecordLayout.deadline(slab.bytes, at);

@@ -18,6 +18,7 @@ import dengine.api.Scan;
 import dengine.api.Swap;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
+import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
@@ -26,11 +27,13 @@ import dengine.kv.KvStore;
 import dengine.kv.TestBatch;
 import dengine.kv.TransactionCommand;
 import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.NumberedCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -278,5 +281,68 @@ final class GuardedStoreTest {
       }
     }
     assertThat(refused).isGreaterThan(1000);
+  }
+
+  private static List<byte[]> commandsOfVersionTwo() {
+    byte[] put = new Command.Put(VALUE, VALUE).encode();
+    long keep = Expiry.KEEP.encode();
+    return List.of(
+        new Command.Put(VALUE, VALUE, keep).encode(),
+        new Command.CompareAndSwap(VALUE, Optional.of(VALUE), VALUE, keep).encode(),
+        new Command.Put(VALUE, VALUE, new Expiry.WithLease(7).encode()).encode(),
+        new TransactionCommand(Transaction.of(Operation.put("a", "1"))).encode(),
+        new LeaseCommand(new LeaseRequest.Revoke(7)).encode(),
+        new LeaseCommand(new LeaseRequest.Inspect(7)).encode(),
+        new CompactCommand(7).encode(),
+        new CallerCommand(ADA, put).encode(),
+        new NumberedCommand(7, 1, 0, put).encode(),
+        new NumberedCommand(7, 1, 0, 9, put).encode(),
+        change(rules()));
+  }
+
+  @Test
+  void commandsThatTheFirstReleaseDoesNotKnowRequireVersionTwo() {
+    List<Command> known =
+        List.of(
+            new Command.Put(VALUE, Bytes.wrap(new byte[] {-1, -1})),
+            new Command.Put(VALUE, VALUE, 1),
+            new Command.Delete(VALUE),
+            new Command.CompareAndSwap(VALUE, Optional.empty(), VALUE, 255),
+            new Command.CompareAndSwap(VALUE, Optional.of(VALUE), VALUE));
+
+    assertThat(store.newestVersion()).isEqualTo(2);
+    assertThat(known).allMatch(command -> store.requiredVersion(command.encode()) == 1);
+    assertThat(commandsOfVersionTwo()).allMatch(command -> store.requiredVersion(command) == 2);
+  }
+
+  @Test
+  void theVersionOfATruncatedCommandCanBeAsked() {
+    for (byte[] command : commandsOfVersionTwo()) {
+      for (int length = 0; length < command.length; length++) {
+        assertThat(store.requiredVersion(Arrays.copyOf(command, length))).isBetween(1, 2);
+      }
+    }
+  }
+
+  @Test
+  void theMarkerPermitsAllCommandsInVersionOne() {
+    assertThat(store.requiredVersion(GuardedStore.marker())).isOne();
+
+    apply(GuardedStore.marker());
+
+    assertThat(store.hasRules()).isTrue();
+    assertThat(commandsOfVersionTwo()).allMatch(command -> store.requiredVersion(command) == 1);
+  }
+
+  @Test
+  void theDigestCoversTheAccessRules() {
+    GuardedStore other = new GuardedStore(new KvStore());
+    TestBatch batch = new TestBatch(1);
+    batch.add(change(rules().withGrant("bob", "writer")));
+
+    other.apply(batch);
+    apply(change(rules()));
+
+    assertThat(store.digest()).isPresent().isNotEqualTo(other.digest());
   }
 }

@@ -18,6 +18,8 @@ import java.util.List;
 /// - `appliedIndex` never promises more than what is there when the machine is opened again, after
 ///   `close` or without; term and time beside it are that entry's, if it keeps them
 /// - a machine knows its own state again; one that discards its state is as a new one, for good
+/// - a [StateMachine#digest], if there is one, changes with the state, and is the same after other
+///   batch sizes, a restart or a restore
 ///
 /// Not checked, because no test can: that nothing depends on a clock or on chance that happens to
 /// be the same in one process (the simulator finds some of that), and that readers race with
@@ -32,10 +34,13 @@ public final class StateMachineConformance {
     List<Conformance.Check> checks = new ArrayList<>(new ApplyRules<>(subject).checks());
     ReopenRules<M> reopening = new ReopenRules<>(subject);
     checks.addAll(reopening.checks());
+    DigestRules<M> digests = new DigestRules<>(subject);
+    checks.addAll(digests.checks());
     List<Conformance.LeftOut> leftOut = new ArrayList<>();
     List<Conformance.Check> ofSnapshots = new ArrayList<>(new ViewRules<>(subject).checks());
     ofSnapshots.addAll(reopening.ofSnapshots());
     ofSnapshots.addAll(new RestoreRules<>(subject).checks());
+    ofSnapshots.addAll(digests.ofSnapshots());
     if (subject.takesSnapshots()) {
       checks.addAll(ofSnapshots);
     } else {

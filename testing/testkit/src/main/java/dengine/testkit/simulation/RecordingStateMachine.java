@@ -7,6 +7,8 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps a user's own state machine and records its commands and results. Commands carry a serial
@@ -35,6 +37,10 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
     return ByteBuffer.allocate(SERIAL_BYTES + command.length).putLong(serial).put(command).array();
   }
 
+  private static byte[] withoutSerial(byte[] command) {
+    return Arrays.copyOfRange(command, SERIAL_BYTES, command.length);
+  }
+
   M machine() {
     return machine;
   }
@@ -51,7 +57,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
 
   @Override
   public long growth(byte[] command) {
-    return machine.growth(command);
+    return machine.growth(withoutSerial(command));
   }
 
   @Override
@@ -75,6 +81,36 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
       batch.complete(i, new Done(batch.index(i), watched.results[i]));
     }
     lastIndex = batch.index(batch.size() - 1);
+  }
+
+  @Override
+  public int newestVersion() {
+    return machine.newestVersion();
+  }
+
+  @Override
+  public int oldestVersion() {
+    return machine.oldestVersion();
+  }
+
+  @Override
+  public int requiredVersion(byte[] command) {
+    return machine.requiredVersion(withoutSerial(command));
+  }
+
+  @Override
+  public void setVersion(int version) {
+    machine.setVersion(version);
+  }
+
+  @Override
+  public OptionalLong digest() {
+    return machine.digest();
+  }
+
+  @Override
+  public void onCorruption(Consumer<Throwable> report) {
+    machine.onCorruption(report);
   }
 
   @Override
@@ -135,7 +171,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
     @Override
     public byte[] command(int i) {
       byte[] bytes = batch.command(i);
-      return isCommand(i) ? Arrays.copyOfRange(bytes, SERIAL_BYTES, bytes.length) : bytes;
+      return isCommand(i) ? withoutSerial(bytes) : bytes;
     }
 
     @Override

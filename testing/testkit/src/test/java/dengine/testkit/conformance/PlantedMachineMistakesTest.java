@@ -50,6 +50,10 @@ final class PlantedMachineMistakesTest {
     FOUND_BY.put(Mistake.IGNORES_READ_ERRORS, "aSnapshotThatCannotBeReadIsRefused");
     FOUND_BY.put(Mistake.BELIEVES_LENGTHS, "aDamagedSnapshotDoesNotEndTheProcess");
     FOUND_BY.put(Mistake.SNAPSHOTS_DIFFER, "equalStatesAreWrittenEqually");
+    FOUND_BY.put(Mistake.DIGEST_COUNTS_BATCHES, "theDigestDoesNotDependOnBatches");
+    FOUND_BY.put(Mistake.DIGEST_IS_CONSTANT, "theDigestChangesWithTheState");
+    FOUND_BY.put(Mistake.DIGEST_IS_NOT_RELOADED, "theDigestSurvivesARestart");
+    FOUND_BY.put(Mistake.DIGEST_IS_NOT_RESTORED, "theDigestSurvivesARestore");
   }
 
   private record Subject(Mistake mistake, boolean digests)

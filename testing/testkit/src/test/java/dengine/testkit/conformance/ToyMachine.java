@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,11 @@ final class ToyMachine implements StateMachine {
     TAKES_WHAT_IS_THERE,
     IGNORES_READ_ERRORS,
     BELIEVES_LENGTHS,
-    SNAPSHOTS_DIFFER
+    SNAPSHOTS_DIFFER,
+    DIGEST_COUNTS_BATCHES,
+    DIGEST_IS_CONSTANT,
+    DIGEST_IS_NOT_RELOADED,
+    DIGEST_IS_NOT_RESTORED
   }
 
   private static final AtomicInteger INSTANCES = new AtomicInteger();
@@ -71,6 +76,7 @@ final class ToyMachine implements StateMachine {
   private long applied;
   private long term;
   private long time;
+  private long digestError;
   private State state = State.empty();
   private volatile State shown = State.empty();
   private State viewed = State.empty();
@@ -87,6 +93,7 @@ final class ToyMachine implements StateMachine {
           time = in.readLong();
           state = read(in);
           shown = state;
+          digestError = mistake == Mistake.DIGEST_IS_NOT_RELOADED ? -state.hashCode() : 0;
         }
       }
     } catch (IOException e) {
@@ -153,6 +160,7 @@ final class ToyMachine implements StateMachine {
       kept.size();
     }
     kept = batch;
+    digestError += mistake == Mistake.DIGEST_COUNTS_BATCHES ? 1 : 0;
     State next = mistake == Mistake.VIEW_IS_ALIVE ? state : state.copy();
     long count = next.count;
     for (int i = 0; i < batch.size(); i++) {
@@ -195,6 +203,12 @@ final class ToyMachine implements StateMachine {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  @Override
+  public OptionalLong digest() {
+    return OptionalLong.of(
+        mistake == Mistake.DIGEST_IS_CONSTANT ? 0 : state.hashCode() + digestError);
   }
 
   @Override
@@ -292,6 +306,8 @@ final class ToyMachine implements StateMachine {
       state.sums.forEach(next.sums::putIfAbsent);
     }
     State before = state;
+    digestError +=
+        mistake == Mistake.DIGEST_IS_NOT_RESTORED ? state.hashCode() - next.hashCode() : 0;
     state = next;
     shown = next;
     applied = index;

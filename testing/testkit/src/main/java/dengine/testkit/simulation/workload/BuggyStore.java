@@ -39,6 +39,7 @@ import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -141,6 +142,36 @@ final class BuggyStore implements KeyValueStore {
     return bug == PlantedBug.NOBODY_LETS_TIME_PASS || next == Long.MAX_VALUE
         ? Long.MAX_VALUE
         : next - latest + told;
+  }
+
+  @Override
+  public int newestVersion() {
+    return honest.newestVersion();
+  }
+
+  @Override
+  public int oldestVersion() {
+    return honest.oldestVersion();
+  }
+
+  @Override
+  public int requiredVersion(byte[] command) {
+    return honest.requiredVersion(command);
+  }
+
+  @Override
+  public void setVersion(int version) {
+    honest.setVersion(version);
+  }
+
+  @Override
+  public OptionalLong digest() {
+    return honest.digest();
+  }
+
+  @Override
+  public void onCorruption(Consumer<Throwable> report) {
+    honest.onCorruption(report);
   }
 
   @Override
