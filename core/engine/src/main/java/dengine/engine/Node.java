@@ -9,10 +9,12 @@ import dengine.engine.loop.ForwardedCalls;
 import dengine.engine.loop.LeadershipView;
 import dengine.engine.loop.LifecycleFeed;
 import dengine.engine.loop.Readiness;
+import dengine.engine.loop.ReplicaMonitor;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.recovery.NodeRecovery;
+import dengine.engine.replica.PeerReport;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.MemoryBudget;
@@ -21,6 +23,7 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
 import dengine.raft.MembershipChange;
 import dengine.raft.Message;
@@ -75,7 +78,10 @@ public final class Node implements AutoCloseable {
   private final StateMachine stateMachine;
   private final DataQuota quota;
 
-  Node(NodeParts parts, MemoryBudget memory) {
+  /// From before this node's restart.
+  private final Optional<MetaStore.Quarantine> quarantine;
+
+  Node(NodeParts parts, MemoryBudget memory, ReplicaMonitor.Policy policy) {
     this.memory = memory;
     this.maxPendingBytes = MemoryShare.PENDING_WRITES.of(memory);
     this.maxCommandBytes = parts.transport().maxCommandBytes();
@@ -88,6 +94,8 @@ public final class Node implements AutoCloseable {
     this.stateMachine = parts.stateMachine();
     this.quota =
         new DataQuota(identity.nodeId(), stateMachine, id -> membership().membership().isVoter(id));
+    this.quarantine = storage.meta().quarantine();
+    quarantine.ifPresent(stored -> policy.requireRepairable(identity.nodeId(), stored));
     NodeRecovery recovery = NodeRecovery.recover(parts);
     Raft raft = new Raft(recovery.start(), options.raft(), parts.random(), clock.nanoTime());
     this.recoveredLast = raft.last();
@@ -106,15 +114,17 @@ public final class Node implements AutoCloseable {
             options.raft().leaseDuration(),
             parts.execution()::execute,
             self -> NodeLifecycle.components(parts, recovery, self, this::stopItself),
+            self -> NodeLifecycle.monitor(parts, raft, self, policy),
             this::stopItself);
-    if (stateMachine.neverWaits()) {
-      loop.components().transport().sharedThread().ifPresent(loop::runOn);
-    }
   }
 
   void start() {
+    if (stateMachine.neverWaits()) {
+      loop.components().transport().sharedThread().ifPresent(loop::runOn);
+    }
+    loop.replicas().start(quarantine, stateMachine.digest().isPresent());
     loop.components().applier().postNextDeadline();
-    stateMachine.onCorruption(loop::fail);
+    stateMachine.onCorruption(loop.replicas()::corrupt);
     life.start(loop, receiver());
   }
 
@@ -128,7 +138,7 @@ public final class Node implements AutoCloseable {
       @Override
       public void received(int from, Message message) {
         switch (message) {
-          case Message.Transfer transfer ->
+          case Message.Transfer transfer when !PeerReport.isCarriedBy(transfer) ->
               loop.components().snapshots().transfers().received(from, transfer);
           case Message.Forward call -> peerCalls.received(from, call);
           default -> loop.post(new Event.Received(from, message), true);
@@ -155,19 +165,22 @@ public final class Node implements AutoCloseable {
   }
 
   /// Whether the state machine is at least as new as it was before this node's last restart, so
-  /// that reading it does not go back in time. Once true, it stays true.
+  /// that reading it does not go back in time. Once true, it is false again only while the state is
+  /// being repaired.
   public boolean hasRegainedState() {
     // Catching up is not enough: the leader's commit index may come from a delayed message. If the
     // end of the old log has been replaced, an entry of a later term follows all that it committed.
-    return (recoveredAll || readiness.hasCaughtUp())
+    return loop.replicas().outOfService() == null
+        && (recoveredAll || readiness.hasCaughtUp())
         && (appliedIndex() >= recoveredLast.index()
             || readiness.appliedTerm() > recoveredLast.term());
   }
 
   /// Why this node should get no traffic even though it may know a leader: it is catching up, is
-  /// seconds behind, or has yet to get its vote. Empty if it is ready.
+  /// seconds behind, is repairing its state, or has yet to get its vote. Empty if it is ready.
   public Optional<String> notReadyReason() {
-    return readiness.problem(appliedIndex(), clock.nanoTime());
+    return Optional.ofNullable(loop.replicas().outOfService())
+        .or(() -> readiness.problem(appliedIndex(), clock.nanoTime()));
   }
 
   /// This node's id within the cluster.
@@ -387,7 +400,11 @@ public final class Node implements AutoCloseable {
   public long leaseTerm() {
     LeadershipView leadership = loop.leadership();
     long term = leadership.lease().term();
-    return term == 0 || leadership.mayBeBehindOthers(appliedIndex()) ? 0 : term;
+    return term == 0
+            || leadership.mayBeBehindOthers(appliedIndex())
+            || loop.replicas().outOfService() != null
+        ? 0
+        : term;
   }
 
   /// Whether this node still holds the lease of this term.
@@ -447,8 +464,45 @@ public final class Node implements AutoCloseable {
     return stateMachine.capacity();
   }
 
-  /// Whether every other member is known to run this release or a later one. Commands that earlier
-  /// releases do not understand may be proposed only then: each node applies the same log.
+  /// The cluster's version, each member's release, and whether their states agree. It is at most a
+  /// second old, and cheap to get.
+  public ReplicaStatus replicas() {
+    return loop.replicas().feed().present();
+  }
+
+  /// Passes [#replicas] to the callback about once a second, one at a time, on tasks of their own.
+  ///
+  /// @return ends it
+  public Watching watchReplicas(Consumer<ReplicaStatus> callback) {
+    return loop.replicas().feed().watch(callback);
+  }
+
+  /// Raises the cluster's version to the highest that all members can run, even if members hold the
+  /// upgrade back, and waits until that is committed. Afterwards no member can be rolled back to a
+  /// release with a lower version. Does nothing if the cluster has this node's newest version.
+  ///
+  /// @return the cluster's version
+  /// @throws NodeException.Refused if this node does not lead, or if a member is too old or
+  ///     unreachable; the message names it
+  /// @throws NodeException.OutcomeUnknown if the timeout passed or this node lost its leadership
+  public ClusterVersion upgrade(Duration timeout) {
+    checkMayBlock();
+    if (life.isClosing()) {
+      throw new NodeException.Stopped("the node is closing", life.cause());
+    }
+    try {
+      return join(loop.replicas().upgrade(), timeout, "upgrade");
+    } catch (NodeException.DeadlinePassed late) {
+      throw new NodeException.OutcomeUnknown(
+          "the upgrade was not committed within " + timeout.toMillis() + " ms");
+    }
+  }
+
+  /// Whether every other member is connected and runs release 0.2.0 or a later one.
+  ///
+  /// @deprecated it cannot tell later releases apart; use [StateMachine#newestVersion] and
+  ///     [#replicas]
+  @Deprecated(since = "0.3.0")
   public boolean areMembersCurrent() {
     for (int member : membership().membership().members()) {
       if (member != id() && !quota.isCurrent(member)) {
@@ -593,6 +647,10 @@ public final class Node implements AutoCloseable {
   ///
   /// @throws NodeException.Refused if there is none
   public SnapshotStore.Reading openSnapshot() {
+    String reason = loop.replicas().outOfService();
+    if (reason != null) {
+      throw new NodeException.Refused(new Refusal.Invalid("node " + id() + " is " + reason));
+    }
     return loop.components().snapshots().openNewest();
   }
 
@@ -640,8 +698,13 @@ public final class Node implements AutoCloseable {
     if (call.isDone()) {
       return;
     }
+    String outOfService = loop.replicas().outOfService();
     if (life.isClosing()) {
       call.fail(new NodeException.Stopped("the node is closing", life.cause()));
+    } else if (outOfService != null) {
+      call.fail(
+          new NodeException.DeadlinePassed(
+              "node " + id() + " is " + outOfService + "; use another node"));
     } else if (loop.backlog() >= options.maxPendingCalls()) {
       call.fail(new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls")));
     } else {

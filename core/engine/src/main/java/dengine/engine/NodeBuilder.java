@@ -1,5 +1,6 @@
 package dengine.engine;
 
+import dengine.engine.loop.ReplicaMonitor;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -37,6 +38,8 @@ public final class NodeBuilder {
   private RandomGenerator random = new java.util.SplittableRandom();
 
   private @Nullable String address;
+  private boolean autoUpgrade = true;
+  private boolean autoRepair = true;
 
   /// A node that founds a cluster, with others or alone. Once the cluster is founded, or the node
   /// has joined another way, the members on its disk replace the ones given here.
@@ -99,6 +102,21 @@ public final class NodeBuilder {
     return this;
   }
 
+  /// Whether the cluster's version may rise as soon as every member can run the new one; true by
+  /// default. While any member has this off, nodes can be rolled back to the previous release, and
+  /// the version rises only by [Node#upgrade]. A new cluster always starts at the newest version.
+  public NodeBuilder autoUpgrade(boolean enabled) {
+    this.autoUpgrade = enabled;
+    return this;
+  }
+
+  /// Whether this node replaces its state with a healthy member's when it differs from the
+  /// majority's or is corrupt; true by default. With false, it stops instead.
+  public NodeBuilder autoRepair(boolean enabled) {
+    this.autoRepair = enabled;
+    return this;
+  }
+
   /// The source of time. Default: the clock of this machine.
   public NodeBuilder clock(Clock source) {
     this.clock = source;
@@ -152,7 +170,9 @@ public final class NodeBuilder {
                 execution,
                 random,
                 address == null ? membership.member(identity.nodeId()).address() : address),
-            memory);
+            memory,
+            new ReplicaMonitor.Policy(
+                autoUpgrade, autoRepair, options.persistence() instanceof Persistence.DiskFirst));
     node.start();
     return node;
   }

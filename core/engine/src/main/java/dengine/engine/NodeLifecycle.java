@@ -6,6 +6,7 @@ import dengine.engine.log.LogReader;
 import dengine.engine.log.LogWriter;
 import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.MembershipView;
+import dengine.engine.loop.ReplicaMonitor;
 import dengine.engine.loop.Ticker;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.recovery.NodeRecovery;
@@ -16,6 +17,7 @@ import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.raft.Event;
+import dengine.raft.Raft;
 import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -104,6 +106,19 @@ final class NodeLifecycle {
             parts.transport(),
             execution::execute),
         snapshots);
+  }
+
+  static ReplicaMonitor monitor(
+      NodeParts parts, Raft raft, EventLoop loop, ReplicaMonitor.Policy policy) {
+    return new ReplicaMonitor(
+        parts.identity().nodeId(),
+        parts.storage().meta().incarnation(),
+        raft,
+        loop,
+        parts.stateMachine(),
+        policy,
+        parts.clock(),
+        parts.execution()::execute);
   }
 
   /// Runs what touches the state machine, so that one that waits for a disk holds up nothing else.

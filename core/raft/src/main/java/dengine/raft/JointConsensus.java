@@ -41,7 +41,8 @@ final class JointConsensus {
     learners.addAll(joint.demoted());
     TreeMap<Integer, Membership.Member> details = new TreeMap<>(joint.details());
     details.keySet().removeIf(id -> !joint.voters().contains(id) && !learners.contains(id));
-    return new Membership(joint.voters(), List.of(), List.copyOf(learners), List.of(), details);
+    return new Membership(joint.voters(), List.of(), List.copyOf(learners), List.of(), details)
+        .withVersion(joint.version());
   }
 
   private Next apply(MembershipChange change) {
@@ -216,8 +217,8 @@ final class JointConsensus {
     return voters.contains(id) || learners.contains(id);
   }
 
-  private static Next done(Membership membership) {
-    return new Next(membership, Optional.empty());
+  private Next done(Membership membership) {
+    return new Next(membership.withVersion(present.version()), Optional.empty());
   }
 
   private static Next refused(Refusal why) {

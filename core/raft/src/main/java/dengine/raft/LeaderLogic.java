@@ -35,6 +35,7 @@ final class LeaderLogic {
   private final Replication replication;
   private final ReadIndex readIndex;
   private final Reconfiguration reconfiguration;
+  private long requiredIndex;
 
   LeaderLogic(
       RaftState state,
@@ -54,7 +55,14 @@ final class LeaderLogic {
     reconfiguration.updatePeers(leader);
     leader.heartbeatDue = state.now() + state.options().heartbeatInterval().toNanos();
     state.become(leader);
-    appendNoop(leader);
+    if (!reconfiguration.openWithVersion(leader)) {
+      appendNoop(leader);
+    }
+  }
+
+  /// See [Raft#requireLogUpTo].
+  void requireLogUpTo(long index) {
+    requiredIndex = index;
   }
 
   private void appendNoop(Role.Leader leader) {
@@ -148,6 +156,9 @@ final class LeaderLogic {
 
   void onTick(Role.Leader leader) {
     appendTimeEntry(leader);
+    if (state.log().lastIndex() + 1 == requiredIndex && leader.transfer.isEmpty()) {
+      appendNoop(leader);
+    }
     readIndex.onTick(leader);
     if (leader.transfer.isPresent() && state.now() >= leader.transfer.get().deadline()) {
       endTransfer(leader, Optional.of(new Refusal.Invalid("the transfer timed out")));
@@ -255,6 +266,7 @@ final class LeaderLogic {
       advanceCommit(leader);
     }
     reconfiguration.leaveJointIfCommitted(leader);
+    reconfiguration.raiseVersion(leader);
     if (state.takeMembershipChanged()) {
       advanceCommit(leader);
     }

@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /// A configuration of the cluster: its voters and learners. While `outgoing` is not empty the
 /// configuration is joint (§6): elections, commits, reads and leases then need a majority of
@@ -164,7 +163,7 @@ public record Membership(
   }
 
   @Override
-  public boolean equals(@Nullable Object other) {
+  public boolean equals(Object other) {
     return other instanceof Membership that
         && voters.equals(that.voters)
         && outgoing.equals(that.outgoing)

@@ -34,6 +34,7 @@ public final class Raft {
   private final LogCompaction logCompaction;
   private final DiskBootstrap diskBootstrap;
   private boolean stopped;
+  private boolean mayLead = true;
 
   /// Whether a node may take part in elections and replication as soon as it starts.
   public enum Bootstrap {
@@ -104,7 +105,8 @@ public final class Raft {
     this.followerLogic = new FollowerLogic(state);
     this.applyQueue = new ApplyQueue(state, start.appliedIndex());
     this.logCompaction = new LogCompaction(state, followerLogic, applyQueue);
-    this.elections = new Elections(state, leaderLogic, () -> !logCompaction.isInstalling());
+    this.elections =
+        new Elections(state, leaderLogic, () -> mayLead && !logCompaction.isInstalling());
     this.diskBootstrap = new DiskBootstrap(state, start);
   }
 
@@ -125,6 +127,33 @@ public final class Raft {
       afterEvent();
     } catch (RuntimeException | AssertionError broken) {
       stop(broken);
+    }
+  }
+
+  /// Sets the highest version that every member of the effective configuration can run. A leader
+  /// raises the cluster's version to it with one of the next events.
+  ///
+  /// @param held whether to keep the current version all the same, unless the cluster is new
+  public void permitVersion(ClusterVersion supported, boolean held) {
+    reconfiguration.permitVersion(supported, held);
+  }
+
+  /// Sets whether this node may lead. One that may not still votes and stores the log, but starts
+  /// no election. If it leads, it hands over with the next event.
+  public void permitLeading(boolean permitted) {
+    mayLead = permitted;
+  }
+
+  /// Has a leader whose log ends right before this index append a no-op with its next tick.
+  public void requireLogUpTo(long index) {
+    leaderLogic.requireLogUpTo(index);
+  }
+
+  /// Has a leader forget what a peer has acknowledged, and find the end of its log again. For a
+  /// peer that acknowledges entries before it syncs them, and has lost some in a power cut.
+  public void restartReplication(int peer) {
+    if (state.role() instanceof Role.Leader leader && leader.peers.remove(peer) != null) {
+      reconfiguration.updatePeers(leader);
     }
   }
 
@@ -310,7 +339,7 @@ public final class Raft {
     }
     if (state.role() instanceof Role.Leader leader) {
       leaderLogic.afterEvent(leader);
-      if (reconfiguration.mustStepDown()) {
+      if (reconfiguration.mustStepDown() || !mayLead) {
         leaderLogic.stepDownAfterRemoval(leader);
         elections.becomeFollower(state.term(), 0);
       }

@@ -325,8 +325,8 @@ final class RaftState {
     // about them is in no entry. A node that missed that agreement learns the disks from the next
     // configuration in the log, and keeps what it has until then.
     boolean namesNoDisk = point.membershipIndex() == 0 && point.membership().namesNoDisk();
-    membershipState.reset(
-        point.membershipIndex(), namesNoDisk ? membershipState.committed() : point.membership());
+    Membership known = membershipState.committed().withVersion(point.membership().version());
+    membershipState.reset(point.membershipIndex(), namesNoDisk ? known : point.membership());
     durability.persistReset(point);
     commit = point.position().index();
     membershipTookEffect();

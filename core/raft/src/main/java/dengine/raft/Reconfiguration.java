@@ -8,7 +8,7 @@ import java.util.TreeMap;
 /// Cluster membership changes by a leader (§6; thesis chapter 4). There is one change at a time,
 /// and none before an entry of the leader's own term is committed (rule M1). If the set of voters
 /// changes, the change goes through joint consensus. The leader also promotes learners that have
-/// caught up.
+/// caught up, and raises the cluster's version.
 final class Reconfiguration {
 
   private final RaftState state;
@@ -16,6 +16,11 @@ final class Reconfiguration {
 
   /// Number of the latest replication session, see [Message].
   private long sessions;
+
+  /// See [Raft#permitVersion].
+  private ClusterVersion permitted = ClusterVersion.OLDEST;
+
+  private boolean upgradeHeld;
 
   Reconfiguration(RaftState state, Replication replication) {
     this.state = state;
@@ -286,6 +291,40 @@ final class Reconfiguration {
       return;
     }
     append(leader, JointConsensus.leave(present));
+  }
+
+  void permitVersion(ClusterVersion supported, boolean held) {
+    permitted = supported;
+    upgradeHeld = held;
+  }
+
+  /// Makes the version the first entry of a new cluster, so that every command runs under it. Rule
+  /// M1 does not apply, because the voters stay the same. A hold does not apply either: there is no
+  /// earlier release to roll back to.
+  ///
+  /// @return whether it appended that entry
+  boolean openWithVersion(Role.Leader leader) {
+    boolean opens = state.log().lastIndex() == 0 && isUpgradePermitted();
+    if (opens) {
+      appendVersion(leader);
+    }
+    return opens;
+  }
+
+  /// Raises the version of a running cluster as soon as that is permitted.
+  void raiseVersion(Role.Leader leader) {
+    if (isUpgradePermitted() && !upgradeHeld && refusalNow(leader).isEmpty() && !mustStepDown()) {
+      appendVersion(leader);
+    }
+  }
+
+  private boolean isUpgradePermitted() {
+    return !state.membership().version().isAtLeast(permitted);
+  }
+
+  private void appendVersion(Role.Leader leader) {
+    Membership present = state.membership();
+    append(leader, present.withVersion(present.version().max(permitted)));
   }
 
   /// Whether a committed configuration has taken away this leader's vote (rule M7).

@@ -3,6 +3,7 @@ package dengine.storage;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.storage.log.SegmentedLogStore;
 import java.nio.file.Path;
@@ -100,11 +101,31 @@ final class FileMetaStore implements MetaStore {
             before.owner(), before.incarnation(), Optional.of(founders), Optional.empty()));
   }
 
+  @Override
+  public void recordVersion(ClusterVersion version) {
+    if (!version.equals(ClusterVersion.OLDEST) && !present().versioned()) {
+      replace(present().asVersioned());
+    }
+  }
+
+  @Override
+  public Optional<Quarantine> quarantine() {
+    return QuarantineFile.read(disk, directory);
+  }
+
+  @Override
+  public void setQuarantine(Optional<Quarantine> quarantine) {
+    quarantine.ifPresentOrElse(
+        found -> QuarantineFile.write(disk, directory, found),
+        () -> QuarantineFile.delete(disk, directory));
+  }
+
   private IdentityFile present() {
     return stored.orElseThrow(() -> new IllegalStateException("there is no identity yet"));
   }
 
-  private void replace(IdentityFile after) {
+  private void replace(IdentityFile changed) {
+    IdentityFile after = present().versioned() ? changed.asVersioned() : changed;
     after.write(disk, directory);
     stored = Optional.of(after);
   }

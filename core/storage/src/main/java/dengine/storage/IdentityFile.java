@@ -2,11 +2,10 @@ package dengine.storage;
 
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.StorageException;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.storage.file.Checksum;
-import dengine.storage.file.DiskErrors;
 import dengine.storage.file.FormatVersion;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,14 +25,20 @@ import org.jspecify.annotations.Nullable;
 /// @param founders the members the cluster was founded with
 /// @param restored the members for which a backup was restored, until they have founded their
 ///     cluster
+/// @param versioned whether the directory may hold data of a recorded cluster version
 record IdentityFile(
     Identity owner,
     long incarnation,
     Optional<Membership> founders,
-    Optional<Membership> restored) {
+    Optional<Membership> restored,
+    boolean versioned) {
 
   static final String NAME = "IDENTITY";
   static final String TEMPORARY = "IDENTITY.tmp";
+
+  /// The format of a versioned directory. The file looks the same, but releases up to 0.2.0 refuse
+  /// the number before they read anything else.
+  private static final int VERSIONED_FORMAT = 3;
 
   /// Enough for some thousand members with their addresses.
   private static final int MAX_BYTES = 256 << 10;
@@ -57,41 +62,45 @@ record IdentityFile(
     }
   }
 
+  /// The identity of a new directory, which is versioned if its members are.
+  IdentityFile(
+      Identity owner,
+      long incarnation,
+      Optional<Membership> founders,
+      Optional<Membership> restored) {
+    this(
+        owner,
+        incarnation,
+        founders,
+        restored,
+        founders
+            .or(() -> restored)
+            .filter(members -> !members.version().equals(ClusterVersion.OLDEST))
+            .isPresent());
+  }
+
+  IdentityFile asVersioned() {
+    return new IdentityFile(owner, incarnation, founders, restored, true);
+  }
+
   /// Reads the identity of a directory; the file must exist.
   ///
   /// @throws StorageException.Corrupt when it is not what was written
   /// @throws StorageException.ForeignFormat when another version wrote it
   static IdentityFile read(Disk disk, Path directory) {
     Path path = directory.resolve(NAME);
-    try (Disk.File file = disk.openToRead(path)) {
-      ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_BYTES, file.size()));
-      file.read(bytes, 0);
-      return decode(
-          path, new String(bytes.array(), 0, bytes.position(), StandardCharsets.ISO_8859_1));
-    } catch (IOException e) {
-      throw DiskErrors.of("read", path, 0, e);
-    }
+    byte[] bytes = SmallFiles.read(disk, path, MAX_BYTES);
+    return decode(path, new String(bytes, StandardCharsets.ISO_8859_1));
   }
 
   /// Replaces the identity atomically and durably: a crash leaves the old one or the new one.
   void write(Disk disk, Path directory) {
-    Path temporary = directory.resolve(TEMPORARY);
-    Path path = directory.resolve(NAME);
     byte[] bytes = encode().getBytes(StandardCharsets.ISO_8859_1);
     if (bytes.length > MAX_BYTES) {
       throw new IllegalArgumentException(
           "the founding members take " + bytes.length + " bytes, at most " + MAX_BYTES);
     }
-    try {
-      try (Disk.File file = disk.create(temporary)) {
-        file.write(ByteBuffer.wrap(bytes), 0);
-        file.force(Disk.File.Extent.ALL);
-      }
-      disk.rename(temporary, path);
-      disk.forceDirectory(directory);
-    } catch (IOException e) {
-      throw DiskErrors.of("write", path, bytes.length, e);
-    }
+    SmallFiles.replace(disk, directory, NAME, TEMPORARY, bytes);
   }
 
   private String encode() {
@@ -99,7 +108,7 @@ record IdentityFile(
         String.format(
             Locale.ROOT,
             "d-engine data directory\nformat %d\ncluster %016x\nnode %d\nincarnation %016x\n",
-            FormatVersion.CURRENT,
+            versioned ? VERSIONED_FORMAT : FormatVersion.CURRENT,
             owner.clusterId(),
             owner.nodeId(),
             incarnation);
@@ -121,7 +130,11 @@ record IdentityFile(
         || !form.group(3).equals(String.format(Locale.ROOT, "%08x", checksum(form.group(1))))) {
       throw new StorageException.Corrupt(path, 0, "the checksum does not verify");
     }
-    FormatVersion.require(path, Integer.parseInt(form.group(2)));
+    int format = Integer.parseInt(form.group(2));
+    if (format != FormatVersion.CURRENT && format != VERSIONED_FORMAT) {
+      throw new StorageException.ForeignFormat(
+          path, "" + format, FormatVersion.CURRENT + " and " + VERSIONED_FORMAT);
+    }
     Matcher content = CONTENT.matcher(form.group(1));
     if (!content.matches()) {
       throw new StorageException.Corrupt(path, 0, "cluster, node or incarnation is missing");
@@ -132,7 +145,8 @@ record IdentityFile(
               Long.parseUnsignedLong(content.group(1), 16), Integer.parseInt(content.group(2))),
           Long.parseUnsignedLong(content.group(3), 16),
           members(content.group(4)),
-          members(content.group(5)));
+          members(content.group(5)),
+          format == VERSIONED_FORMAT);
     } catch (IllegalArgumentException e) {
       throw new StorageException.Corrupt(path, 0, "the identity is invalid: " + e.getMessage());
     }

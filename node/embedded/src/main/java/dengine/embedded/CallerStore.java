@@ -28,7 +28,6 @@ import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerCommand;
 import dengine.kv.access.GuardedStore;
-import dengine.kv.access.RulesCodec;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.Watched;
@@ -63,8 +62,6 @@ record CallerStore(
     @Nullable Caller caller,
     Route route,
     @Nullable WriteNumber number) {
-
-  private static final Duration MARKING = Duration.ofSeconds(5);
 
   /// A range that takes no more memory is read in about the time that its call takes anyway.
   private static final int SMALL_RANGE_BYTES = 128 << 10;
@@ -109,8 +106,9 @@ record CallerStore(
 
   private void requireRegainedState() {
     if (!node.hasRegainedState()) {
+      String reason = "it is " + node.notReadyReason().orElse("catching up");
       throw NodeErrors.notCaughtUp(
-          node.id(), node.role().leader() == 0 ? "no leader is known" : "it is catching up");
+          node.id(), node.role().leader() == 0 ? "no leader is known" : reason);
     }
   }
 
@@ -136,9 +134,6 @@ record CallerStore(
   /// Encodes a command without checking the limits, which forbid the key of the access rules.
   byte[] encodeUnchecked(Command command) {
     requireRules();
-    if (command.endsWithLease()) {
-      requireMembersOfThisRelease();
-    }
     return signed(
         numbered(forAllMembers(command).encode()),
         (rules, asking) ->
@@ -147,11 +142,15 @@ record CallerStore(
                 : Optional.of("write " + command.key()));
   }
 
-  /// Release 0.1.0 does not know writes that keep a deadline. While a member may still run it, such
-  /// a write gets the key's remaining time to live instead. That would take a key out of its lease,
-  /// but the first lease stores access rules, which 0.1.0 rejects, so no such member is left then.
+  /// Version 1 of the store, which release 0.1.0 runs, has neither leases nor writes that keep a
+  /// deadline. While the cluster is at that version, such a write gets the key's remaining time to
+  /// live instead. A node that has applied nothing does not know the version yet, and leaves the
+  /// check to the leader.
   boolean needsRemainingTtl(Command command) {
-    return command.keepsDeadline() && !store.hasRules() && !node.areMembersCurrent();
+    return command.keepsDeadline()
+        && !store.hasRules()
+        && node.appliedIndex() > 0
+        && node.membership().membership().version().stateMachine() == 1;
   }
 
   private Command forAllMembers(Command command) {
@@ -161,8 +160,8 @@ record CallerStore(
     if (route == Route.VIA_LEADER && !node.isLeading()) {
       // Waiting for a read index here would let later asynchronous writes overtake this one.
       throw new ClusterUnavailableException(
-          "not all members are known to run a release that has TimeToLive.KEEP, and this node's"
-              + " data may be outdated; send this write to the leader, or use the blocking client");
+          "the cluster version is too old for an asynchronous TimeToLive.KEEP through a follower;"
+              + " finish the upgrade, send this write to the leader, or use the blocking client");
     }
     requireLeadership();
     return withRemainingTtl(command);
@@ -184,34 +183,27 @@ record CallerStore(
 
   /// The transaction as it travels through the log.
   ///
-  /// @throws ClusterUnavailableException while a member may not know transactions
   /// @throws PermissionDeniedException as for a command
   /// @throws NodeException.Refused as for a command
   byte[] encode(Transaction transaction) {
     store.limits().check(transaction);
     requireRules();
-    requireMembersOfThisRelease();
     return signed(
         numbered(new TransactionCommand(transaction).encode()),
         (rules, asking) -> rules.forbidden(asking, transaction));
   }
 
   /// The request as it travels through the log.
-  ///
-  /// @throws ClusterUnavailableException as for a transaction
   byte[] encode(LeaseRequest request) {
     requireRules();
-    requireMembersOfThisRelease();
     return signed(new LeaseCommand(request).encode(), (_, _) -> Optional.empty());
   }
 
   /// A compaction as it travels through the log.
   ///
-  /// @throws ClusterUnavailableException as for a transaction
   /// @throws InvalidRequestException for a revision in the future
   byte[] encodeCompaction(long revision) {
     requireRules();
-    requireMembersOfThisRelease();
     if (revision < 0 || revision > store.revision()) {
       throw new InvalidRequestException("revision", revision, "0 to " + store.revision());
     }
@@ -228,7 +220,6 @@ record CallerStore(
     if (which == null) {
       return plain;
     }
-    requireMembersOfThisRelease();
     long owner = caller == null ? 0 : NumberedCommand.ownerOf(caller.user());
     return new NumberedCommand(which.session(), which.number(), which.answered(), owner, plain)
         .encode();
@@ -245,7 +236,6 @@ record CallerStore(
     AccessRules rules = store.rules();
     if (route == Route.VIA_LEADER) {
       // This node may know old rules, or none. Where the command is applied, the present ones hold.
-      requireMembersOfThisRelease();
       return new CallerCommand(asking, plain).encode();
     }
     if (rules.isEmpty()) {
@@ -259,33 +249,6 @@ record CallerStore(
               throw rules.refusal(asking, what);
             });
     return new CallerCommand(asking, plain).encode();
-  }
-
-  /// Earlier releases take a transaction or a lease for a damaged entry, and change nothing: their
-  /// state would differ from then on. So the first one needs all members. Empty rules of access
-  /// precede it. Earlier releases accept no state that has them, so they say for good that the
-  /// cluster has left those releases behind.
-  private void requireMembersOfThisRelease() {
-    if (store.hasRules()) {
-      return;
-    }
-    if (route == Route.THIS_NODE) {
-      requireLeadership();
-    }
-    if (!node.areMembersCurrent()) {
-      throw new ClusterUnavailableException(
-          "not all members are known to run a release that has transactions and leases: one that"
-              + " cannot be reached, or runs an earlier release, would end up with other data;"
-              + " start and update all of them before the first transaction or lease");
-    }
-    Bytes none = Bytes.wrap(RulesCodec.encode(AccessRules.NONE));
-    byte[] mark = new Command.CompareAndSwap(AccessRules.KEY, Optional.empty(), none).encode();
-    // It comes before the transaction in the log. If it is refused, the next one brings another.
-    if (route == Route.VIA_LEADER) {
-      node.proposeViaLeader(mark, MARKING, (_, _) -> {});
-    } else {
-      node.propose(mark, MARKING, (_, _) -> {});
-    }
   }
 
   /// Replicates an encoded command, and waits for its result.

@@ -118,6 +118,7 @@ public final class EmbeddedEngine implements AutoCloseable {
               node::status,
               ServiceOptions.DEFAULT));
     }
+    ReleaseMarker.writeWhenNeeded(node, store);
     shutdown.watch(this);
   }
 
@@ -298,6 +299,8 @@ public final class EmbeddedEngine implements AutoCloseable {
     private Execution execution = Execution.THREADS;
     private RandomGenerator random = new SplittableRandom();
     private boolean asks = true;
+    private boolean autoUpgrade = true;
+    private boolean autoRepair = true;
     private final List<Function<EmbeddedEngine, ? extends AutoCloseable>> ports = new ArrayList<>();
 
     private Builder(EngineConfig config) {
@@ -331,6 +334,20 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// `IllegalArgumentException`. The budget does not apply to a custom [#transport].
     public Builder memory(MemoryBudget budget) {
       this.memory = Objects.requireNonNull(budget, "budget");
+      return this;
+    }
+
+    /// Whether the cluster's version may rise as soon as every member can run the new one; true by
+    /// default. See [NodeBuilder#autoUpgrade].
+    public Builder autoUpgrade(boolean enabled) {
+      this.autoUpgrade = enabled;
+      return this;
+    }
+
+    /// Whether this node replaces a state that is wrong, rather than stop; true by default. See
+    /// [NodeBuilder#autoRepair].
+    public Builder autoRepair(boolean enabled) {
+      this.autoRepair = enabled;
       return this;
     }
 
@@ -521,6 +538,8 @@ public final class EmbeddedEngine implements AutoCloseable {
               .storage(engine)
               .stateMachine(machine)
               .memory(memory)
+              .autoUpgrade(autoUpgrade)
+              .autoRepair(autoRepair)
               .clock(clock)
               .execution(execution)
               .random(random)

@@ -112,6 +112,8 @@ final class NodeErrors {
     return switch (refusal) {
       case Refusal.NotLeader(int leader) ->
           new NotLeaderException(leader, leader == 0 ? "" : cluster.address(leader));
+      case Refusal.Overloaded(String limit) when limit.startsWith("cluster version") ->
+          new ClusterUnavailableException(limit);
       case Refusal.Overloaded(String limit) ->
           new RateLimitedException("the engine is at its limit " + limit, RETRY_AFTER);
       case Refusal.Transferring(int to) ->

@@ -61,12 +61,6 @@ record ReplicatedRules(CallerStore store, NodeErrors errors, Duration deadline)
     if (after.equals(before)) {
       return true;
     }
-    if (stored.isEmpty() && !store.node().areMembersCurrent()) {
-      throw new InvalidRequestException(
-          "not all members are known to run a release that has users: one that cannot be reached,"
-              + " or runs an earlier release, would decide otherwise; start and update all of"
-              + " them before the first user");
-    }
     byte[] encoded = RulesCodec.encode(after);
     checkSize(stored.map(bytes -> bytes.length).orElse(0), encoded.length);
     return swap(stored.map(Bytes::wrap), Bytes.wrap(encoded));

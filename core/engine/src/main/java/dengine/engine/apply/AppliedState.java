@@ -1,6 +1,7 @@
 package dengine.engine.apply;
 
 import dengine.engine.SnapshotOptions;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.Position;
@@ -21,6 +22,9 @@ public final class AppliedState {
   private Membership membership;
   private long membershipIndex;
 
+  /// Kept apart from the membership, which a node may not know yet after a restored backup.
+  private ClusterVersion version;
+
   /// @param position of the last applied entry; [Position#ORIGIN] if there is none
   /// @param time cluster time of that entry
   /// @param membership the last configuration at or before that entry
@@ -37,6 +41,7 @@ public final class AppliedState {
     this.time = time;
     this.membership = membership;
     this.membershipIndex = membershipIndex;
+    this.version = membership.version();
     this.options = options;
     this.bytes = new AppliedBytes(options.retainedLogBytes(), base, position.index());
   }
@@ -48,6 +53,16 @@ public final class AppliedState {
   /// Cluster time of the last applied entry.
   long time() {
     return time;
+  }
+
+  /// The cluster version after the last applied entry.
+  ClusterVersion version() {
+    return version;
+  }
+
+  /// The state includes an entry or a snapshot of this version.
+  public void reach(ClusterVersion reached) {
+    version = version.max(reached);
   }
 
   /// Bytes of entries applied by this process.
@@ -63,6 +78,7 @@ public final class AppliedState {
       if (entry.kind() == Entry.Kind.MEMBERSHIP) {
         membership = Membership.decode(entry.payload());
         membershipIndex = entry.index();
+        reach(membership.version());
       }
     }
     Entry last = entries.getLast();
@@ -77,6 +93,7 @@ public final class AppliedState {
     time = point.time();
     membership = point.membership();
     membershipIndex = point.membershipIndex();
+    reach(membership.version());
     bytes.restart(position.index());
   }
 
@@ -93,7 +110,8 @@ public final class AppliedState {
     if (position.index() == 0 || membership.equals(Membership.NONE)) {
       return Optional.empty();
     }
-    return Optional.of(new SnapshotPoint(position, time, membership, membershipIndex));
+    return Optional.of(
+        new SnapshotPoint(position, time, membership.withVersion(version), membershipIndex));
   }
 
   /// The first entry that the log has to keep after a snapshot taken now.

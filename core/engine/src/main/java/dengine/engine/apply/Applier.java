@@ -4,10 +4,13 @@ import dengine.engine.NodeException;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.SerialExecutor;
+import dengine.engine.replica.Checkpoint;
+import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Membership;
@@ -17,12 +20,14 @@ import dengine.raft.Ticket;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 /// Owns the state machine. Applies committed entries in order, then completes the calls that wait
 /// for them. Between two batches it takes views of the state for snapshots, or restores one. One
 /// task at a time, on the thread that runs its [SerialExecutor].
+///
+/// While the state is known to be wrong, the applier is *paused*: it holds entries back until it
+/// has restored a healthy snapshot, and then skips those that the snapshot covers.
 public final class Applier {
 
   private static final int FEW_WAITING = 64;
@@ -38,6 +46,22 @@ public final class Applier {
 
   /// After this time a thread that applies in slices leaves the rest to a carrier.
   private static final long SLICES_NANOS = 2_000_000;
+
+  /// The first entry in each such period of cluster time is a checkpoint, so all nodes take their
+  /// digests at the same indexes without coordinating. Nodes of all releases must agree on it.
+  private static final long CHECKPOINT_MILLIS = 1000;
+
+  /// Told what the comparison of replicas needs to know, on the thread that applies.
+  public interface Observer {
+
+    /// The digest of the state after an entry.
+    default void checkpoint(Checkpoint checkpoint) {}
+
+    /// The applier was paused, and has restored a healthy snapshot.
+    ///
+    /// @param hasDigest whether the new state can be compared with those of other nodes
+    default void resumed(long index, boolean hasDigest) {}
+  }
 
   /// Notified after each batch, on the thread that applies.
   @FunctionalInterface
@@ -69,6 +93,8 @@ public final class Applier {
 
   private record Founding(Membership founders) implements Work {}
 
+  private record Task(Runnable action) implements Work {}
+
   private final StateMachine stateMachine;
   private final AppliedState state;
   private final SnapshotStore snapshots;
@@ -87,6 +113,7 @@ public final class Applier {
 
   private final AtomicInteger waitingReaders = new AtomicInteger();
   private final AtomicBoolean expiring = new AtomicBoolean();
+  private final AtomicBoolean checkpointRequested = new AtomicBoolean();
   private final int maxWaitingReaders;
   private volatile long applied;
 
@@ -101,6 +128,16 @@ public final class Applier {
 
   /// The deadline that was last posted to the event loop.
   private volatile Event.Due due = new Event.Due(Long.MAX_VALUE, false);
+
+  private final SupportedVersions versions;
+  private volatile Observer observer = new Observer() {};
+  private volatile boolean paused;
+
+  /// A snapshot after this index ends the pause.
+  private long untrustedUpTo = Long.MAX_VALUE;
+
+  /// Entries that came during the pause. The core hands out a limited amount in advance.
+  private final List<List<Entry>> held = new ArrayList<>();
 
   private boolean broken;
   private volatile boolean closing;
@@ -126,6 +163,8 @@ public final class Applier {
     this.clock = clock;
     this.loop = loop;
     this.applied = state.index();
+    this.versions = new SupportedVersions(stateMachine);
+    stateMachine.setVersion(state.version().stateMachine());
     this.executor = new SerialExecutor<>(carrier, 64, this::run);
   }
 
@@ -236,6 +275,51 @@ public final class Applier {
     executor.submit(new Install(point), false);
   }
 
+  /// Sets the observer. Called before the first entry.
+  public void observe(Observer replicas) {
+    observer = replicas;
+  }
+
+  /// Takes a checkpoint where the state is now. Idle nodes are all at the same index.
+  public void requestCheckpoint() {
+    if (checkpointRequested.compareAndSet(false, true)) {
+      Runnable task =
+          () -> {
+            checkpointRequested.set(false);
+            checkpoint();
+          };
+      executor.submit(new Task(task), false);
+    }
+  }
+
+  /// Applies nothing after the current batch. If that batch fails, it is held back too.
+  public void pause() {
+    paused = true;
+  }
+
+  public boolean isPaused() {
+    return paused;
+  }
+
+  /// Pauses until a snapshot is restored that is newer than both the state and `index`.
+  ///
+  /// @param answer receives the higher of the two indexes and a view of the state, on the thread
+  ///     that applies
+  public void quarantine(long index, BiConsumer<Long, ViewResult> answer) {
+    pause();
+    Runnable task =
+        () -> {
+          untrustedUpTo = Math.max(index, applied);
+          answer.accept(untrustedUpTo, view());
+        };
+    executor.submit(new Task(task), false);
+  }
+
+  /// Restores a snapshot that the core has not asked for.
+  public void repair(SnapshotPoint point) {
+    executor.submit(new Task(() -> restore(point)), false);
+  }
+
   /// The cluster was founded with these members. Called before the first entry.
   public void found(Membership founders) {
     executor.submit(new Founding(founders), true);
@@ -273,9 +357,10 @@ public final class Applier {
           expiring.set(false);
           dropExpired();
         }
-        case ViewRequest(Consumer<ViewResult> answer) -> answer.accept(view());
+        case ViewRequest(Consumer<ViewResult> answer) -> answer.accept(viewUnlessPaused());
         case Install(SnapshotPoint point) -> installNow(point);
         case Founding(Membership founders) -> state.found(founders);
+        case Task(Runnable action) -> action.run();
       }
       while (!waiting.isEmpty() && waiting.peek().index <= applied) {
         List<Ticket> readers = waiting.remove().readers;
@@ -297,41 +382,104 @@ public final class Applier {
     dropAt = Math.max(FEW_WAITING, 2 * waiting.size());
   }
 
-  /// Applies the entries in as many batches as the state machine asks for.
+  /// Applies the entries in as many batches as the state machine, checkpoints and versions need.
   private void applyNow(List<Entry> entries, List<PendingCall.Write> calls) {
-    int done = 0;
+    int done = Math.clamp(applied + 1 - entries.getFirst().index(), 0, entries.size());
     int answered = 0;
+    if (done > 0) {
+      answered = countApplied(calls, 0);
+      abandon(calls.subList(0, answered));
+      loop.post(new Event.Applied(entries.get(done - 1).index()), false);
+    }
+    int end = done;
     while (done < entries.size() && !broken) {
+      if (paused) {
+        held.add(entries.subList(done, entries.size()));
+        abandon(calls.subList(answered, calls.size()));
+        return;
+      }
+      end = done < end ? end : endOfBatch(entries, done);
       AppliedBatch batch =
-          new AppliedBatch(done == 0 ? entries : entries.subList(done, entries.size()));
+          new AppliedBatch(end - done == entries.size() ? entries : entries.subList(done, end));
       if (applyBatch(batch)) {
         int first = answered;
-        while (answered < calls.size() && calls.get(answered).index() <= applied) {
-          answered++;
-        }
+        answered = countApplied(calls, first);
         report(calls.subList(first, answered), batch);
+        done += batch.size();
       }
-      done += batch.size();
     }
   }
 
+  private int countApplied(List<PendingCall.Write> calls, int from) {
+    int count = from;
+    while (count < calls.size() && calls.get(count).index() <= applied) {
+      count++;
+    }
+    return count;
+  }
+
+  private static void abandon(List<PendingCall.Write> calls) {
+    for (PendingCall.Write call : calls) {
+      call.fail(
+          new NodeException.OutcomeUnknown(
+              "the command was committed, but its result is unknown because this node's state had"
+                  + " to be replaced"));
+    }
+  }
+
+  /// A batch ends with a checkpoint, and with a configuration, which may change the version.
+  private int endOfBatch(List<Entry> entries, int from) {
+    long nextCheckpoint = nextCheckpointTime();
+    int last = from;
+    while (last < entries.size() - 1
+        && entries.get(last).time() < nextCheckpoint
+        && entries.get(last).kind() != Entry.Kind.MEMBERSHIP) {
+      last++;
+    }
+    return last + 1;
+  }
+
+  private long nextCheckpointTime() {
+    return (state.time() / CHECKPOINT_MILLIS + 1) * CHECKPOINT_MILLIS;
+  }
+
   private boolean applyBatch(AppliedBatch batch) {
+    ClusterVersion version = state.version();
+    if (versions.isRetired(version)
+        && batch.entries.stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
+      versions.requireNotRetired(version);
+    }
     long start = clock.nanoTime();
     try {
       stateMachine.apply(batch);
       lastNanos = clock.nanoTime() - start;
       lastNanosPerEntry = lastNanos / batch.size();
     } catch (RuntimeException | Error failure) {
-      broken = true;
-      String where = batch.entries.getFirst() + ".." + batch.entries.getLast();
-      loop.fail(new IllegalStateException("the state machine failed in " + where, failure));
+      if (!paused) {
+        broken = true;
+        String where = batch.entries.getFirst() + ".." + batch.entries.getLast();
+        loop.fail(new IllegalStateException("the state machine failed in " + where, failure));
+      }
       return false;
     }
+    long checkpointTime = nextCheckpointTime();
     state.advance(batch.entries);
+    if (!state.version().equals(version)) {
+      stateMachine.setVersion(state.version().stateMachine());
+    }
     applied = batch.entries.getLast().index();
     progress.applied(applied, state.totalBytes());
+    if (state.time() >= checkpointTime) {
+      checkpoint();
+    }
     postNextDeadline();
     return true;
+  }
+
+  private void checkpoint() {
+    if (!paused && applied > 0) {
+      stateMachine.digest().ifPresent(sum -> observer.checkpoint(new Checkpoint(applied, sum)));
+    }
   }
 
   private void report(List<PendingCall.Write> calls, AppliedBatch batch) {
@@ -366,6 +514,14 @@ public final class Applier {
     return !Thread.currentThread().isVirtual();
   }
 
+  /// No snapshot is taken of a state that is known to be wrong.
+  private ViewResult viewUnlessPaused() {
+    return paused
+        ? new ViewResult.Failed(
+            new NodeException.Refused(new Refusal.Invalid("this node's state is being repaired")))
+        : view();
+  }
+
   /// A state machine that fails to give a view is not broken: only the snapshot fails.
   private ViewResult view() {
     try {
@@ -376,12 +532,21 @@ public final class Applier {
     }
   }
 
+  private void installNow(SnapshotPoint point) {
+    restore(point);
+    if (!broken) {
+      loop.post(new Event.Installed(point.position().index()), false);
+    }
+  }
+
   /// Restores a snapshot unless the state machine is already there or further: it never moves
   /// backwards (rule C3).
-  private void installNow(SnapshotPoint point) {
+  private void restore(SnapshotPoint point) {
     if (point.position().index() > applied) {
       Thread.interrupted(); // a callback may have left the flag set, and that would close the file
       try (SnapshotStore.Reading reading = snapshots.open(point.position())) {
+        versions.requireNotRetired(point.membership().version());
+        stateMachine.setVersion(point.membership().version().stateMachine());
         stateMachine.restore(
             new AbortableInput(reading.stream(), () -> closing),
             point.position().index(),
@@ -399,7 +564,18 @@ public final class Applier {
     }
     progress.installed();
     postNextDeadline();
-    loop.post(new Event.Installed(point.position().index()), false);
+    if (applied > untrustedUpTo) {
+      resume();
+    }
+  }
+
+  private void resume() {
+    untrustedUpTo = Long.MAX_VALUE;
+    paused = false;
+    observer.resumed(applied, stateMachine.digest().isPresent());
+    List<List<Entry>> waited = List.copyOf(held);
+    held.clear();
+    waited.forEach(entries -> applyNow(entries, List.of()));
   }
 
   private static void succeed(List<PendingCall.Write> calls, AppliedBatch batch) {

@@ -14,13 +14,17 @@ public sealed interface LoopEvent
         LoopEvent.CoreEvent,
         LoopEvent.LeaderAnswer,
         LoopEvent.StatusRequest,
-        LoopEvent.PhaseChange {
+        LoopEvent.PhaseChange,
+        LoopEvent.Task {
 
   /// An event for the core.
   record CoreEvent(Event event) implements LoopEvent {}
 
   /// The leader's answer to a request that this node passed on.
   record LeaderAnswer(int from, Message.Forward answer) implements LoopEvent {}
+
+  /// Work on state that the loop owns. It is dropped if the node has stopped.
+  record Task(Runnable action) implements LoopEvent {}
 
   /// A request for the node's status.
   record StatusRequest(CompletableFuture<NodeStatus> answer) implements LoopEvent {}

@@ -4,10 +4,12 @@ import dengine.engine.NodeException;
 import dengine.engine.NodeOptions;
 import dengine.engine.Persistence;
 import dengine.engine.event.EventQueue;
+import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Event;
@@ -38,6 +40,8 @@ public final class LogWriter {
   private final EventQueue loop;
   private final ConcurrentLinkedQueue<Effect> queue = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<AfterSync> afterSync = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Consumer<MetaStore>> metaChanges =
+      new ConcurrentLinkedQueue<>();
   private final LongAdder forces = new LongAdder();
   private final LongAdder forceNanos = new LongAdder();
   private final Execution.Worker worker;
@@ -86,6 +90,12 @@ public final class LogWriter {
     worker.wake();
   }
 
+  /// Changes the meta store on this writer's thread. A failure stops the node. Any thread.
+  public void changeMeta(Consumer<MetaStore> change) {
+    metaChanges.add(change);
+    worker.wake();
+  }
+
   /// Runs an action once everything reported as persisted so far is also synced: with `MemFirst`
   /// that may be later. Any thread; the action should not block.
   ///
@@ -131,6 +141,10 @@ public final class LogWriter {
       return Long.MAX_VALUE;
     }
     try {
+      for (Consumer<MetaStore> next = metaChanges.poll(); next != null; next = metaChanges.poll()) {
+        Thread.interrupted(); // as in write()
+        next.accept(meta);
+      }
       do {
         List<Effect.Persist> batch = take();
         if (!batch.isEmpty()) {
@@ -169,6 +183,12 @@ public final class LogWriter {
   private void write(List<Effect.Persist> batch) {
     // A callback that ran on this thread may have left its interrupt flag set.
     Thread.interrupted();
+    for (Effect.Persist change : batch) {
+      ClusterVersion version = SupportedVersions.versionIn(change);
+      if (!version.equals(ClusterVersion.OLDEST)) {
+        meta.recordVersion(version);
+      }
+    }
     log.append(batch);
     unsynced = true;
     if (mustSync(batch)) {

@@ -13,6 +13,7 @@ import dengine.engine.event.PendingMembershipChange;
 import dengine.engine.event.SerialExecutor;
 import dengine.engine.log.LogReader;
 import dengine.engine.log.LogWriter;
+import dengine.engine.replica.SupportedVersions;
 import dengine.engine.snapshot.NodeSnapshots;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Transport;
@@ -68,6 +69,7 @@ public final class EventLoop implements EventQueue {
   private final LeadershipView leadership;
   private final LifecycleFeed lifecycle;
   private final Readiness readiness;
+  private final ReplicaMonitor replicas;
   private final SuspensionDetector suspensions;
   private final long leaseNanos;
 
@@ -99,6 +101,7 @@ public final class EventLoop implements EventQueue {
       Duration leaseDuration,
       Executor carrier,
       Function<EventLoop, Components> outlets,
+      Function<EventLoop, ReplicaMonitor> monitor,
       Consumer<Throwable> onFatal) {
     this.raft = raft;
     this.id = id;
@@ -113,6 +116,16 @@ public final class EventLoop implements EventQueue {
     this.onFatal = onFatal;
     this.executor = new SerialExecutor<>(carrier, MAX_BATCH, this::turn);
     this.components = outlets.apply(this);
+    this.replicas = monitor.apply(this);
+  }
+
+  public ReplicaMonitor replicas() {
+    return replicas;
+  }
+
+  /// Runs an action in a later turn, unless the node has stopped by then.
+  void run(Runnable action) {
+    executor.submit(new LoopEvent.Task(action), false);
   }
 
   public Components components() {
@@ -238,7 +251,7 @@ public final class EventLoop implements EventQueue {
           transfer.failed(why);
       case LoopEvent.CoreEvent(Event.MembershipAsked(PendingMembershipChange change, _)) ->
           change.fail(new NodeException.OutcomeUnknown("the node is broken"));
-      case LoopEvent.CoreEvent _, LoopEvent.LeaderAnswer _ -> {}
+      case LoopEvent.CoreEvent _, LoopEvent.LeaderAnswer _, LoopEvent.Task _ -> {}
       case LoopEvent.PhaseChange phaseChange -> publish(phaseChange);
     }
   }
@@ -263,6 +276,8 @@ public final class EventLoop implements EventQueue {
         }
         case LoopEvent.CoreEvent(Event news) -> step(now, news);
         case LoopEvent.LeaderAnswer(int from, Message.Forward answer) -> hear(from, answer);
+        case LoopEvent.Task(Runnable action) when stopped == null -> action.run();
+        case LoopEvent.Task _ -> {}
         case LoopEvent.StatusRequest request -> statusRequests.add(request);
         case LoopEvent.PhaseChange phaseChange -> publish(phaseChange);
       }
@@ -271,17 +286,33 @@ public final class EventLoop implements EventQueue {
     if (forwarded.areDue(now) && stopped == null) {
       passOn(requests);
     }
+    propose(requests, now);
+    if (now >= raft.nextDeadline()) {
+      step(now, new Event.Tick());
+    }
+    endTurn(now);
+    statusRequests.forEach(request -> request.answer().complete(status(now)));
+  }
+
+  private void propose(Requests requests, long now) {
+    if (leadership.role().role() == RoleChange.Kind.LEADER) {
+      requests.proposals.removeIf(this::isTooNew);
+    }
     if (!requests.proposals.isEmpty()) {
       step(now, new Event.Proposed(requests.proposals));
     }
     if (!requests.reads.isEmpty()) {
       step(now, new Event.ReadAsked(requests.reads));
     }
-    if (now >= raft.nextDeadline()) {
-      step(now, new Event.Tick());
+  }
+
+  /// Rejects a command that the cluster's version does not have.
+  private boolean isTooNew(Event.Proposal proposal) {
+    NodeException refusal = replicas.refusal(proposal.payload());
+    if (refusal instanceof NodeException.Refused refused) {
+      refuse(proposal.ticket(), refused.refusal());
     }
-    endTurn(now);
-    statusRequests.forEach(request -> request.answer().complete(status(now)));
+    return refusal != null;
   }
 
   private boolean take(PendingCall call, long now) {
@@ -318,7 +349,9 @@ public final class EventLoop implements EventQueue {
     if (leadership.isLeading()) {
       forwarded.take().forEach(requests::add);
     } else if (leadership.role().role() != RoleChange.Kind.LEADER) {
-      forwarded.ask(leadership.role(), effects::add);
+      int leader = leadership.role().leader();
+      forwarded.ask(
+          leadership.role(), command -> replicas.refusalForLeader(leader, command), effects::add);
     }
   }
 
@@ -358,7 +391,7 @@ public final class EventLoop implements EventQueue {
       }
       default -> {}
     }
-    if (stopped == null) {
+    if (stopped == null && !replicas.intercept(event, now)) {
       raft.on(now, event, this::record);
       if (event instanceof Event.Received(int from, Message message)) {
         noteLeaderCommit(from, message);
@@ -381,11 +414,11 @@ public final class EventLoop implements EventQueue {
   /// turn.
   private void record(Effect effect) {
     switch (effect) {
-      case Effect.Persist persist -> effects.add(persist);
-      case Effect.Send send -> {
-        components.membership().beforeSend(send);
-        effects.add(send);
+      case Effect.Persist persist -> {
+        replicas.requireKnown(SupportedVersions.versionIn(persist));
+        effects.add(persist);
       }
+      case Effect.Send send -> send(send);
       case Effect.Apply(List<Entry> entries) -> {
         effects.add(entries, calls.waitingFor(entries));
         calls.takeReplaced().forEach(forwarded::addAgain);
@@ -405,7 +438,10 @@ public final class EventLoop implements EventQueue {
       }
       case Effect.Compact compact -> effects.add(compact);
       case Effect.SendSnapshot send -> effects.add(send);
-      case Effect.FetchSnapshot fetch -> effects.add(fetch);
+      case Effect.FetchSnapshot fetch -> {
+        replicas.requireKnown(fetch.offer().point().membership().version());
+        effects.add(fetch);
+      }
       case Effect.Install install -> {
         calls.skippedTo(install.point().position().index());
         effects.add(install);
@@ -419,6 +455,14 @@ public final class EventLoop implements EventQueue {
         onFatal.accept(cause);
       }
     }
+  }
+
+  private void send(Effect.Send send) {
+    components.membership().beforeSend(send);
+    if (send.message() instanceof Message.Introduce) {
+      replicas.sendReport(send.to());
+    }
+    effects.add(send);
   }
 
   private void accept(Ticket ticket, Position position) {
@@ -470,14 +514,16 @@ public final class EventLoop implements EventQueue {
   /// the loop does the rest.
   private void endTurn(long now) {
     effects.toDisk(components);
+    if (stopped == null) {
+      replicas.endTurn(now);
+    }
     publish(now);
     effects.toOthers(components);
     components.membership().disconnectRemoved();
     calls.endTurn(now);
     idle = calls.isEmpty();
-    components
-        .ticker()
-        .wakeAt(stopped == null ? Math.min(raft.nextDeadline(), calls.sweepDue()) : Long.MAX_VALUE);
+    long due = Math.min(raft.nextDeadline(), Math.min(calls.sweepDue(), replicas.nextDeadline()));
+    components.ticker().wakeAt(stopped == null ? due : Long.MAX_VALUE);
   }
 
   private void publish(long now) {

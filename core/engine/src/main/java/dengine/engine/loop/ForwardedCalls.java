@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Calls that any node answers, with the leader's help: a node that does not lead passes writes on,
@@ -164,7 +165,12 @@ public final class ForwardedCalls {
   }
 
   /// Asks the leader, if there is one.
-  void ask(RoleChange role, Consumer<Effect.Send> send) {
+  ///
+  /// @param check returns why a command must not be passed on, or null
+  void ask(
+      RoleChange role,
+      Function<byte[], @Nullable NodeException> check,
+      Consumer<Effect.Send> send) {
     int leader = role.leader();
     if (leader == 0 || !quota.isCurrent(leader)) {
       notBefore = now + PAUSE_NANOS;
@@ -184,6 +190,11 @@ public final class ForwardedCalls {
           until = Math.max(until, read.deadline());
         }
         case PendingCall.Write write -> {
+          NodeException refusal = check.apply(write.command());
+          if (refusal != null) {
+            write.fail(refusal);
+            continue;
+          }
           Message message = ask(leader, role.term(), write);
           if (message != null) {
             send.accept(new Effect.Send(leader, message));

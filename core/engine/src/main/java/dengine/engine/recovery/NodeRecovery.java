@@ -2,11 +2,13 @@ package dengine.engine.recovery;
 
 import dengine.engine.Configuration;
 import dengine.engine.apply.AppliedState;
+import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.HardState;
@@ -41,11 +43,21 @@ public record NodeRecovery(
         storage.snapshots().latest().map(SnapshotStore.Snapshot::point);
     LogStore.Recovered recovered = storage.log().recovered();
     requireNoGap(recovered.log().base(), newest);
+    ClusterVersion version =
+        versionOf(newest).max(SupportedVersions.versionIn(recovered.memberships()));
+    new SupportedVersions(parts.stateMachine()).requireKnown(version);
+    if (!version.equals(ClusterVersion.OLDEST)) {
+      storage.meta().recordVersion(version);
+    }
     // The state machine comes first: if the snapshot cannot be read, the log must still be
     // untouched.
     long applied = StateMachineRecovery.recover(parts, newest, recovered.log());
     DiskLog disk = recoverLog(storage.log(), recovered, newest);
     return assemble(parts, newest, disk, applied);
+  }
+
+  private static ClusterVersion versionOf(Optional<SnapshotPoint> snapshot) {
+    return snapshot.map(point -> point.membership().version()).orElse(ClusterVersion.OLDEST);
   }
 
   private static void requireNoGap(Position base, Optional<SnapshotPoint> newest) {
@@ -107,6 +119,7 @@ public record NodeRecovery(
             .map(SnapshotPoint::membership)
             .or(() -> founders)
             .orElse(initial);
+    base = base.withVersion(base.version().max(versionOf(newest)));
     long baseIndex = newest.map(SnapshotPoint::membershipIndex).orElse(0L);
     long after = newest.map(point -> point.position().index()).orElse(0L);
     List<Entry> memberships =
@@ -194,13 +207,16 @@ public record NodeRecovery(
         membershipIndex = entry.index();
       }
     }
-    return new AppliedState(
-        position,
-        time,
-        membership,
-        membershipIndex,
-        start.log().base().index(),
-        parts.options().snapshots());
+    AppliedState state =
+        new AppliedState(
+            position,
+            time,
+            membership,
+            membershipIndex,
+            start.log().base().index(),
+            parts.options().snapshots());
+    state.reach(versionOf(newest));
+    return state;
   }
 
   private static Configuration configuration(Entry entry, boolean committed) {

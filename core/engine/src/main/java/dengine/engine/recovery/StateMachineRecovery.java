@@ -1,6 +1,7 @@
 package dengine.engine.recovery;
 
 import dengine.engine.Persistence;
+import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
@@ -152,6 +153,8 @@ final class StateMachineRecovery {
 
   private void restore(SnapshotPoint point) {
     Position position = point.position();
+    new SupportedVersions(machine).requireNotRetired(point.membership().version());
+    machine.setVersion(point.membership().version().stateMachine());
     try (SnapshotStore.Reading reading = parts.storage().snapshots().open(position)) {
       machine.restore(reading.stream(), position.index(), position.term(), point.time());
     } catch (IOException e) {

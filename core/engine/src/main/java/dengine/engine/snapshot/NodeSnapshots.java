@@ -103,6 +103,11 @@ public final class NodeSnapshots {
     logBase = Math.max(logBase, base.index());
   }
 
+  /// Index of the newest snapshot; 0 if there is none.
+  public long newestIndex() {
+    return store.latest().map(newest -> newest.point().position().index()).orElse(0L);
+  }
+
   /// Opens the newest snapshot. The caller closes it.
   public SnapshotStore.Reading openNewest() {
     for (int attempt = 1; ; attempt++) {

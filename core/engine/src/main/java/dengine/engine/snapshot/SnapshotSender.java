@@ -95,6 +95,13 @@ final class SnapshotSender {
     }
   }
 
+  /// As [#send], but never takes the place of a transfer that the core is waiting for.
+  void sendUnlessBusy(Effect.SendSnapshot send) {
+    if (!active.containsKey(send.to())) {
+      waiting.putIfAbsent(send.to(), send);
+    }
+  }
+
   void asked(int from, Message.Transfer.Ask ask) {
     OutgoingSnapshot present = active.get(from);
     if (present == null || !present.is(ask.position(), ask.fingerprint())) {

@@ -6,6 +6,7 @@ import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.EventQueue;
 import dengine.engine.spi.Clock;
+import dengine.engine.spi.DigestMismatchException;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
@@ -58,6 +59,12 @@ public final class SnapshotTaker implements Applier.Progress {
   private volatile long wakeAtBytes = Long.MAX_VALUE;
   private volatile long appliedIndex;
   private volatile long appliedBytes;
+  private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private volatile Consumer<DigestMismatchException> onMismatch = _ -> {};
+
+  /// Whether snapshots other than the newest may hold a state that was found to be wrong.
+  private volatile boolean olderAreWrong;
+
   private volatile boolean cleanupDue;
   private volatile boolean closing;
 
@@ -135,12 +142,83 @@ public final class SnapshotTaker implements Applier.Progress {
     worker.wake();
   }
 
+  /// Sets who is told when a state does not match its own digest. Called before the start.
+  public void onMismatch(Consumer<DigestMismatchException> report) {
+    onMismatch = report;
+  }
+
+  /// Deletes all but the newest snapshot, so that neither a peer nor a restart gets a wrong state.
+  public void keepOnlyNewest() {
+    olderAreWrong = true;
+    installed();
+  }
+
+  /// Saves a view of a wrong state as evidence, after the snapshot that is being written. A failure
+  /// is only logged: the repair matters more.
+  ///
+  /// @param done runs afterwards in any case
+  public void saveEvidence(Applier.ViewResult view, Runnable done) {
+    tasks.add(
+        () -> {
+          try {
+            if (!closing && view instanceof Applier.ViewResult.Taken taken) {
+              writeEvidence(taken);
+            }
+          } catch (IOException | RuntimeException | Error failure) {
+            LOG.log(
+                Logger.Level.WARNING,
+                () -> "node=" + id + " event=evidence-not-saved cause=\"" + failure + "\"");
+          } finally {
+            view.release();
+            done.run();
+          }
+        });
+    if (closing) {
+      runTasks();
+    } else {
+      worker.wake();
+    }
+  }
+
+  private void writeEvidence(Applier.ViewResult.Taken taken) throws IOException {
+    Optional<SnapshotStore.Writing> file = taken.point().flatMap(store::createEvidence);
+    if (file.isEmpty()) {
+      return;
+    }
+    try (SnapshotStore.Writing writing = file.get()) {
+      try {
+        taken
+            .view()
+            .orElseThrow()
+            .writeTo(
+                new ThrottledOutputStream(
+                    writing.stream(),
+                    options.writeBytesPerSecond(),
+                    clock,
+                    () ->
+                        closing
+                            ? ThrottledOutputStream.Pace.ABORTED
+                            : ThrottledOutputStream.Pace.FULL_SPEED));
+      } catch (DigestMismatchException expected) {
+        // The copy is complete, and shows what the state machine found.
+      }
+      writing.finish();
+    }
+  }
+
+  private void runTasks() {
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
   /// Aborts the snapshot that is being written, and stops the thread.
   void close() {
     closing = true;
     worker.close();
     failRequests();
     releaseViews();
+    runTasks();
   }
 
   private void countFromNewest(Snapshot newest) {
@@ -164,6 +242,7 @@ public final class SnapshotTaker implements Applier.Progress {
       fail(new NodeException.Stopped("the node has stopped", null));
       return Long.MAX_VALUE;
     }
+    runTasks();
     if (cleanupDue) {
       cleanupDue = false;
       cleanUp();
@@ -289,7 +368,11 @@ public final class SnapshotTaker implements Applier.Progress {
     boolean installed =
         store.latest().filter(it -> it.point().position().index() <= reached).isPresent();
     if (installed) {
-      store.retain(options.retainCount());
+      int count = olderAreWrong ? 1 : options.retainCount();
+      store.retain(count);
+      if (count == 1) {
+        olderAreWrong = false;
+      }
     }
   }
 
@@ -356,6 +439,9 @@ public final class SnapshotTaker implements Applier.Progress {
     }
     backoff.failed(clock.nanoTime());
     counters.failed.increment();
+    if (cause instanceof DigestMismatchException mismatch) {
+      onMismatch.accept(mismatch);
+    }
     LOG.log(
         Logger.Level.WARNING,
         () -> "node=" + id + " event=snapshot-failed cause=\"" + cause + "\"",

@@ -28,6 +28,8 @@ public final class SnapshotTransfers {
 
   private record Send(Effect.SendSnapshot effect) implements Task {}
 
+  private record SendUnlessBusy(Effect.SendSnapshot effect) implements Task {}
+
   private record Fetch(Effect.FetchSnapshot effect) implements Task {}
 
   private final Clock clock;
@@ -59,6 +61,12 @@ public final class SnapshotTransfers {
   /// Sends a snapshot to a peer. Called by the event loop only.
   public void send(Effect.SendSnapshot effect) {
     inbox.add(new Send(effect));
+    worker.wake();
+  }
+
+  /// The same unless the peer is being sent one already.
+  public void sendUnlessBusy(Effect.SendSnapshot effect) {
+    inbox.add(new SendUnlessBusy(effect));
     worker.wake();
   }
 
@@ -119,6 +127,7 @@ public final class SnapshotTransfers {
   private void take(Task task) {
     switch (task) {
       case Send(Effect.SendSnapshot effect) -> sender.send(effect);
+      case SendUnlessBusy(Effect.SendSnapshot effect) -> sender.sendUnlessBusy(effect);
       case Fetch(Effect.FetchSnapshot effect) -> receiver.fetch(effect);
       case Received(int from, Message.Transfer message) -> {
         messages.decrementAndGet();

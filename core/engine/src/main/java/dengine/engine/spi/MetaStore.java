@@ -1,5 +1,6 @@
 package dengine.engine.spi;
 
+import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import java.util.Optional;
 
@@ -23,6 +24,14 @@ public interface MetaStore {
       return "node " + nodeId + " of cluster " + Long.toHexString(clusterId);
     }
   }
+
+  /// The finding that this node's data is wrong. It is stored so that a restart does not put the
+  /// node back into service.
+  ///
+  /// @param index the state and snapshots up to this index cannot be trusted
+  /// @param permanent whether the node must not start again, rather than be repaired
+  /// @param reason one line for the operator
+  record Quarantine(long index, boolean permanent, String reason) {}
 
   /// The stored identity, or empty for a new data directory.
   Optional<Identity> identity();
@@ -62,4 +71,22 @@ public interface MetaStore {
   ///
   /// @throws StorageException when the disk refuses
   void found(Membership founders) throws StorageException;
+
+  /// Durably marks the storage as holding data of this cluster version, so that older releases
+  /// refuse to open it. Called at the start and by the node's log thread, before such data is
+  /// written, and often with a version that is recorded already.
+  ///
+  /// @throws StorageException when the disk refuses
+  default void recordVersion(ClusterVersion version) throws StorageException {}
+
+  /// The stored quarantine, if there is one. Called at the start.
+  default Optional<Quarantine> quarantine() {
+    return Optional.empty();
+  }
+
+  /// Stores a quarantine durably, or removes it. Called by the node's log thread. With the default,
+  /// which stores nothing, a restarted node serves until it has been found to differ again.
+  ///
+  /// @throws StorageException when the disk refuses
+  default void setQuarantine(Optional<Quarantine> quarantine) throws StorageException {}
 }

@@ -42,6 +42,15 @@ public interface SnapshotStore {
   /// @throws StorageException when the disk refuses
   Writing create(SnapshotPoint point) throws StorageException;
 
+  /// Creates a copy of a state that was found to be wrong, for an operator to examine. It replaces
+  /// the previous such copy, and is never listed as a snapshot.
+  ///
+  /// @return empty (the default) if this store keeps no evidence
+  /// @throws StorageException when the disk refuses
+  default Optional<Writing> createEvidence(SnapshotPoint point) throws StorageException {
+    return Optional.empty();
+  }
+
   /// Opens a snapshot's file and checks it as far as possible without reading all of it.
   ///
   /// @throws StorageException if there is no such snapshot, or if it is damaged

@@ -50,7 +50,7 @@ final class ForwardedCallsTest {
 
   private void ask(long now, RoleChange role) {
     if (calls.areDue(now)) {
-      calls.ask(role, (Effect.Send send) -> sent.add(send.message()));
+      calls.ask(role, _ -> null, (Effect.Send send) -> sent.add(send.message()));
     }
   }
 

@@ -27,6 +27,7 @@ import dengine.raft.Event;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Position;
+import dengine.raft.Raft;
 import dengine.raft.RaftOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -201,9 +202,11 @@ public class InterleavedEventLoopTest {
 
     Leader(int voters) {
       ModelledExecution threads = new ModelledExecution(tasks::add);
+      Raft raft = ElectedCore.of(voters);
+      ReplicaMonitor.Policy policy = new ReplicaMonitor.Policy(true, true, true);
       this.loop =
           new EventLoop(
-              ElectedCore.of(voters),
+              raft,
               1,
               7,
               threads,
@@ -212,6 +215,7 @@ public class InterleavedEventLoopTest {
               RaftOptions.DEFAULT.leaseDuration(),
               tasks::add,
               self -> outlets(threads, self),
+              self -> new ReplicaMonitor(1, 1, raft, self, this, policy, threads, tasks::add),
               _ -> fatal.incrementAndGet());
       loop.tick();
       carryAll();

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /// Keeps each snapshot of a node in a file of the data directory. Several threads use the store;
@@ -113,6 +114,20 @@ public final class FileSnapshotStore implements SnapshotStore {
     SnapshotHeader header = new SnapshotHeader(owner.clusterId(), point, createdMillis);
     return SnapshotWriter.begin(
         disk, temporary, header, reserve, options.inBackground(), this::finish);
+  }
+
+  @Override
+  public Optional<Writing> createEvidence(SnapshotPoint point) {
+    Path temporary = directory.resolve(SnapshotNames.writing(point.position()));
+    SnapshotHeader header =
+        new SnapshotHeader(owner.clusterId(), point, options.wallClock().millis());
+    SnapshotWriter.Finishing rename =
+        (written, snapshot) -> {
+          rename(written, directory.resolve(SnapshotNames.EVIDENCE));
+          return snapshot;
+        };
+    return Optional.of(
+        SnapshotWriter.begin(disk, temporary, header, reserve, options.inBackground(), rename));
   }
 
   @Override
@@ -229,17 +244,20 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   /// Gives a durable file its final name. It is a snapshot once the name is durable too.
   private Snapshot finish(Path temporary, Snapshot snapshot) {
-    Path path = path(snapshot.point().position());
+    rename(temporary, path(snapshot.point().position()));
+    synchronized (this) {
+      finished.put(snapshot.point().position(), snapshot);
+    }
+    return snapshot;
+  }
+
+  private void rename(Path temporary, Path path) {
     try {
       disk.rename(temporary, path);
       disk.forceDirectory(directory);
     } catch (IOException e) {
       throw DiskErrors.of("finish", path, 0, e);
     }
-    synchronized (this) {
-      finished.put(snapshot.point().position(), snapshot);
-    }
-    return snapshot;
   }
 
   /// An open snapshot. Its file stays whole until the last reader closes it.

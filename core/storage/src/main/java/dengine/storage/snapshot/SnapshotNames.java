@@ -24,6 +24,9 @@ public final class SnapshotNames {
   private static final Pattern PARTIAL =
       Pattern.compile("snapshot-\\d{20}-\\d{20}-[0-9a-f]{16}-\\d{1,19}\\.part");
 
+  /// The copy of a state that was found to be wrong. It has the format of a snapshot.
+  static final String EVIDENCE = "evidence.snap";
+
   private SnapshotNames() {}
 
   /// The name of a finished snapshot.

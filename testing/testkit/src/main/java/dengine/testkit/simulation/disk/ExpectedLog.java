@@ -4,6 +4,7 @@ import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageEngine;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
@@ -129,6 +130,21 @@ public final class ExpectedLog extends ForwardingStorage {
     public void found(Membership founders) {
       inner.found(founders);
       founded.accept(founders);
+    }
+
+    @Override
+    public void recordVersion(ClusterVersion version) {
+      inner.recordVersion(version);
+    }
+
+    @Override
+    public Optional<Quarantine> quarantine() {
+      return inner.quarantine();
+    }
+
+    @Override
+    public void setQuarantine(Optional<Quarantine> quarantine) {
+      inner.setQuarantine(quarantine);
     }
   }
 

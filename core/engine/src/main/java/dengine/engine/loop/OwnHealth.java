@@ -1,0 +1,198 @@
+package dengine.engine.loop;
+
+import dengine.engine.replica.DigestComparison;
+import dengine.engine.replica.DigestComparison.Result;
+import dengine.engine.replica.Health;
+import dengine.engine.replica.PeerReports;
+import dengine.raft.Membership;
+import java.lang.System.Logger;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Decides whether this node's state can be trusted, from the comparisons of its digests and from
+/// what its state machine reports. [Repair] acts on the decision. Owned by the event loop.
+///
+/// **A faulty digest never stops a majority.** A node that finds its state wrong first becomes
+/// [Health#SUSPECT] and keeps serving. It leaves service only when a majority of the voters has
+/// heard of that and is still sound. Of two suspects, at least one therefore knows of the other,
+/// and does not count it.
+final class OwnHealth {
+
+  private static final Logger LOG = System.getLogger(OwnHealth.class.getName());
+
+  /// How long a difference waits for the digests of the other voters before it is a dispute.
+  private static final long DISPUTE_NANOS = 5_000_000_000L;
+
+  /// How long an agreement counts without a newer one.
+  private static final long AGREEMENT_NANOS = 30_000_000_000L;
+
+  private final int self;
+  private final PeerReports reports;
+
+  /// The peers that a majority has outvoted, with the index at which it did.
+  private final Map<Integer, Long> outvoted = new HashMap<>();
+
+  private Health health = Health.NOT_COMPARED;
+  private long agreedIndex;
+  private long agreedAt;
+  private @Nullable Result dispute;
+  private long disputedSince;
+  private long suspicion;
+  private String reason = "";
+
+  /// Whether the state failed its own recount, so that equal digests do not clear the suspicion.
+  private boolean failedRecount;
+
+  /// Whether the state comes from a repair, and has not matched a peer's yet.
+  private boolean unverified;
+
+  OwnHealth(int self, PeerReports reports) {
+    this.self = self;
+    this.reports = reports;
+  }
+
+  Health health() {
+    return health;
+  }
+
+  boolean mayServe() {
+    return health != Health.QUARANTINED && !unverified;
+  }
+
+  long agreedIndex() {
+    return agreedIndex;
+  }
+
+  long suspicion() {
+    return suspicion;
+  }
+
+  /// Why the state is suspect.
+  String reason() {
+    return reason;
+  }
+
+  boolean isOutvoted(int peer) {
+    return outvoted.containsKey(peer);
+  }
+
+  void compared(Result result, long now) {
+    if (health == Health.QUARANTINED || result.index() < agreedIndex) {
+      return;
+    }
+    result.matching().forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
+    switch (result.verdict()) {
+      case AGREES -> agreed(result, now);
+      case OUTVOTED ->
+          suspect(
+              "its state differs from that of the majority at index %d, and last agreed at index %d"
+                  .formatted(result.index(), agreedIndex),
+              now);
+      case UNDECIDED -> undecided(result, now);
+    }
+  }
+
+  private static BiFunction<Integer, Long, @Nullable Long> laterThan(long index) {
+    return (_, at) -> at > index ? at : null;
+  }
+
+  private void agreed(Result result, long now) {
+    agreedIndex = result.index();
+    agreedAt = now;
+    dispute = null;
+    result.differing().forEach(peer -> outvoted.put(peer, result.index()));
+    if (!failedRecount) {
+      become(Health.AGREES);
+    }
+  }
+
+  private void undecided(Result result, long now) {
+    if (result.differing().stream().anyMatch(this::isSound)) {
+      disputedSince = dispute == null ? now : disputedSince;
+      dispute = result;
+    } else if (health == Health.VERIFYING && result.matching().stream().anyMatch(this::isSound)) {
+      // The other voters may be down, or may run a release without digests.
+      become(Health.NOT_COMPARED);
+    }
+  }
+
+  private boolean isSound(int peer) {
+    return reports.last(peer).filter(report -> report.health().isSound()).isPresent();
+  }
+
+  /// The state machine found that its records do not match its digest.
+  void failedRecount(String why, long now) {
+    if (health != Health.QUARANTINED) {
+      failedRecount = true;
+      suspect(why, now);
+    }
+  }
+
+  private void suspect(String why, long now) {
+    if (health != Health.SUSPECT) {
+      health = Health.SUSPECT;
+      suspicion = now | 1;
+      reason = why;
+    }
+  }
+
+  /// Whether the state is suspect, and the cluster has confirmed that it can do without this node.
+  boolean mustLeaveService(Membership membership) {
+    return health == Health.SUSPECT
+        && DigestComparison.isMajority(
+            membership,
+            voter ->
+                reports
+                    .current(voter)
+                    .filter(peer -> peer.health().isSound() && peer.heardSuspicion() == suspicion)
+                    .isPresent());
+  }
+
+  void quarantined(String why) {
+    health = Health.QUARANTINED;
+    reason = why;
+    suspicion = 0;
+    failedRecount = false;
+    dispute = null;
+  }
+
+  /// The state was replaced.
+  ///
+  /// @param hasDigest whether it can be verified
+  void restored(boolean hasDigest) {
+    unverified = hasDigest;
+    health = hasDigest ? Health.VERIFYING : Health.NOT_COMPARED;
+  }
+
+  private void become(Health sound) {
+    health = sound;
+    suspicion = 0;
+    unverified = false;
+  }
+
+  /// Lets disputes and agreements age.
+  void tick(long now, Membership membership) {
+    outvoted.keySet().removeIf(peer -> !membership.isMember(peer));
+    Result open = dispute;
+    if (open != null && open.differing().stream().noneMatch(this::isSound)) {
+      dispute = null;
+      open = null;
+    }
+    if (!health.isSound()) {
+      return;
+    }
+    if (open == null || now - disputedSince < DISPUTE_NANOS) {
+      boolean expired = health == Health.DISPUTED || now - agreedAt > AGREEMENT_NANOS;
+      health = expired ? Health.NOT_COMPARED : health;
+    } else if (health != Health.DISPUTED) {
+      health = Health.DISPUTED;
+      LOG.log(
+          Logger.Level.ERROR,
+          ("node=%d event=replicas-disputed index=%d peers=%s agreed=%d detail=\"the states differ"
+                  + " and no majority agrees, so all keep serving; start the missing voters\"")
+              .formatted(self, open.index(), open.differing(), agreedIndex));
+    }
+  }
+}

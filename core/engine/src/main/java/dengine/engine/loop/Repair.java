@@ -1,0 +1,268 @@
+package dengine.engine.loop;
+
+import dengine.engine.apply.Applier;
+import dengine.engine.replica.Health;
+import dengine.engine.snapshot.NodeSnapshots;
+import dengine.engine.spi.MetaStore.Quarantine;
+import dengine.engine.spi.StorageException;
+import dengine.raft.Effect;
+import dengine.raft.Event;
+import dengine.raft.Message;
+import dengine.raft.Raft;
+import dengine.raft.RoleChange;
+import dengine.raft.SnapshotPoint;
+import java.lang.System.Logger;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/// Replaces a wrong state with the leader's, on both sides. Owned by the event loop.
+///
+/// The node stops applying, stores its quarantine, and saves its state as evidence. It then asks
+/// for a snapshot that is newer than anything it has applied, so that the snapshot supersedes all
+/// of its own. Its log, term and vote stay, so it keeps counting for the quorum.
+final class Repair {
+
+  /// The session of a snapshot that is offered for a repair. Those of the core start at 1.
+  static final long SESSION = 0;
+
+  private static final Logger LOG = System.getLogger(Repair.class.getName());
+
+  /// A state that goes wrong again so soon has a cause that another repair would only hide.
+  private static final Duration PROBATION = Duration.ofHours(1);
+
+  /// How often the leader tries to take a snapshot for a peer.
+  private static final Duration RETRY = Duration.ofSeconds(5);
+
+  private final int self;
+  private final Raft raft;
+  private final EventLoop loop;
+  private final OwnHealth own;
+  private final boolean enabled;
+
+  private long neededIndex;
+  private int repairs;
+  private long repairedAt;
+  private boolean inProgress;
+  private boolean stopping;
+
+  /// On the leader, the snapshot that it is taking for a peer.
+  private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
+
+  private long snapshotAt;
+
+  Repair(int self, Raft raft, EventLoop loop, OwnHealth own, boolean enabled, long now) {
+    this.self = self;
+    this.raft = raft;
+    this.loop = loop;
+    this.own = own;
+    this.enabled = enabled;
+    this.snapshotAt = now - RETRY.toNanos();
+  }
+
+  /// The error of a node that must stay out of service.
+  static StorageException refusal(String reason) {
+    return new StorageException.Inconsistent(
+        reason
+            + ". Keep a copy of its data directory, and start it with an empty one, so that it"
+            + " rejoins the cluster. To start it on this data all the same, delete the file"
+            + " QUARANTINE");
+  }
+
+  /// The lowest index of a snapshot that would repair this node; 0 if it is not waiting for one.
+  long neededIndex() {
+    return neededIndex;
+  }
+
+  int repairs() {
+    return repairs;
+  }
+
+  /// Takes up a repair that a restart has interrupted. Called before the first turn, so it starts
+  /// nothing that would run one.
+  ///
+  /// @return what the first turn has to do
+  Runnable resume(Quarantine stored, boolean hasDigest, long now) {
+    inProgress = true;
+    if (loop.components().snapshots().newestIndex() > stored.index()) {
+      own.restored(hasDigest);
+      return () -> restored(hasDigest, now);
+    }
+    Applier applier = loop.components().applier();
+    own.quarantined(stored.reason());
+    raft.permitLeading(false);
+    applier.pause();
+    return () ->
+        applier.quarantine(
+            stored.index(),
+            (index, view) -> {
+              view.release();
+              loop.run(() -> request(index));
+            });
+  }
+
+  /// The state is wrong, and the other voters can serve without this node.
+  void begin(long now) {
+    String reason = own.reason();
+    Optional<String> obstacle = obstacle(now);
+    leaveService(reason);
+    boolean permanent = enabled && obstacle.isPresent();
+    loop.components()
+        .applier()
+        .quarantine(
+            0,
+            (index, view) -> {
+              String why = obstacle.or(() -> lacksSnapshots(view)).map(it -> "; " + it).orElse("");
+              Quarantine quarantine = new Quarantine(index, permanent, reason + why);
+              loop.components()
+                  .writer()
+                  .changeMeta(meta -> meta.setQuarantine(Optional.of(quarantine)));
+              saveEvidence(
+                  view, why.isEmpty() ? () -> request(index) : () -> stop(quarantine.reason()));
+            });
+    started(obstacle.isEmpty());
+  }
+
+  /// The state machine cannot read its state, so the node leaves service without asking. Nothing is
+  /// stored: if the corruption outlasts a restart, the machine finds it again.
+  void corrupt(Throwable cause, long now) {
+    if (own.health() == Health.QUARANTINED) {
+      return;
+    }
+    boolean alone = raft.membership().voters().equals(List.of(self));
+    if (alone || obstacle(now).isPresent()) {
+      loop.fail(cause);
+      return;
+    }
+    leaveService("its state is corrupt: " + cause.getMessage());
+    loop.components()
+        .applier()
+        .quarantine(
+            0,
+            (index, view) ->
+                saveEvidence(
+                    view,
+                    lacksSnapshots(view).isEmpty()
+                        ? () -> request(index)
+                        : () -> loop.fail(cause)));
+    started(true);
+  }
+
+  private void started(boolean repairing) {
+    inProgress = repairing;
+    if (repairing) {
+      LOG.log(Logger.Level.WARNING, "node=" + self + " event=repair-started");
+    }
+  }
+
+  private Optional<String> obstacle(long now) {
+    if (!enabled) {
+      return Optional.of("automatic repair is off");
+    }
+    return repairs > 0 && now - repairedAt < PROBATION.toNanos()
+        ? Optional.of("it was repaired less than an hour ago")
+        : Optional.empty();
+  }
+
+  private static Optional<String> lacksSnapshots(Applier.ViewResult view) {
+    return view instanceof Applier.ViewResult.Taken taken && taken.view().isEmpty()
+        ? Optional.of("its state machine cannot be repaired, because it has no snapshots")
+        : Optional.empty();
+  }
+
+  private void leaveService(String reason) {
+    own.quarantined(reason);
+    raft.permitLeading(false);
+    loop.post(new Event.Tick(), false);
+  }
+
+  /// First, because the view keeps the old state in memory.
+  private void saveEvidence(Applier.ViewResult view, Runnable then) {
+    loop.components().snapshots().taker().saveEvidence(view, () -> loop.run(then));
+  }
+
+  private void request(long untrustedIndex) {
+    if (own.health() == Health.QUARANTINED) {
+      neededIndex = untrustedIndex + 1;
+    }
+  }
+
+  /// Takes this node out of the cluster for good, because its data cannot be repaired.
+  void abandon(String reason) {
+    if (!stopping) {
+      Quarantine quarantine = new Quarantine(raft.last().index(), true, reason);
+      loop.components().writer().changeMeta(meta -> meta.setQuarantine(Optional.of(quarantine)));
+      stop(reason);
+    }
+  }
+
+  /// The log writer stores the quarantine before it closes.
+  private void stop(String reason) {
+    stopping = true;
+    loop.fail(refusal("node " + self + " is out of service because " + reason));
+  }
+
+  /// A snapshot is offered for a repair.
+  void offered(int from, Message.OfferSnapshot offer) {
+    RoleChange role = raft.roleChange();
+    if (from == role.leader() && offer.term() == role.term() && isNeeded(offer.point())) {
+      loop.components().snapshots().transfers().fetch(new Effect.FetchSnapshot(from, offer));
+    } else {
+      Message done =
+          new Message.Transfer.End(offer.term(), SESSION, offer.point().position(), true, "");
+      loop.components().transport().send(from, done);
+    }
+  }
+
+  private boolean isNeeded(SnapshotPoint point) {
+    return neededIndex > 0 && point.position().index() >= neededIndex;
+  }
+
+  /// A snapshot from a leader is durable here, whether it came for the repair or for the log.
+  void fetched(SnapshotPoint point) {
+    if (isNeeded(point)) {
+      neededIndex = 0;
+      loop.components().applier().repair(point);
+    }
+  }
+
+  /// The applier has restored a healthy snapshot. The node may lead again before it is verified:
+  /// its log may be the only one that can win an election.
+  void restored(boolean hasDigest, long now) {
+    neededIndex = 0;
+    repairs++;
+    repairedAt = now;
+    own.restored(hasDigest);
+    raft.permitLeading(true);
+    loop.components().snapshots().taker().keepOnlyNewest();
+    loop.components().applier().requestCheckpoint();
+  }
+
+  /// Ends the repair once the new state is verified.
+  void finishIfVerified() {
+    if (inProgress && own.mayServe()) {
+      inProgress = false;
+      loop.components().writer().changeMeta(meta -> meta.setQuarantine(Optional.empty()));
+      LOG.log(Logger.Level.INFO, "node=" + self + " event=repair-finished index=" + raft.applied());
+    }
+  }
+
+  /// A peer asks for a snapshot with at least this index. It asks again every second, so each call
+  /// takes only the next step.
+  void help(int peer, long index, long now) {
+    if (!raft.leadsAndHasCaughtUp() || !own.health().isSound() || own.health() == Health.DISPUTED) {
+      return;
+    }
+    NodeSnapshots snapshots = loop.components().snapshots();
+    if (snapshots.newestIndex() >= index) {
+      long term = raft.roleChange().term();
+      snapshots.transfers().sendUnlessBusy(new Effect.SendSnapshot(peer, term, SESSION));
+    } else if (raft.applied() < index) {
+      raft.requireLogUpTo(index);
+    } else if (snapshot.isDone() && now - snapshotAt >= RETRY.toNanos()) {
+      snapshotAt = now;
+      snapshot = snapshots.taker().request();
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package dengine.engine.loop;
+
+import dengine.engine.ReplicaStatus;
+import dengine.engine.ReplicaStatus.Member;
+import dengine.engine.ReplicaStatus.State;
+import dengine.engine.Watching;
+import dengine.engine.replica.Health;
+import dengine.raft.ClusterVersion;
+import java.lang.System.Logger;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/// The [ReplicaStatus] of a node, for any thread to read or to subscribe to. Only turns of the
+/// event loop write it. It also names in the log each member whose state turns out to be wrong.
+public final class ReplicaFeed {
+
+  private static final Logger LOG = System.getLogger(ReplicaFeed.class.getName());
+
+  private final int self;
+  private final Executor carrier;
+  private final List<StateSubscriber<ReplicaStatus>> subscribers = new CopyOnWriteArrayList<>();
+  private volatile ReplicaStatus present =
+      new ReplicaStatus(ClusterVersion.OLDEST, ClusterVersion.OLDEST, 0, 0, List.of());
+  private long notifications;
+
+  ReplicaFeed(int self, Executor carrier) {
+    this.self = self;
+    this.carrier = carrier;
+  }
+
+  static State stateOf(Health health) {
+    return switch (health) {
+      case NOT_COMPARED -> State.NOT_COMPARED;
+      case AGREES -> State.AGREES;
+      case DISPUTED -> State.DISPUTED;
+      case SUSPECT -> State.DIVERGED;
+      case QUARANTINED, VERIFYING -> State.REPAIRING;
+    };
+  }
+
+  public ReplicaStatus present() {
+    return present;
+  }
+
+  /// Passes the status to the callback about once a second, on tasks of their own.
+  public Watching watch(Consumer<ReplicaStatus> callback) {
+    StateSubscriber<ReplicaStatus> subscriber = new StateSubscriber<>(callback, carrier, 1);
+    subscribers.add(subscriber);
+    return () -> {
+      subscriber.close();
+      subscribers.remove(subscriber);
+    };
+  }
+
+  void notifySubscribers() {
+    notifications++;
+    subscribers.forEach(subscriber -> subscriber.offer(notifications, present));
+  }
+
+  /// @param ownReason what is wrong with this node's state, if anything is
+  void publish(
+      ClusterVersion version,
+      ClusterVersion supported,
+      long agreedIndex,
+      List<Member> members,
+      String ownReason) {
+    long divergences = present.divergences();
+    for (Member member : members) {
+      if (isWrong(member) && present.member(member.id()).filter(ReplicaFeed::isWrong).isEmpty()) {
+        divergences++;
+        String detail =
+            member.id() == self
+                ? ownReason
+                : "its state differs from the majority's, or is corrupt";
+        LOG.log(
+            Logger.Level.ERROR,
+            "node=%d event=replica-diverged member=%d detail=\"%s\""
+                .formatted(self, member.id(), detail));
+      }
+    }
+    present = new ReplicaStatus(version, supported, agreedIndex, divergences, members);
+  }
+
+  private static boolean isWrong(Member member) {
+    return member.state() == State.DIVERGED || member.state() == State.REPAIRING;
+  }
+}

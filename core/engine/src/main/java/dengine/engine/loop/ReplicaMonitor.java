@@ -1,0 +1,361 @@
+package dengine.engine.loop;
+
+import dengine.engine.Configuration;
+import dengine.engine.NodeException;
+import dengine.engine.ReplicaStatus;
+import dengine.engine.ReplicaStatus.State;
+import dengine.engine.apply.Applier;
+import dengine.engine.replica.Checkpoint;
+import dengine.engine.replica.DigestComparison;
+import dengine.engine.replica.Health;
+import dengine.engine.replica.PeerReport;
+import dengine.engine.replica.PeerReports;
+import dengine.engine.replica.SupportedVersions;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.MetaStore.Quarantine;
+import dengine.engine.spi.StateMachine;
+import dengine.raft.ClusterVersion;
+import dengine.raft.Event;
+import dengine.raft.Membership;
+import dengine.raft.Message;
+import dengine.raft.Raft;
+import dengine.raft.SnapshotPoint;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth] and
+/// [Repair], and publishes the result. Owned by the event loop, unless a method says otherwise.
+public final class ReplicaMonitor {
+
+  private static final long REPORT_NANOS = 1_000_000_000;
+
+  /// How a node treats upgrades and wrong data.
+  ///
+  /// @param autoUpgrade whether the cluster's version may rise without an operator's command
+  /// @param autoRepair whether a wrong state is replaced, rather than stopping the node
+  /// @param syncsBeforeAcknowledging whether no crash can take back what the node has acknowledged
+  public record Policy(boolean autoUpgrade, boolean autoRepair, boolean syncsBeforeAcknowledging) {
+
+    /// Refuses to start a node whose data is wrong and will not be repaired.
+    public void requireRepairable(int node, Quarantine stored) {
+      if (stored.permanent() || !autoRepair) {
+        throw Repair.refusal("node " + node + " is out of service because " + stored.reason());
+      }
+    }
+  }
+
+  private final int self;
+  private final long incarnation;
+  private final Raft raft;
+  private final EventLoop loop;
+  private final Clock clock;
+  private final Policy policy;
+  private final SupportedVersions supported;
+  private final PeerReports reports = new PeerReports();
+  private final DigestComparison digests;
+  private final VersionNegotiation versions;
+  private final OwnHealth own;
+  private final Repair repair;
+  private final ReplicaFeed feed;
+
+  private long reportDue;
+  private Health announced = Health.NOT_COMPARED;
+  private long announcedNeed;
+  private @Nullable Membership membership;
+  private @Nullable Configuration committed;
+  private volatile @Nullable String outOfService;
+
+  /// @param incarnation of this node's disk
+  /// @param carrier runs the callbacks of subscribers
+  public ReplicaMonitor(
+      int self,
+      long incarnation,
+      Raft raft,
+      EventLoop loop,
+      StateMachine machine,
+      Policy policy,
+      Clock clock,
+      Executor carrier) {
+    this.self = self;
+    this.incarnation = incarnation;
+    this.raft = raft;
+    this.loop = loop;
+    this.clock = clock;
+    this.policy = policy;
+    this.supported = new SupportedVersions(machine);
+    this.digests = new DigestComparison(self);
+    this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
+    this.own = new OwnHealth(self, reports);
+    this.repair = new Repair(self, raft, loop, own, policy.autoRepair, clock.nanoTime());
+    this.feed = new ReplicaFeed(self, carrier);
+    this.reportDue = clock.nanoTime();
+  }
+
+  /// Connects to the other components. Called once, before the first turn.
+  ///
+  /// @param stored the quarantine from before a restart
+  /// @param hasDigest whether the state machine has one
+  public void start(Optional<Quarantine> stored, boolean hasDigest) {
+    Applier applier = loop.components().applier();
+    applier.observe(
+        new Applier.Observer() {
+          @Override
+          public void checkpoint(Checkpoint checkpoint) {
+            loop.run(() -> own.compared(digests.add(checkpoint, raft.membership()), now()));
+          }
+
+          @Override
+          public void resumed(long index, boolean hasDigest) {
+            loop.run(() -> restored(hasDigest));
+          }
+        });
+    loop.components()
+        .snapshots()
+        .taker()
+        .onMismatch(
+            mismatch ->
+                loop.run(
+                    () ->
+                        own.failedRecount(
+                            "its state is corrupt: " + mismatch.getMessage(), now())));
+    versions.update(ClusterVersion.OLDEST);
+    Optional<Runnable> resumption = stored.map(it -> repair.resume(it, hasDigest, now()));
+    publish();
+    resumption.ifPresent(loop::run);
+  }
+
+  private long now() {
+    return clock.nanoTime();
+  }
+
+  private void restored(boolean hasDigest) {
+    digests.clear();
+    repair.restored(hasDigest, now());
+    if (loop.components().applier().isPaused()) {
+      repair.corrupt(new IllegalStateException("the state is corrupt again after a repair"), now());
+    }
+  }
+
+  /// Why the node serves no calls; null if it does. Any thread.
+  public @Nullable String outOfService() {
+    return outOfService;
+  }
+
+  /// The status for readers and subscribers on any thread.
+  public ReplicaFeed feed() {
+    return feed;
+  }
+
+  /// The state machine cannot read its state. Any thread.
+  public void corrupt(Throwable cause) {
+    if (!loop.components().applier().isPaused()) {
+      loop.components().applier().pause();
+      loop.run(() -> repair.corrupt(cause, now()));
+    }
+  }
+
+  /// Raises the cluster's version in spite of a hold. Any thread.
+  public CompletableFuture<ClusterVersion> upgrade() {
+    CompletableFuture<ClusterVersion> done = new CompletableFuture<>();
+    loop.run(
+        () -> {
+          updateVersions();
+          versions.upgrade(done);
+          updateVersions();
+          loop.post(new Event.Tick(), false);
+        });
+    return done;
+  }
+
+  /// See [VersionNegotiation#refusal].
+  @Nullable NodeException refusal(byte[] command) {
+    return versions.refusal(command);
+  }
+
+  /// The same for a command that is passed on. A leader that reports checks the version itself, and
+  /// knows it better.
+  @Nullable NodeException refusalForLeader(int leader, byte[] command) {
+    return reports.current(leader).isPresent() ? null : versions.refusal(command);
+  }
+
+  /// Stops the node rather than let it store data of a version that it does not know.
+  void requireKnown(ClusterVersion version) {
+    supported.requireKnown(version);
+  }
+
+  /// Looks at an event before the core does.
+  ///
+  /// @return whether the event is not for the core
+  boolean intercept(Event event, long now) {
+    switch (event) {
+      case Event.Received(int from, Message.Transfer.Piece carrier) -> {
+        PeerReport.of(carrier).ifPresent(report -> received(from, report, now));
+        return true;
+      }
+      case Event.Received(int from, Message.OfferSnapshot offer)
+          when offer.session() == Repair.SESSION -> {
+        requireKnown(offer.point().membership().version());
+        repair.offered(from, offer);
+        return true;
+      }
+      case Event.SnapshotFetched(SnapshotPoint point) -> repair.fetched(point);
+      case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
+        reports.expire(peer);
+        updateVersions();
+      }
+      default -> {}
+    }
+    return false;
+  }
+
+  private void received(int from, PeerReport report, long now) {
+    Optional<PeerReport> before = reports.current(from);
+    reports.add(from, report, now);
+    if (!raft.membership().isMember(from)) {
+      return;
+    }
+    if (report.health() != Health.QUARANTINED) {
+      digests.compare(from, report, raft.membership()).forEach(it -> own.compared(it, now));
+    }
+    if (report.neededIndex() > 0) {
+      repair.help(from, report.neededIndex(), now);
+    }
+    if (report.lostEntries()) {
+      raft.restartReplication(from);
+    }
+    if (policy.syncsBeforeAcknowledging && hasLost(report.acknowledged())) {
+      repair.abandon(
+          ("it has acknowledged the log up to index %d, but its log ends at %d: its data directory"
+                  + " was replaced by an older copy, or its disk has lost synced writes")
+              .formatted(report.acknowledged().index(), raft.last().index()));
+    }
+    updateVersions();
+    publish();
+    if (before.filter(last -> last.suspicion() == report.suspicion()).isEmpty()) {
+      sendReport(from);
+    }
+  }
+
+  /// Only a leader of a later term may shorten a log, so this holds however late the report is.
+  private boolean hasLost(PeerReport.Acknowledged acknowledged) {
+    return acknowledged.incarnation() == incarnation
+        && acknowledged.term() >= raft.hardState().term()
+        && acknowledged.index() > raft.last().index();
+  }
+
+  /// When [#endTurn] has work even if nothing happens.
+  long nextDeadline() {
+    return reportDue;
+  }
+
+  /// Draws the conclusions from a turn, and sends the reports that are due.
+  @SuppressWarnings("ReferenceEquality") // it is called in every turn
+  void endTurn(long now) {
+    boolean due = now - reportDue >= 0;
+    if (due) {
+      reportDue = now + REPORT_NANOS;
+      reports.expire(now, raft.membership());
+      own.tick(now, raft.membership());
+      loop.components().applier().requestCheckpoint();
+    }
+    if (own.mustLeaveService(raft.membership())) {
+      publish(); // names the node, even if it stops now
+      repair.begin(now);
+    }
+    repair.finishIfVerified();
+    boolean changed = own.health() != announced || repair.neededIndex() != announcedNeed;
+    boolean reconfigured =
+        raft.membership() != membership || loop.components().membership().committed() != committed;
+    if (due || changed || reconfigured) {
+      updateVersions();
+      publish();
+    }
+    if (due) {
+      feed.notifySubscribers();
+    }
+    if (due || changed) {
+      announced = own.health();
+      announcedNeed = repair.neededIndex();
+      raft.membership().members().forEach(this::sendReport);
+    }
+  }
+
+  private void updateVersions() {
+    membership = raft.membership();
+    committed = loop.components().membership().committed();
+    versions.update(committed.membership().version());
+  }
+
+  /// Also called before each introduction, so that initial members know each other's versions by
+  /// the time they have formed their cluster.
+  void sendReport(int to) {
+    if (to == self) {
+      return;
+    }
+    Optional<PeerReport> its = reports.last(to);
+    PeerReport report =
+        new PeerReport(
+            SupportedVersions.RELEASE,
+            supported.newest(),
+            !policy.autoUpgrade,
+            own.health(),
+            repair.repairs(),
+            own.suspicion(),
+            its.map(PeerReport::suspicion).orElse(0L),
+            repair.neededIndex(),
+            acknowledgedBy(to),
+            !policy.syncsBeforeAcknowledging
+                && its.map(PeerReport::acknowledged).filter(this::hasLost).isPresent(),
+            digests.latest(),
+            digests.at(its.map(PeerReport::latest).orElse(List.of())));
+    loop.components().transport().send(to, report.toMessage());
+  }
+
+  private PeerReport.Acknowledged acknowledgedBy(int peer) {
+    long disk = raft.membership().member(peer).incarnation();
+    return raft.peers().stream()
+        .filter(progress -> progress.id() == peer && disk != 0)
+        .findFirst()
+        .map(it -> new PeerReport.Acknowledged(raft.hardState().term(), disk, it.match()))
+        .orElse(PeerReport.Acknowledged.NOTHING);
+  }
+
+  private void publish() {
+    outOfService = own.mayServe() ? null : "repairing its state";
+    TreeMap<Integer, ReplicaStatus.Member> members = new TreeMap<>();
+    raft.membership().members().forEach(id -> members.put(id, statusOf(id)));
+    members.put(
+        self,
+        new ReplicaStatus.Member(
+            self,
+            SupportedVersions.RELEASE,
+            Optional.of(supported.newest()),
+            !policy.autoUpgrade,
+            ReplicaFeed.stateOf(own.health()),
+            repair.repairs()));
+    feed.publish(
+        versions.version(),
+        versions.supported(),
+        own.agreedIndex(),
+        List.copyOf(members.values()),
+        own.reason());
+  }
+
+  private ReplicaStatus.Member statusOf(int peer) {
+    Optional<PeerReport> current = reports.current(peer);
+    State state = current.map(it -> ReplicaFeed.stateOf(it.health())).orElse(State.NOT_COMPARED);
+    boolean wasUnsound =
+        current.isEmpty() && reports.last(peer).filter(it -> !it.health().isSound()).isPresent();
+    return new ReplicaStatus.Member(
+        peer,
+        current.map(PeerReport::release).orElse(""),
+        current.map(PeerReport::newest),
+        current.filter(PeerReport::holdsUpgrade).isPresent(),
+        state != State.REPAIRING && (wasUnsound || own.isOutvoted(peer)) ? State.DIVERGED : state,
+        reports.last(peer).map(PeerReport::repairs).orElse(0));
+  }
+}

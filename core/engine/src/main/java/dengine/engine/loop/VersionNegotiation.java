@@ -1,0 +1,146 @@
+package dengine.engine.loop;
+
+import dengine.engine.NodeException;
+import dengine.engine.replica.PeerReport;
+import dengine.engine.replica.PeerReports;
+import dengine.engine.replica.SupportedVersions;
+import dengine.raft.ClusterVersion;
+import dengine.raft.Raft;
+import dengine.raft.Refusal;
+import dengine.raft.RoleChange;
+import java.lang.System.Logger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the highest version that all members can run, tells the core, and keeps commands out of
+/// the log that the cluster's version does not have yet. Owned by the event loop.
+///
+/// Safety does not depend on the reports. A node that cannot run a version stops before it stores
+/// the entry that raises it, and that entry precedes every command that needs the version.
+final class VersionNegotiation {
+
+  private static final Logger LOG = System.getLogger(VersionNegotiation.class.getName());
+
+  /// An operator's request to raise the version in spite of a hold.
+  private record Upgrade(ClusterVersion target, CompletableFuture<ClusterVersion> done) {}
+
+  private final int self;
+  private final Raft raft;
+  private final SupportedVersions versions;
+  private final PeerReports reports;
+  private final boolean holdsUpgrade;
+  private final List<Upgrade> upgrades = new ArrayList<>();
+
+  /// The commit index at the start if this node bootstraps its cluster, and otherwise -1.
+  private final long bootstrapCommit;
+
+  private ClusterVersion supported = ClusterVersion.OLDEST;
+  private ClusterVersion logged;
+
+  VersionNegotiation(
+      int self, Raft raft, SupportedVersions versions, PeerReports reports, boolean holdsUpgrade) {
+    this.self = self;
+    this.raft = raft;
+    this.versions = versions;
+    this.reports = reports;
+    this.holdsUpgrade = holdsUpgrade;
+    this.bootstrapCommit = raft.isRecognised() ? -1 : raft.commit();
+    this.logged = version();
+  }
+
+  ClusterVersion version() {
+    return raft.membership().version();
+  }
+
+  ClusterVersion supported() {
+    return supported;
+  }
+
+  /// Takes changes of the reports and of the configuration into account.
+  ///
+  /// @param committed the version of the committed configuration
+  void update(ClusterVersion committed) {
+    supported = versions.newest();
+    boolean held = holdsUpgrade;
+    for (int peer : peers()) {
+      Optional<PeerReport> report = reportOf(peer);
+      supported = supported.min(report.map(PeerReport::newest).orElse(ClusterVersion.OLDEST));
+      held |= report.filter(PeerReport::holdsUpgrade).isPresent();
+    }
+    upgrades.removeIf(upgrade -> finish(upgrade, committed));
+    raft.permitVersion(supported, held && upgrades.isEmpty());
+    if (!logged.isAtLeast(committed)) {
+      logged = committed;
+      LOG.log(
+          Logger.Level.INFO, () -> "node=" + self + " event=cluster-version version=" + committed);
+    }
+  }
+
+  private List<Integer> peers() {
+    return raft.membership().members().stream().filter(member -> member != self).toList();
+  }
+
+  /// All initial members were running a moment ago, so a new cluster gets its version even if one
+  /// of them fails before the first election.
+  private Optional<PeerReport> reportOf(int peer) {
+    return raft.commit() == bootstrapCommit ? reports.last(peer) : reports.current(peer);
+  }
+
+  /// Starts an operator's upgrade. The caller may cancel `done` to give up.
+  void upgrade(CompletableFuture<ClusterVersion> done) {
+    RoleChange role = raft.roleChange();
+    if (role.role() != RoleChange.Kind.LEADER) {
+      done.completeExceptionally(new NodeException.Refused(new Refusal.NotLeader(role.leader())));
+    } else if (version().isAtLeast(supported) && !version().isAtLeast(versions.newest())) {
+      String why = "the cluster version stays %s: %s".formatted(version(), obstacles());
+      done.completeExceptionally(new NodeException.Refused(new Refusal.Invalid(why)));
+    } else {
+      upgrades.add(new Upgrade(version().max(supported), done));
+    }
+  }
+
+  /// Returns whether the request is over.
+  private boolean finish(Upgrade upgrade, ClusterVersion committed) {
+    if (committed.isAtLeast(upgrade.target)) {
+      upgrade.done.complete(committed);
+    } else if (raft.roleChange().role() != RoleChange.Kind.LEADER) {
+      upgrade.done.completeExceptionally(
+          new NodeException.OutcomeUnknown("the node lost its leadership during the upgrade"));
+    }
+    return upgrade.done.isDone();
+  }
+
+  /// Why a command must not enter the log; null if it may.
+  @Nullable NodeException refusal(byte[] command) {
+    if (versions.permits(version(), command)) {
+      return null;
+    }
+    if (raft.roleChange().role() == RoleChange.Kind.LEADER && !raft.leadsAndHasCaughtUp()) {
+      // It may be about to raise the version.
+      return new NodeException.Refused(new Refusal.NotLeader(0));
+    }
+    String why =
+        "%s %s is too old for this request: %s"
+            .formatted(SupportedVersions.LIMIT, version(), obstacles());
+    return new NodeException.Refused(new Refusal.Overloaded(why));
+  }
+
+  /// What keeps the version from rising, and what to do about it.
+  private String obstacles() {
+    List<String> obstacles = new ArrayList<>();
+    for (int peer : peers()) {
+      Optional<PeerReport> report = reportOf(peer);
+      if (report.isEmpty()) {
+        obstacles.add("node " + peer + " is unreachable or runs release 0.2.0 or earlier");
+      } else if (!report.get().newest().isAtLeast(versions.newest())) {
+        obstacles.add("node " + peer + " runs at most " + report.get().newest());
+      }
+    }
+    return obstacles.isEmpty()
+        ? "the upgrade is in progress or held back; `dengine upgrade` finishes it"
+        : String.join(", ", obstacles) + "; start and upgrade all members";
+  }
+}

@@ -1,0 +1,123 @@
+package dengine.engine.replica;
+
+import static java.util.Objects.requireNonNull;
+
+import dengine.raft.Membership;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+
+/// This node's recent checkpoints, each with the digests that peers reported for the same index.
+/// Owned by the event loop.
+public final class DigestComparison {
+
+  /// Ten minutes or more. A node that is further behind is not compared until it has caught up.
+  private static final int MAX_CHECKPOINTS = 1200;
+
+  /// How this node's digest at one index compares with those of the voters.
+  public enum Verdict {
+    /// A majority has the same digest.
+    AGREES,
+    /// A majority has one other digest.
+    OUTVOTED,
+    /// No digest has a majority so far.
+    UNDECIDED
+  }
+
+  /// @param matching the peers with this node's digest
+  /// @param differing the peers with another one
+  public record Result(
+      long index, Verdict verdict, List<Integer> matching, List<Integer> differing) {}
+
+  private final int self;
+
+  /// By index and then by node. Each has this node's own digest.
+  private final TreeMap<Long, TreeMap<Integer, Long>> digests = new TreeMap<>();
+
+  public DigestComparison(int self) {
+    this.self = self;
+  }
+
+  /// Whether the nodes with a property are a majority of the voters, in both halves of a joint
+  /// configuration.
+  public static boolean isMajority(Membership membership, IntPredicate counts) {
+    return isMajority(membership.voters(), counts)
+        && (!membership.isJoint() || isMajority(membership.outgoing(), counts));
+  }
+
+  private static boolean isMajority(List<Integer> voters, IntPredicate counts) {
+    return voters.stream().filter(counts::test).count() > voters.size() / 2;
+  }
+
+  /// Adds a checkpoint of this node, which may have had another digest at that index before.
+  public Result add(Checkpoint own, Membership membership) {
+    TreeMap<Integer, Long> known = digests.computeIfAbsent(own.index(), _ -> new TreeMap<>());
+    known.put(self, own.digest());
+    if (digests.size() > MAX_CHECKPOINTS) {
+      digests.pollFirstEntry();
+    }
+    return judge(own.index(), known, membership);
+  }
+
+  /// Forgets all checkpoints, because this node's state was replaced.
+  public void clear() {
+    digests.clear();
+  }
+
+  /// This node's newest checkpoints, oldest first.
+  public List<Checkpoint> latest() {
+    return digests.descendingKeySet().stream()
+        .limit(PeerReport.MAX_CHECKPOINTS)
+        .map(this::own)
+        .toList()
+        .reversed();
+  }
+
+  /// This node's checkpoints at the indexes of a peer's, as far as it has them.
+  public List<Checkpoint> at(List<Checkpoint> asked) {
+    return asked.stream()
+        .map(Checkpoint::index)
+        .filter(digests::containsKey)
+        .map(this::own)
+        .toList();
+  }
+
+  private Checkpoint own(long index) {
+    return new Checkpoint(index, requireNonNull(requireNonNull(digests.get(index)).get(self)));
+  }
+
+  /// Adds the checkpoints in a peer's report.
+  ///
+  /// @return a result for each index that this node has too, ascending
+  public List<Result> compare(int peer, PeerReport report, Membership membership) {
+    TreeMap<Long, Result> results = new TreeMap<>();
+    for (List<Checkpoint> checkpoints : List.of(report.answers(), report.latest())) {
+      for (Checkpoint checkpoint : checkpoints) {
+        TreeMap<Integer, Long> known = digests.get(checkpoint.index());
+        if (known != null) {
+          known.put(peer, checkpoint.digest());
+          results.put(checkpoint.index(), judge(checkpoint.index(), known, membership));
+        }
+      }
+    }
+    return List.copyOf(results.values());
+  }
+
+  private Result judge(long index, Map<Integer, Long> known, Membership membership) {
+    Long own = requireNonNull(known.get(self));
+    List<Integer> matching = new ArrayList<>();
+    List<Integer> differing = new ArrayList<>();
+    known.forEach((node, digest) -> (digest.equals(own) ? matching : differing).add(node));
+    matching.remove(Integer.valueOf(self));
+    Verdict verdict =
+        known.values().stream()
+            .distinct()
+            .filter(digest -> isMajority(membership, node -> digest.equals(known.get(node))))
+            .findFirst()
+            .map(digest -> digest.equals(own) ? Verdict.AGREES : Verdict.OUTVOTED)
+            .orElse(Verdict.UNDECIDED);
+    return new Result(index, verdict, matching, differing);
+  }
+}

@@ -1,0 +1,128 @@
+package dengine.engine.replica;
+
+import dengine.raft.ClusterVersion;
+import dengine.raft.Message;
+import dengine.raft.Position;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// What a node tells each other member about once a second.
+///
+/// A report travels as a chunk of a snapshot that does not exist. [Message] is sealed and released,
+/// so it cannot gain a case. In return every transport carries reports, and earlier releases drop
+/// them silently. The format is in `docs/wire.md`. Later releases may append fields.
+///
+/// @param release the name of the sender's release
+/// @param newest the highest cluster version that the sender can run
+/// @param holdsUpgrade whether the sender wants the cluster's version to stay as it is
+/// @param repairs how often the sender has replaced its state since its start
+/// @param suspicion identifies the sender's current [Health#SUSPECT] period; 0 outside of one
+/// @param heardSuspicion the `suspicion` in the receiver's last report
+/// @param neededIndex the sender needs a snapshot with at least this index for its repair; or 0
+/// @param acknowledged from a leader, what the receiver has acknowledged to it
+/// @param lostEntries whether the sender no longer has what the receiver says it acknowledged
+/// @param latest the sender's newest checkpoints
+/// @param answers the sender's checkpoints at the indexes of the receiver's `latest`, so that a
+///     node that is behind can compare too
+public record PeerReport(
+    String release,
+    ClusterVersion newest,
+    boolean holdsUpgrade,
+    Health health,
+    int repairs,
+    long suspicion,
+    long heardSuspicion,
+    long neededIndex,
+    Acknowledged acknowledged,
+    boolean lostEntries,
+    List<Checkpoint> latest,
+    List<Checkpoint> answers) {
+
+  /// The most checkpoints in each list.
+  public static final int MAX_CHECKPOINTS = 8;
+
+  private static final long MAGIC = 0x64656e6772657074L; // "dengrept"
+  private static final Pattern RELEASE = Pattern.compile("[0-9A-Za-z.+-]{1,64}");
+
+  /// In this term, the disk with this incarnation has acknowledged the log up to this index.
+  public record Acknowledged(long term, long incarnation, long index) {
+
+    /// From a node that does not lead.
+    public static final Acknowledged NOTHING = new Acknowledged(0, 0, 0);
+  }
+
+  /// Whether a message carries a report.
+  public static boolean isCarriedBy(Message message) {
+    return message instanceof Message.Transfer.Piece piece
+        && piece.fingerprint() == MAGIC
+        && piece.position().index() == 0;
+  }
+
+  public Message toMessage() {
+    byte[] name = release.getBytes(StandardCharsets.US_ASCII);
+    ByteBuffer out = ByteBuffer.allocate(65 + name.length + 16 * (latest.size() + answers.size()));
+    out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
+    out.put((byte) ((holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0)));
+    out.put((byte) health.ordinal()).putInt(repairs);
+    out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
+    out.putLong(acknowledged.term).putLong(acknowledged.incarnation).putLong(acknowledged.index);
+    for (List<Checkpoint> checkpoints : List.of(latest, answers)) {
+      out.put((byte) checkpoints.size());
+      checkpoints.forEach(
+          checkpoint -> out.putLong(checkpoint.index()).putLong(checkpoint.digest()));
+    }
+    return new Message.Transfer.Piece(0, Position.ORIGIN, MAGIC, 0, out.array());
+  }
+
+  /// The report in a message; empty if there is none, or if it is malformed.
+  public static Optional<PeerReport> of(Message message) {
+    if (!isCarriedBy(message)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(read(ByteBuffer.wrap(((Message.Transfer.Piece) message).bytes())));
+    } catch (BufferUnderflowException | IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  private static PeerReport read(ByteBuffer in) {
+    byte[] name = new byte[Byte.toUnsignedInt(in.get())];
+    in.get(name);
+    String release = new String(name, StandardCharsets.US_ASCII);
+    ClusterVersion newest = new ClusterVersion(in.getInt(), in.getInt());
+    int flags = in.get();
+    int health = Byte.toUnsignedInt(in.get());
+    return new PeerReport(
+        RELEASE.matcher(release).matches() ? release : "unknown",
+        newest,
+        (flags & 1) != 0,
+        // A state that a later release has added must not count as sound.
+        health < Health.values().length ? Health.values()[health] : Health.SUSPECT,
+        in.getInt(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        new Acknowledged(in.getLong(), in.getLong(), in.getLong()),
+        (flags & 2) != 0,
+        checkpoints(in),
+        checkpoints(in));
+  }
+
+  private static List<Checkpoint> checkpoints(ByteBuffer in) {
+    int count = Byte.toUnsignedInt(in.get());
+    if (count > MAX_CHECKPOINTS) {
+      throw new IllegalArgumentException(count + " checkpoints");
+    }
+    List<Checkpoint> checkpoints = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      checkpoints.add(new Checkpoint(in.getLong(), in.getLong()));
+    }
+    return checkpoints;
+  }
+}

@@ -1,0 +1,99 @@
+package dengine.engine.replica;
+
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageException;
+import dengine.raft.ClusterVersion;
+import dengine.raft.Effect;
+import dengine.raft.Entry;
+import dengine.raft.Membership;
+import java.util.List;
+
+/// The cluster versions that this node can run, given its engine and its state machine.
+public final class SupportedVersions {
+
+  /// The name of this release. A test compares it with the version of the build.
+  public static final String RELEASE = "0.3.0-SNAPSHOT";
+
+  /// How the limit begins that a node names when it rejects a command for the cluster's version.
+  public static final String LIMIT = "cluster version";
+
+  /// Version 2 records the cluster version in configurations.
+  private static final int ENGINE = 2;
+
+  private final StateMachine machine;
+  private final ClusterVersion newest;
+  private final int oldest;
+
+  public SupportedVersions(StateMachine machine) {
+    this.machine = machine;
+    this.oldest = machine.oldestVersion();
+    if (oldest < 1 || oldest > machine.newestVersion()) {
+      throw new IllegalArgumentException(
+          "the state machine's oldestVersion is %d and its newestVersion %d, permitted: 1 <= oldest"
+                  .formatted(oldest, machine.newestVersion())
+              + " <= newest");
+    }
+    this.newest = new ClusterVersion(ENGINE, machine.newestVersion());
+  }
+
+  public ClusterVersion newest() {
+    return newest;
+  }
+
+  /// The highest version in the configurations of a change of the log.
+  public static ClusterVersion versionIn(Effect.Persist change) {
+    ClusterVersion version =
+        change.reset().isEmpty()
+            ? ClusterVersion.OLDEST
+            : change.reset().get().membership().version();
+    return version.max(versionIn(change.entries()));
+  }
+
+  /// The highest version in the configurations among these entries.
+  public static ClusterVersion versionIn(List<Entry> entries) {
+    ClusterVersion version = ClusterVersion.OLDEST;
+    for (Entry entry : entries) {
+      if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+        version = version.max(Membership.decode(entry.payload()).version());
+      }
+    }
+    return version;
+  }
+
+  /// Rejects a version that is newer than this node.
+  ///
+  /// @throws StorageException.Inconsistent if the node must neither store nor read its entries
+  public void requireKnown(ClusterVersion version) {
+    if (!newest.isAtLeast(version)) {
+      throw new StorageException.Inconsistent(
+          ("the cluster version is %s, but this node runs at most %s (release %s); upgrade the node"
+                  + " or its application")
+              .formatted(version, newest, RELEASE));
+    }
+  }
+
+  /// Whether the state machine has dropped its support for this version.
+  public boolean isRetired(ClusterVersion version) {
+    return version.stateMachine() < oldest;
+  }
+
+  /// Rejects a version that the state machine no longer supports.
+  ///
+  /// @throws StorageException.Inconsistent if the node must not apply commands or snapshots of it
+  public void requireNotRetired(ClusterVersion version) {
+    if (isRetired(version)) {
+      throw new StorageException.Inconsistent(
+          ("the data has state machine version %d, but this state machine needs at least %d. Run"
+                  + " a release that supports both until the cluster has been upgraded, and take a"
+                  + " snapshot on every node")
+              .formatted(version.stateMachine(), oldest));
+    }
+  }
+
+  /// Whether a command may enter the log of a cluster with this version.
+  public boolean permits(ClusterVersion version, byte[] command) {
+    int current = version.stateMachine();
+    return current >= newest.stateMachine()
+        || (current >= oldest && current >= machine.requiredVersion(command));
+  }
+}

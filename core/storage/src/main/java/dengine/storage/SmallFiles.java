@@ -1,0 +1,42 @@
+package dengine.storage;
+
+import dengine.storage.file.DiskErrors;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/// Files that are read and replaced as a whole.
+final class SmallFiles {
+
+  private SmallFiles() {}
+
+  /// The start of a file, up to this length.
+  static byte[] read(Disk disk, Path path, int maxBytes) {
+    try (Disk.File file = disk.openToRead(path)) {
+      ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(maxBytes, file.size()));
+      file.read(bytes, 0);
+      return Arrays.copyOf(bytes.array(), bytes.position());
+    } catch (IOException e) {
+      throw DiskErrors.of("read", path, 0, e);
+    }
+  }
+
+  /// Replaces a file atomically and durably: a crash leaves the old content or the new.
+  ///
+  /// @param temporaryName of a file that does not exist
+  static void replace(Disk disk, Path directory, String name, String temporaryName, byte[] bytes) {
+    Path path = directory.resolve(name);
+    Path temporary = directory.resolve(temporaryName);
+    try {
+      try (Disk.File file = disk.create(temporary)) {
+        file.write(ByteBuffer.wrap(bytes), 0);
+        file.force(Disk.File.Extent.ALL);
+      }
+      disk.rename(temporary, path);
+      disk.forceDirectory(directory);
+    } catch (IOException e) {
+      throw DiskErrors.of("write", path, bytes.length, e);
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package dengine.embedded;
+
+import dengine.engine.Node;
+import dengine.engine.ReplicaStatus;
+import dengine.kv.access.GuardedStore;
+import dengine.raft.ClusterVersion;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Lets a cluster that still has members of release 0.2.0 use that release's commands.
+///
+/// Such a cluster cannot record a version. Release 0.2.0 stores empty access rules instead, as a
+/// marker that no member runs 0.1.0 any more, and the store then permits those commands under
+/// version 1. Callbacks run one at a time.
+final class ReleaseMarker {
+
+  private static final Duration DEADLINE = Duration.ofSeconds(5);
+
+  /// A member without a report may also be one that was upgraded from 0.1.0 a moment ago. The
+  /// marker would end a rollback to that release, so a hold waits this many seconds for the report.
+  private static final int CHECKS_UNDER_HOLD = 5;
+
+  private final Node node;
+  private final GuardedStore store;
+  private final AtomicBoolean writing = new AtomicBoolean();
+  private int checks;
+
+  private ReleaseMarker(Node node, GuardedStore store) {
+    this.node = node;
+    this.store = store;
+  }
+
+  static void writeWhenNeeded(Node node, GuardedStore store) {
+    if (node.replicas().version().equals(ClusterVersion.OLDEST)) {
+      var _ = node.watchReplicas(new ReleaseMarker(node, store)::check);
+    }
+  }
+
+  @SuppressWarnings("deprecation") // it is how release 0.2.0 is told from 0.1.0
+  private void check(ReplicaStatus status) {
+    boolean needed =
+        status.version().equals(ClusterVersion.OLDEST)
+            && !store.hasRules()
+            && node.hasCaughtUp()
+            && node.areMembersCurrent()
+            && status.members().stream().anyMatch(member -> member.newestVersion().isEmpty());
+    checks = needed ? checks + 1 : 0;
+    boolean held = status.members().stream().anyMatch(ReplicaStatus.Member::holdsUpgrade);
+    if (checks >= (held ? CHECKS_UNDER_HOLD : 1) && writing.compareAndSet(false, true)) {
+      node.proposeViaLeader(GuardedStore.marker(), DEADLINE, (_, _) -> writing.set(false));
+    }
+  }
+}
