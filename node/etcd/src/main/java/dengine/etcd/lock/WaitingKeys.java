@@ -46,15 +46,24 @@ public record WaitingKeys(Client client) {
         Transaction.when(Condition.absent(key))
             .then(Operation.put(key, value, TimeToLive.of(own)))
             .otherwise(Operation.get(key));
-    TransactionResult result = client.commit(enter);
-    if (result.succeeded()) {
-      return new Place(key, result.revision(), own);
+    for (; ; ) {
+      TransactionResult result = client.commit(enter);
+      if (result.succeeded()) {
+        return new Place(key, result.revision(), own);
+      }
+      KeyValue present = result.found().getFirst().orElseThrow();
+      Place place = new Place(key, present.createRevision(), own);
+      // The key may be gone by now, and a plain put would create one that nobody owns.
+      Transaction update =
+          Transaction.when(isHeld(place)).then(Operation.put(key, value, TimeToLive.of(own)));
+      if (present.value().equals(value) || client.commit(update).succeeded()) {
+        return place;
+      }
     }
-    KeyValue present = result.found().getFirst().orElseThrow();
-    if (!present.value().equals(value)) {
-      long _ = client.put(key, value, TimeToLive.of(own));
-    }
-    return new Place(key, present.createRevision(), own);
+  }
+
+  private static Condition isHeld(Place place) {
+    return Condition.createRevision(place.key, Condition.Comparison.EQUAL, place.created);
   }
 
   /// The name, which may be any bytes, a slash, and more.
@@ -73,10 +82,9 @@ public record WaitingKeys(Client client) {
     try {
       await(name, place);
     } catch (RuntimeException givenUp) {
-      Condition isThis =
-          Condition.createRevision(place.key, Condition.Comparison.EQUAL, place.created);
       // This thread was interrupted, and cannot wait for it.
-      var _ = client.async().commit(Transaction.when(isThis).then(Operation.delete(place.key)));
+      var _ =
+          client.async().commit(Transaction.when(isHeld(place)).then(Operation.delete(place.key)));
       throw givenUp;
     }
   }
