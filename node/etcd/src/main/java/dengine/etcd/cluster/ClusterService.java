@@ -5,6 +5,7 @@ import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMembership;
+import dengine.api.ClusterUnavailableException;
 import dengine.api.MembershipChangeRefusedException;
 import dengine.api.NewMember;
 import dengine.etcd.call.EtcdContext;
@@ -38,7 +39,10 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -87,6 +91,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Client engine;
   private final String address;
   private final boolean onePort;
+
+  /// Held from choosing an id until its member is added. Otherwise a second call could choose the
+  /// same id, and adding an existing id overwrites that member's address.
+  private final ReentrantLock adding = new ReentrantLock();
 
   /// @param address at which this node listens
   /// @param onePort whether members serve clients where they serve each other. If not, where the
@@ -173,13 +181,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     calls.change(
         caller,
         admin -> {
-          String address = unused(admin, 0, address(request.getPeerURLsList()));
-          int id = newId(admin.listMembers());
-          var _ =
-              admin.add(
-                  request.getIsLearner()
-                      ? NewMember.readOnly(id, address)
-                      : NewMember.voter(id, address));
+          int id = add(admin, request);
           List<Member> members = members(admin, route);
           Member added =
               members.stream().filter(member -> member.getID() == id).findFirst().orElseThrow();
@@ -190,6 +192,34 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
               .build();
         },
         done -> done);
+  }
+
+  /// Adds a member, and returns its new id.
+  private int add(Admin admin, MemberAddRequest request) {
+    long start = System.nanoTime();
+    try {
+      if (!adding.tryLock(admin.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new ClusterUnavailableException("another member is being added");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ClusterUnavailableException("interrupted while another member is being added", e);
+    }
+    try {
+      String address = unused(admin, 0, address(request.getPeerURLsList()));
+      int id = newId(admin.listMembers());
+      long left = Math.max(1, admin.deadline().toNanos() - (System.nanoTime() - start));
+      var _ =
+          admin
+              .withDeadline(Duration.ofNanos(left))
+              .add(
+                  request.getIsLearner()
+                      ? NewMember.readOnly(id, address)
+                      : NewMember.voter(id, address));
+      return id;
+    } finally {
+      adding.unlock();
+    }
   }
 
   private static String address(List<String> urls) {
