@@ -117,7 +117,7 @@ public final class EtcdServices implements AutoCloseable {
             new RequestPipelines(client, options, transport.requestCounter()),
             new UnaryResponder(transport.executor(), transport.requestMemory()),
             transport.requestMemory(),
-            new HistoryStart(engine.store().history(), client.async()));
+            new HistoryStart(engine.node(), engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
     WatchService watches = new WatchService(context, client, transport.maxCallsPerConnection());
     List<BindableService> guarded =

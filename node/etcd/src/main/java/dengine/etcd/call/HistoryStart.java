@@ -1,6 +1,7 @@
 package dengine.etcd.call;
 
 import dengine.api.AsyncClient;
+import dengine.engine.Node;
 import dengine.kv.VersionHistory;
 import dengine.proto.etcd.WatchRequest;
 import dengine.proto.etcd.WatchResponse;
@@ -14,12 +15,14 @@ public final class HistoryStart {
 
   private static final CompletableFuture<Long> BEGUN = CompletableFuture.completedFuture(0L);
 
+  private final Node node;
   private final VersionHistory history;
   private final AsyncClient client;
   private CompletableFuture<Long> begun =
       CompletableFuture.failedFuture(new IllegalStateException());
 
-  public HistoryStart(VersionHistory history, AsyncClient client) {
+  public HistoryStart(Node node, VersionHistory history, AsyncClient client) {
+    this.node = node;
     this.history = history;
     this.client = client;
   }
@@ -50,10 +53,11 @@ public final class HistoryStart {
     return client.compact(0);
   }
 
-  /// Passes requests on once there is a history. Until then they wait.
+  /// Passes requests on once there is a history, and a restarted node has replayed its log: a watch
+  /// without a start revision would get the replayed changes as new ones. Until then they wait.
   public StreamObserver<WatchRequest> after(
       StreamObserver<WatchRequest> stream, StreamObserver<WatchResponse> caller) {
-    CompletableFuture<Long> first = begin();
+    CompletableFuture<Long> first = node.hasRegainedState() ? begin() : beginOnce();
     if (first.isDone() && !first.isCompletedExceptionally()) {
       return stream;
     }
