@@ -1,11 +1,14 @@
 /// The node: event loop, log, snapshots, and the interfaces that storage, transport and state
 /// machines implement.
 @org.jspecify.annotations.NullMarked
+@SuppressWarnings("module") // dengine.storage is compiled after this module
 module dengine.engine {
   requires static transitive org.jspecify;
   requires transitive dengine.raft;
 
   exports dengine.engine;
   exports dengine.engine.memory;
+  exports dengine.engine.replica to
+      dengine.storage;
   exports dengine.engine.spi;
 }

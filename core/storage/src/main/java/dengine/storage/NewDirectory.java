@@ -3,56 +3,77 @@ package dengine.storage;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.SnapshotStore.Writing;
+import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Effect.Persist;
 import dengine.raft.Entry;
 import dengine.raft.HardState;
 import dengine.raft.Membership;
 import dengine.raft.Position;
-import dengine.raft.RecoveredLog;
 import dengine.raft.SnapshotPoint;
 import dengine.storage.file.DiskErrors;
-import dengine.storage.snapshot.FileSnapshotStore;
+import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Makes data directories for new clusters from a backup, or from the one surviving node of an old
 /// cluster.
 ///
 /// The new directory has the id of the new cluster, so it refuses members of the old one. Every
-/// configuration in its log and snapshot is replaced by the given members. The identity is written
-/// last, when everything else is durable: a failure leaves nothing behind, and what a crash leaves
-/// is no data directory yet and can be deleted.
+/// configuration in its log and snapshot is replaced by the given members, but keeps its cluster
+/// version. The identity is written last, when everything else is durable: a failure leaves nothing
+/// behind, and what a crash leaves is not a data directory yet and can be deleted.
 public final class NewDirectory {
 
-  private static final int COPIED_BYTES = 1 << 20;
+  /// Exists inside the new directory while a survivor's log is applied.
+  private static final String SCRATCH = "recovery.tmp";
 
-  /// A restored cluster skips this many terms. Its entries then differ in their term from all of
-  /// the old cluster, so a node that is given another backup later notices the contradiction.
+  /// A new cluster skips this many terms. Its entries then differ in their term from all of the
+  /// old cluster, so a node that is given another backup later notices the contradiction, and
+  /// terms remain usable as fencing tokens.
   private static final long SKIPPED_TERMS = 1_000_000;
 
-  /// How a restored cluster leaves out the indexes that the old one may have used after the backup.
+  /// How a new cluster skips the indexes that the old one may have used for writes that are lost.
   ///
   /// @param indexes how many to skip, 0 or more; the same for all members
-  /// @param state adapts the state machine's bytes if they contain the index of their snapshot
-  public record Gap(long indexes, UnaryOperator<InputStream> state) {
+  /// @param state copies the state, and adapts it if it contains the index of its snapshot
+  public record Gap(long indexes, StateCopier state) {
 
     /// The new log continues right after the backup.
-    public static final Gap NONE = new Gap(0, UnaryOperator.identity());
+    public static final Gap NONE = new Gap(0, InputStream::transferTo);
 
     public Gap {
       if (indexes < 0) {
         throw new IllegalArgumentException("indexes = " + indexes + ", permitted: 0 or more");
       }
     }
+  }
+
+  /// Copies the bytes of a state machine's snapshot.
+  @FunctionalInterface
+  public interface StateCopier {
+    /// Reads `from` to its end. Closes neither stream.
+    void copy(InputStream from, OutputStream to) throws IOException;
+  }
+
+  /// Writes the bytes of a state machine's snapshot.
+  @FunctionalInterface
+  public interface StateWriter {
+    /// Writes the whole state. Does not close the stream.
+    void writeTo(OutputStream out) throws IOException;
   }
 
   /// The node and the cluster for which a directory is made.
@@ -97,18 +118,43 @@ public final class NewDirectory {
       StorageOptions options, Path snapshot, Path directory, Founding founding, Gap gap) {
     NewDirectory made = new NewDirectory(options, directory, founding);
     try (SnapshotFile source = SnapshotFile.open(options.disk(), snapshot)) {
-      made.make(engine -> made.restore(source, gap, engine));
+      SnapshotPoint old = source.snapshot().point();
+      Membership members = founding.members().withVersion(old.membership().version());
+      made.make(
+          engine ->
+              made.establishRestored(
+                  engine, made.copy(source, gap, members.withoutDisks(), engine)));
     }
   }
 
-  private void restore(SnapshotFile source, Gap gap, FileStorageEngine engine) {
-    Membership members = founding.members().withoutDisks();
-    SnapshotPoint point = copy(source, gap, members, engine.snapshotFiles());
+  /// Like [#restore], but from a state that a tool has built, for example from the data of another
+  /// system. The state must be the same for all members.
+  ///
+  /// @param index the index that the state has reached, at least 1
+  /// @param time its cluster time in milliseconds. Members refuse to form a cluster if their
+  ///     indexes or times differ
+  public static void create(
+      StorageOptions options,
+      Path directory,
+      Founding founding,
+      long index,
+      long time,
+      StateWriter state) {
+    NewDirectory made = new NewDirectory(options, directory, founding);
+    SnapshotPoint point =
+        new SnapshotPoint(new Position(index, 1), time, founding.members().withoutDisks(), 0);
+    made.make(engine -> made.establishRestored(engine, made.write(point, 0, state, engine)));
+  }
+
+  private void establishRestored(FileStorageEngine engine, SnapshotPoint point) {
     IdentityFile identity =
         new IdentityFile(
-            founding.owner(), founding.incarnation(), Optional.empty(), Optional.of(members));
-    long term = point.position().term() + SKIPPED_TERMS;
-    engine.identityFile().establish(identity, log -> log.append(List.of(beginning(point, term))));
+            founding.owner(),
+            founding.incarnation(),
+            Optional.empty(),
+            Optional.of(point.membership()));
+    Persist start = beginning(Optional.of(point), point.position().term());
+    engine.identityFile().establish(identity, log -> log.append(List.of(start)));
   }
 
   /// Makes the directory of a new cluster with one member from the directory of a surviving node,
@@ -125,6 +171,37 @@ public final class NewDirectory {
   ///     new one is not empty, or the disk refuses
   public static Optional<StorageException> recover(
       StorageOptions options, Path survivor, Path directory, Founding founding) {
+    return recover(options, survivor, directory, founding, NewDirectory::copyLog);
+  }
+
+  /// The same with a gap between the survivor's last entry and the first one of the new cluster. A
+  /// log cannot have a gap, so the survivor's entries are applied to a state machine, and the new
+  /// cluster starts from a snapshot of it.
+  ///
+  /// @param machine creates an empty state machine that supports snapshots. Its argument is a
+  ///     scratch directory on the real file system. Both are disposed of when the state is written
+  /// @throws IllegalArgumentException if the survivor has neither a snapshot nor an entry
+  public static Optional<StorageException> recover(
+      StorageOptions options,
+      Path survivor,
+      Path directory,
+      Founding founding,
+      Gap gap,
+      Function<Path, StateMachine> machine) {
+    return recover(
+        options,
+        survivor,
+        directory,
+        founding,
+        (made, data, engine) -> made.applyLog(data, gap, machine, engine));
+  }
+
+  private interface Recovery {
+    void run(NewDirectory made, SurvivorData data, FileStorageEngine engine);
+  }
+
+  private static Optional<StorageException> recover(
+      StorageOptions options, Path survivor, Path directory, Founding founding, Recovery recovery) {
     if (founding.members().members().size() != 1) {
       throw new IllegalArgumentException(
           "a recovered cluster has one member, not " + founding.members());
@@ -137,7 +214,9 @@ public final class NewDirectory {
       if (source.inspect().owner().clusterId() == founding.owner().clusterId()) {
         throw new IllegalArgumentException("the new cluster needs another id than the old one");
       }
-      made.make(engine -> made.copyAll(source, engine));
+      try (SurvivorData data = new SurvivorData(source)) {
+        made.make(engine -> recovery.run(made, data, engine));
+      }
       return made.fence(survivor);
     }
   }
@@ -150,7 +229,7 @@ public final class NewDirectory {
     try (FileStorageEngine engine =
         FileStorageEngine.recover(directory, founding.owner(), options)) {
       content.accept(engine);
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException | Error failure) {
       discard(missing, failure);
       throw failure;
     }
@@ -181,7 +260,7 @@ public final class NewDirectory {
   /// Removes what was made. The directory was empty before, so its files are ours, unless another
   /// process has taken it meanwhile. That process holds the lock, or it has finished and left an
   /// identity; ours has none, because the identity is written last.
-  private void discard(List<Path> made, RuntimeException failure) {
+  private void discard(List<Path> made, Throwable failure) {
     Disk disk = options.disk();
     try {
       Optional<Closeable> lock = disk.lock(directory.resolve(FileStorageEngine.LOCK));
@@ -221,90 +300,120 @@ public final class NewDirectory {
     }
   }
 
-  private void copyAll(OfflineDirectory source, FileStorageEngine engine) {
-    RecoveredLog found = source.inspect().recovered().log();
-    long term = source.inspect().recovered().hardState().term();
-    Optional<SnapshotFile> newest = source.newestIntact();
-    if (newest.isEmpty()) {
-      establish(engine, log -> copyEntries(source, 1, found.lastIndex(), term, log));
-      return;
-    }
-    try (SnapshotFile snapshot = newest.get()) {
-      SnapshotPoint point = copy(snapshot, Gap.NONE, founding.members(), engine.snapshotFiles());
-      Position position = point.position();
-      boolean reached = position.equals(found.base()) || isIn(source, found, position);
-      establish(
-          engine,
-          log -> {
-            log.append(List.of(beginning(point, Math.max(term, position.term()))));
-            if (reached) {
-              copyEntries(source, position.index() + 1, found.lastIndex(), term, log);
-            }
-          });
-    }
+  private void copyLog(SurvivorData data, FileStorageEngine engine) {
+    Membership members = founding.members().withVersion(data.firstVersion());
+    Optional<SnapshotPoint> point =
+        data.snapshot().map(file -> copy(file, Gap.NONE, members, engine));
+    establishRecovered(
+        engine,
+        members,
+        log -> {
+          log.append(List.of(beginning(point, data.term())));
+          data.entries(entries -> log.append(List.of(withMembers(entries))));
+        });
   }
 
-  /// Whether the log has an entry with this index and term.
-  private static boolean isIn(OfflineDirectory source, RecoveredLog log, Position position) {
-    return position.index() > log.base().index()
-        && position.index() <= log.lastIndex()
-        && source
-            .read(position.index(), position.index(), 0)
-            .getFirst()
-            .position()
-            .equals(position);
+  /// Replaces the members in the entries that hold a configuration.
+  private Persist withMembers(List<Entry> entries) {
+    List<Entry> replaced = new ArrayList<>();
+    for (Entry entry : entries) {
+      if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+        ClusterVersion version = Membership.decode(entry.payload()).version();
+        byte[] members = founding.members().withVersion(version).encode();
+        replaced.add(new Entry(entry.index(), entry.term(), entry.time(), entry.kind(), members));
+      } else {
+        replaced.add(entry);
+      }
+    }
+    return new Persist(1, Optional.empty(), 0, replaced);
+  }
+
+  private void applyLog(
+      SurvivorData data, Gap gap, Function<Path, StateMachine> machines, FileStorageEngine engine) {
+    Path scratch = directory.resolve(SCRATCH);
+    Path state = scratch.resolve("state");
+    SnapshotPoint point;
+    try (Closeable _ = () -> deleteTree(scratch)) {
+      Path workspace = Files.createDirectories(scratch.resolve("machine"));
+      SnapshotPoint last;
+      try (StateMachine machine = machines.apply(workspace)) {
+        last = data.replay(machine, founding.members());
+        try (StateMachine.View view = machine.view().orElseThrow(NewDirectory::noSnapshots);
+            OutputStream out = new BufferedOutputStream(Files.newOutputStream(state))) {
+          view.writeTo(out);
+        }
+      }
+      deleteTree(workspace); // first, so that the disk holds only two copies of the state
+      try (InputStream in = Files.newInputStream(state)) {
+        long created = Files.getLastModifiedTime(state).toMillis();
+        point =
+            write(
+                skip(last, gap, last.membership()),
+                created,
+                out -> gap.state().copy(in, out),
+                engine);
+      }
+    } catch (IOException e) {
+      throw DiskErrors.of("applying the survivor's log", directory, 0, e);
+    }
+    Persist start = beginning(Optional.of(point), data.term());
+    establishRecovered(engine, point.membership(), log -> log.append(List.of(start)));
+  }
+
+  private static IllegalArgumentException noSnapshots() {
+    return new IllegalArgumentException("a gap needs a state machine that supports snapshots");
+  }
+
+  private static void deleteTree(Path root) throws IOException {
+    try (Stream<Path> all = Files.walk(root)) {
+      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(path);
+      }
+    }
   }
 
   /// Copies a snapshot into the new cluster. All copies for the same members are the same, byte for
   /// byte.
   private SnapshotPoint copy(
-      SnapshotFile source, Gap gap, Membership members, FileSnapshotStore target) {
-    SnapshotPoint old = source.snapshot().point();
-    Position at =
-        new Position(Math.addExact(old.position().index(), gap.indexes()), old.position().term());
-    SnapshotPoint point = new SnapshotPoint(at, old.time(), members, 0);
-    try (Writing writing = target.create(point, source.snapshot().createdMillis());
-        InputStream stream = gap.state().apply(source.stream())) {
-      stream.transferTo(writing.stream());
+      SnapshotFile source, Gap gap, Membership members, FileStorageEngine engine) {
+    return write(
+        skip(source.snapshot().point(), gap, members),
+        source.snapshot().createdMillis(),
+        out -> {
+          try (InputStream in = source.stream()) {
+            gap.state().copy(in, out);
+          }
+        },
+        engine);
+  }
+
+  private static SnapshotPoint skip(SnapshotPoint old, Gap gap, Membership members) {
+    long index = Math.addExact(old.position().index(), gap.indexes());
+    return new SnapshotPoint(new Position(index, old.position().term()), old.time(), members, 0);
+  }
+
+  private SnapshotPoint write(
+      SnapshotPoint point, long createdMillis, StateWriter state, FileStorageEngine engine) {
+    try (Writing writing = engine.snapshotFiles().create(point, createdMillis)) {
+      state.writeTo(writing.stream());
       writing.finish();
       return point;
     } catch (IOException e) {
-      throw DiskErrors.of("copying a snapshot", directory, source.snapshot().bytes(), e);
+      throw DiskErrors.of("copying a snapshot", directory, 0, e);
     }
   }
 
-  /// The change that lets the new log begin right after the snapshot.
-  private static Persist beginning(SnapshotPoint point, long term) {
-    return new Persist(1, Optional.of(new HardState(term, 0)), 0, List.of(), Optional.of(point));
+  /// The change that lets the new log begin, right after the snapshot if there is one.
+  private static Persist beginning(Optional<SnapshotPoint> point, long oldTerm) {
+    HardState term = new HardState(oldTerm + SKIPPED_TERMS, 0);
+    return new Persist(1, Optional.of(term), 0, List.of(), point);
   }
 
-  private void copyEntries(
-      OfflineDirectory source, long from, long last, long term, LogStore target) {
-    target.append(List.of(new Persist(1, Optional.of(new HardState(term, 0)), 0, List.of())));
-    long next = from;
-    while (next <= last) {
-      List<Entry> entries =
-          source.read(next, last, COPIED_BYTES).stream().map(this::withMembers).toList();
-      target.append(List.of(new Persist(1, Optional.empty(), 0, entries)));
-      next += entries.size();
-    }
-  }
-
-  /// Replaces the members in an entry that holds a configuration.
-  private Entry withMembers(Entry entry) {
-    return entry.kind() == Entry.Kind.MEMBERSHIP
-        ? new Entry(
-            entry.index(), entry.term(), entry.time(), entry.kind(), founding.members().encode())
-        : entry;
-  }
-
-  private void establish(FileStorageEngine engine, Consumer<LogStore> content) {
+  private void establishRecovered(
+      FileStorageEngine engine, Membership members, Consumer<LogStore> content) {
     IdentityFile identity =
         new IdentityFile(
-            founding.owner(),
-            founding.incarnation(),
-            Optional.of(founding.members()),
-            Optional.empty());
+            founding.owner(), founding.incarnation(), Optional.of(members), Optional.empty());
     engine.identityFile().establish(identity, content);
   }
 

@@ -196,10 +196,10 @@ public final class OfflineDirectory implements AutoCloseable {
   }
 
   /// The newest snapshot that verifies as a whole. Newer, damaged ones are passed over if the log
-  /// holds what was in them.
+  /// holds what was in them. The caller closes it.
   ///
   /// @throws StorageException.Corrupt when some data was in a damaged one only
-  Optional<SnapshotFile> newestIntact() {
+  public Optional<SnapshotFile> newestIntact() {
     RecoveredLog found = log.recovered().log();
     List<Snapshot> left = new ArrayList<>(snapshots.list());
     List<DamagedSnapshot> damaged = new ArrayList<>(snapshots.damaged());

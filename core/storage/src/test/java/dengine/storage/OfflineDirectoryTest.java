@@ -3,7 +3,6 @@ package dengine.storage;
 import static dengine.storage.Changes.OWNER;
 import static dengine.storage.Changes.entries;
 import static dengine.storage.Changes.entry;
-import static dengine.storage.Changes.membership;
 import static dengine.storage.Changes.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -60,7 +59,9 @@ class OfflineDirectoryTest {
       engine.meta().found(Membership.of(1, 2, 3));
       log.append(List.of(vote(1, 2, 1)));
       for (int index = 1; index <= 12; index++) {
-        Entry entry = index % 5 == 0 ? membership(index, 2, 30) : entry(index, 2, 1500);
+        Entry members =
+            new Entry(index, 2, 1000 + index, Entry.Kind.MEMBERSHIP, Membership.of(1, 2).encode());
+        Entry entry = index % 5 == 0 ? members : entry(index, 2, 1500);
         log.append(List.of(entries(index, entry)));
       }
       log.append(List.of(vote(13, 5, 1)));
@@ -282,7 +283,7 @@ class OfflineDirectoryTest {
 
     try (FileStorageEngine engine = FileStorageEngine.open(made, NEW_OWNER, OPTIONS)) {
       LogStore log = engine.log();
-      assertThat(log.recovered().hardState()).isEqualTo(new HardState(5, 0));
+      assertThat(log.recovered().hardState()).isEqualTo(new HardState(1_000_005, 0));
       assertThat(log.recovered().log())
           .isEqualTo(new RecoveredLog(COVERED, List.of(new TermRun(7, 2)), 12, 1012));
       assertThat(log.read(11, 12, 10_000)).containsExactly(entry(11, 2, 1500), entry(12, 2, 1500));
@@ -308,7 +309,7 @@ class OfflineDirectoryTest {
 
     try (FileStorageEngine engine = FileStorageEngine.open(made, NEW_OWNER, OPTIONS)) {
       assertThat(engine.log().read(1, 2, 1000)).containsExactly(entry(1, 1, 10), entry(2, 3, 20));
-      assertThat(engine.log().recovered().hardState()).isEqualTo(new HardState(3, 0));
+      assertThat(engine.log().recovered().hardState()).isEqualTo(new HardState(1_000_003, 0));
       assertThat(engine.snapshots().list()).isEmpty();
     }
   }
@@ -325,7 +326,7 @@ class OfflineDirectoryTest {
     try (FileStorageEngine engine = FileStorageEngine.open(made, NEW_OWNER, OPTIONS)) {
       assertThat(engine.log().recovered().log())
           .isEqualTo(new RecoveredLog(later, List.of(), 40, 1040));
-      assertThat(engine.log().recovered().hardState()).isEqualTo(new HardState(8, 0));
+      assertThat(engine.log().recovered().hardState()).isEqualTo(new HardState(1_000_008, 0));
     }
   }
 

@@ -8,10 +8,12 @@ import dengine.proto.etcd.KeyValue;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,6 +27,9 @@ import java.util.function.Predicate;
 final class EtcdSnapshot implements AutoCloseable {
 
   private static final int REVISION_BYTES = 17;
+  private static final ValueLayout.OfLong MAIN_REVISION =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+  private static final ByteString COMPACTED = ByteString.copyFromUtf8("scheduledCompactRev");
 
   /// `etcdctl snapshot save` appends a checksum to the pages, whose size is a multiple of 512.
   private static final int CHECKSUM_BYTES = 32;
@@ -37,8 +42,13 @@ final class EtcdSnapshot implements AutoCloseable {
 
   private final BoltFile file;
 
-  /// Of each key, which of the versions is its newest, counted from 1.
-  private final Map<ByteString, Long> newest = new HashMap<>();
+  /// @param number its place among the versions of all keys, counted from 1
+  private record Version(long number, MemorySegment encoded) {}
+
+  /// The newest version of each key.
+  private final Map<ByteString, Version> newest = new HashMap<>();
+
+  private long revision = 1;
 
   private EtcdSnapshot(BoltFile file) {
     this.file = file;
@@ -85,15 +95,33 @@ final class EtcdSnapshot implements AutoCloseable {
     long[] count = {0};
     file.forEach(
         "key",
-        (revision, value) -> {
+        (version, value) -> {
           count[0]++;
+          reach(version);
           ByteString key = keyValue(value).getKey();
-          if (revision.byteSize() > REVISION_BYTES) {
+          if (version.byteSize() > REVISION_BYTES) {
             newest.remove(key);
           } else if (wanted.test(key)) {
-            newest.put(key, count[0]);
+            newest.put(key, new Version(count[0], value));
           }
         });
+    // If the last change was a deletion, a compaction may have removed it.
+    file.forEach(
+        "meta",
+        (name, value) -> {
+          if (ByteString.copyFrom(name.asByteBuffer()).equals(COMPACTED)) {
+            reach(value);
+          }
+        });
+  }
+
+  private void reach(MemorySegment version) {
+    revision = Math.max(revision, version.get(MAIN_REVISION, 0));
+  }
+
+  /// The revision that etcd had reached.
+  long revision() {
+    return revision;
   }
 
   private static KeyValue keyValue(MemorySegment value) {
@@ -111,18 +139,19 @@ final class EtcdSnapshot implements AutoCloseable {
 
   /// Takes the keys in the order in which they were written last.
   void forEach(Consumer<KeyValue> reader) {
-    long[] count = {0};
-    file.forEach(
-        "key",
-        (revision, value) -> {
-          count[0]++;
-          if (revision.byteSize() <= REVISION_BYTES) {
-            KeyValue found = keyValue(value);
-            if (newest.getOrDefault(found.getKey(), 0L) == count[0]) {
-              reader.accept(found);
-            }
-          }
-        });
+    forEach(Map.Entry.comparingByValue(Comparator.comparingLong(Version::number)), reader);
+  }
+
+  /// Takes the keys in ascending order.
+  void forEachByKey(Consumer<KeyValue> reader) {
+    forEach(Map.Entry.comparingByKey(ByteString.unsignedLexicographicalComparator()), reader);
+  }
+
+  private void forEach(
+      Comparator<Map.Entry<ByteString, Version>> order, Consumer<KeyValue> reader) {
+    newest.entrySet().stream()
+        .sorted(order)
+        .forEachOrdered(key -> reader.accept(keyValue(key.getValue().encoded())));
   }
 
   /// The leases, with the seconds that each lives after a renewal.

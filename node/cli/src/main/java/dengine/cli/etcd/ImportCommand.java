@@ -18,6 +18,8 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
+import dengine.cli.storage.NewMemberOptions;
+import dengine.cli.storage.RevisionGap;
 import dengine.etcd.bolt.BoltFile;
 import dengine.kv.Limits;
 import dengine.proto.etcd.KeyValue;
@@ -34,6 +36,8 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,9 +46,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Copy the keys of an etcd into the cluster, from a file that 'etcdctl snapshot save' wrote.",
-      "Locks keep their order, and keys their leases, which begin anew, but neither"
-          + " revisions nor earlier versions. For a running etcd: 'etcdctl make-mirror'.",
+      "Import the keys of an etcd from a file that 'etcdctl snapshot save' wrote.",
+      "With --dir, create the data directory of a node for a new cluster, as 'snapshot restore'"
+          + " does. Keys keep their revisions, and new revisions and fencing tokens continue above"
+          + " etcd's. Use this to replace an etcd.",
+      "Without --dir, copy the keys into a running cluster, where they get new revisions. Either"
+          + " way, locks keep their order and leases get their full time.",
       "Exit code 1: not all keys were copied; the message says how many."
     })
 public final class ImportCommand implements Callable<Integer> {
@@ -73,17 +80,28 @@ public final class ImportCommand implements Callable<Integer> {
           "Replace keys that the cluster has already. Without it, the first one ends the command.")
   boolean replace;
 
+  @ArgGroup(exclusive = false)
+  @Nullable NewMemberOptions member;
+
+  @Mixin RevisionGap gap = new RevisionGap();
+
   ImportCommand(CommandContext context) {
     this.context = context;
   }
 
   @Override
   public Integer call() {
+    if (member == null && gap.isExplicit()) {
+      throw new CommandException(
+          ExitCode.USAGE, "--bump-revision needs --dir: a running cluster cannot skip revisions");
+    }
+    if (member != null && replace) {
+      throw new CommandException(ExitCode.USAGE, "--replace cannot be used with --dir");
+    }
     PathCheck.file(file, "snapshot");
     ByteString start = ByteString.copyFromUtf8(prefix);
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, key -> key.startsWith(start))) {
-      Copy copy = cluster.withClient(context, client -> new Copy(client, snapshot).run());
-      output.print(context, Json.object("keys", copy.keys, "leases", copy.granted.size()));
+      output.print(context, member == null ? copy(snapshot) : create(member, snapshot));
       return ExitCode.OK;
     } catch (BoltFile.DamagedException damaged) {
       throw new CommandException(
@@ -97,6 +115,26 @@ public final class ImportCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + file + ": " + PathCheck.reason(e), e);
     }
+  }
+
+  private Map<String, @Nullable Object> create(NewMemberOptions options, EtcdSnapshot snapshot) {
+    ImportedState state = new ImportedState(snapshot, gap.revisions());
+    Map<String, @Nullable Object> facts =
+        Json.object("keys", snapshot.size(), "leases", state.leases());
+    facts.putAll(options.create(context, state::create));
+    return facts;
+  }
+
+  private Map<String, @Nullable Object> copy(EtcdSnapshot snapshot) {
+    Copy copy = cluster.withClient(context, client -> new Copy(client, snapshot).run());
+    context
+        .err()
+        .println(
+            ("dengine: warning: the keys have new revisions, unrelated to etcd's (%d). Restart"
+                    + " etcd's clients and reset stored fencing tokens, or import into a new"
+                    + " cluster with --dir, which continues above etcd's revisions")
+                .formatted(snapshot.revision()));
+    return Json.object("keys", copy.keys, "leases", copy.granted.size());
   }
 
   /// One run. Each batch is written whole or not at all.

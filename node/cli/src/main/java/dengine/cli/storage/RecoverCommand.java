@@ -1,10 +1,12 @@
 package dengine.cli.storage;
 
 import dengine.cli.context.CommandContext;
+import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.OutputOption;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Membership;
@@ -65,6 +67,8 @@ public final class RecoverCommand implements Callable<Integer> {
           "Recover. Data that only the lost nodes had is lost, and these nodes can never return.")
   boolean accepted;
 
+  @Mixin RevisionGap gap = new RevisionGap();
+
   RecoverCommand(CommandContext context) {
     this.context = context;
   }
@@ -73,6 +77,7 @@ public final class RecoverCommand implements Callable<Integer> {
   public Integer call() {
     String where = ConnectionOptions.address(address);
     int nodeId;
+    Optional<OfflineStore> store;
     Map<String, @Nullable Object> facts;
     PathCheck.folder(survivor, "data directory");
     PathCheck.toBeMade(target);
@@ -80,6 +85,7 @@ public final class RecoverCommand implements Callable<Integer> {
       nodeId = opened.inspect().owner().nodeId();
       facts = LogCommand.describe(opened.inspect());
       LogCommand.warn(opened.inspect(), context);
+      store = store(opened);
     }
     if (!accepted) {
       output.print(context, facts);
@@ -97,10 +103,8 @@ public final class RecoverCommand implements Callable<Integer> {
     TreeMap<Integer, Membership.Member> details = new TreeMap<>();
     details.put(nodeId, new Membership.Member(where, incarnation, false, 0));
     Optional<StorageException> unfenced =
-        NewDirectory.recover(
-            StorageOptions.DEFAULT,
-            survivor,
-            target,
+        recover(
+            store,
             new NewDirectory.Founding(
                 new MetaStore.Identity(cluster, nodeId),
                 incarnation,
@@ -112,6 +116,43 @@ public final class RecoverCommand implements Callable<Integer> {
         NewCluster.startCommand(context, target, nodeId, cluster, nodeId + "=" + where, where));
     output.print(context, facts);
     return unfenced.map(this::notFenced).orElse(ExitCode.OK);
+  }
+
+  /// The store that is needed to skip revisions; empty if none are skipped.
+  private Optional<OfflineStore> store(OfflineDirectory opened) {
+    if (gap.revisions() == 0) {
+      return Optional.empty();
+    }
+    Optional<OfflineStore> store = OfflineStore.of(opened);
+    if (store.isEmpty()) {
+      String why =
+          "cannot skip revisions, because the survivor has no data, or data of an application's"
+              + " own state machine, which this command cannot run";
+      if (gap.isExplicit()) {
+        throw new CommandException(ExitCode.USAGE, why + "; repeat without --bump-revision");
+      }
+      context
+          .err()
+          .println(
+              "dengine: warning: "
+                  + why
+                  + "; the new cluster may issue the same log indexes again");
+    }
+    return store;
+  }
+
+  private Optional<StorageException> recover(
+      Optional<OfflineStore> store, NewDirectory.Founding founding) {
+    if (store.isEmpty()) {
+      return NewDirectory.recover(StorageOptions.DEFAULT, survivor, target, founding);
+    }
+    return NewDirectory.recover(
+        StorageOptions.DEFAULT,
+        survivor,
+        target,
+        founding,
+        gap.afterStore(),
+        scratch -> store.get().open(scratch, MemoryBudget.wholeHeap()));
   }
 
   private int notFenced(StorageException why) {

@@ -4,20 +4,18 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.kv.StateHeader;
-import dengine.storage.Disk;
+import dengine.kv.access.RestoreMark;
 import dengine.storage.NewDirectory;
 import dengine.storage.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The option of `snapshot restore` that keeps the new cluster from reusing revisions, and so
-/// fencing tokens, that the old one issued after the backup.
-final class RevisionGap {
+/// The option of `snapshot restore`, `recover` and `import` that keeps the new cluster from reusing
+/// the old one's revisions, and so its fencing tokens.
+public final class RevisionGap {
 
   /// Enough for 100,000 writes per second during more than 100 days.
   private static final long DEFAULT = 1_000_000_000_000L;
@@ -29,42 +27,50 @@ final class RevisionGap {
       names = "--bump-revision",
       paramLabel = "N",
       description =
-          "Continue N revisions above the backup, so that no revision or fencing token of the old"
-              + " cluster is issued again. Must be the same for all members. Default: "
+          "Skip N revisions, so that no revision or fencing token of the old cluster is issued"
+              + " again. N must exceed the number of revisions that were lost, and be the same for"
+              + " all members. Default: "
               + DEFAULT
-              + ", or 0 for the backup of an application's own state machine.")
+              + ", or 0 for an application's own state machine.")
   @Nullable Long revisions;
 
-  /// The gap to leave after this backup.
-  NewDirectory.Gap after(Path backup) {
-    if (revisions != null && (revisions < 0 || revisions > MAX)) {
+  /// Whether the user has chosen the amount.
+  public boolean isExplicit() {
+    return revisions != null;
+  }
+
+  /// The number of revisions to skip after the state of a key-value store.
+  public long revisions() {
+    long count = revisions == null ? DEFAULT : revisions;
+    if (count < 0 || count > MAX) {
       throw new CommandException(
-          ExitCode.USAGE, "--bump-revision " + revisions + ": permitted: 0 to " + MAX);
+          ExitCode.USAGE, "--bump-revision " + count + ": permitted: 0 to " + MAX);
     }
-    Optional<StateHeader> header = header(backup);
+    return count;
+  }
+
+  /// The gap to leave after the state of a key-value store.
+  NewDirectory.Gap afterStore() {
+    long count = revisions();
+    return count == 0
+        ? NewDirectory.Gap.NONE
+        : new NewDirectory.Gap(count, (from, to) -> RestoreMark.skipRevisions(count, from, to));
+  }
+
+  /// The gap to leave after this backup.
+  NewDirectory.Gap after(SnapshotFile backup) {
     // We cannot know whether another state machine's snapshot contains its index.
-    long count = revisions != null ? revisions : header.isPresent() ? DEFAULT : 0;
-    return new NewDirectory.Gap(
-        count,
-        state -> {
-          try {
-            return header.isEmpty() ? state : header.get().skipRevisions(count, state);
-          } catch (IOException e) {
-            throw cannotRead(backup, e);
-          }
-        });
+    return isOfStore(backup)
+        ? afterStore()
+        : new NewDirectory.Gap(isExplicit() ? revisions() : 0, InputStream::transferTo);
   }
 
-  private static Optional<StateHeader> header(Path backup) {
-    try (SnapshotFile file = SnapshotFile.open(Disk.system(), backup);
-        InputStream state = file.stream()) {
-      return StateHeader.read(state);
+  /// Whether the key-value store wrote this snapshot.
+  static boolean isOfStore(SnapshotFile snapshot) {
+    try (InputStream state = snapshot.stream()) {
+      return StateHeader.read(state).isPresent();
     } catch (IOException e) {
-      throw cannotRead(backup, e);
+      throw new UncheckedIOException("cannot read the snapshot: " + PathCheck.reason(e), e);
     }
-  }
-
-  private static UncheckedIOException cannotRead(Path backup, IOException e) {
-    return new UncheckedIOException("cannot read " + backup + ": " + PathCheck.reason(e), e);
   }
 }

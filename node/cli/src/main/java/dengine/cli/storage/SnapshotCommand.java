@@ -8,13 +8,8 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
-import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageException;
-import dengine.raft.Membership;
-import dengine.server.config.ClusterMember;
-import dengine.server.config.ConfigException;
-import dengine.server.config.ServerConfig;
 import dengine.storage.Disk;
 import dengine.storage.NewDirectory;
 import dengine.storage.SnapshotFile;
@@ -23,10 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -197,29 +190,7 @@ public final class SnapshotCommand {
     @Parameters(paramLabel = "FILE", description = "The backup.")
     Path file = Path.of("");
 
-    @Option(
-        names = "--dir",
-        required = true,
-        paramLabel = "FOLDER",
-        description = "The new data directory; must be empty or not exist.")
-    Path directory = Path.of("");
-
-    @Option(names = "--node-id", paramLabel = "N", description = "The node's id. Default: 1.")
-    int nodeId = 1;
-
-    @Option(
-        names = "--members",
-        required = true,
-        paramLabel = "ID=HOST:PORT[,...]",
-        description = "All members of the new cluster.")
-    String members = "";
-
-    @Option(
-        names = "--cluster-id",
-        paramLabel = "HEX",
-        description =
-            "The new cluster's id, never used before. Default for a single member: a random id.")
-    @Nullable String clusterId;
+    @Mixin NewMemberOptions member = new NewMemberOptions();
 
     @Mixin RevisionGap gap = new RevisionGap();
 
@@ -229,83 +200,14 @@ public final class SnapshotCommand {
 
     @Override
     public Integer call() {
-      List<ClusterMember> all = parseMembers();
-      if (clusterId == null && all.size() > 1) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            "--cluster-id is required with several members, the same for each: for example "
-                + Long.toHexString(NewCluster.randomId()));
-      }
-      long cluster = clusterId == null ? NewCluster.randomId() : parseClusterId(clusterId);
-      TreeMap<Integer, Membership.Member> details = new TreeMap<>();
-      all.forEach(
-          member ->
-              details.put(
-                  member.id(), new Membership.Member(member.address().toString(), 0, false, 0)));
-      Membership membership = Membership.of(details.keySet()).withDetails(details);
-      restore(
-          new NewDirectory.Founding(
-              new MetaStore.Identity(cluster, nodeId), NewCluster.randomId(), membership));
-      output.print(
-          context,
-          Json.object(
-              "dir",
-              directory.toString(),
-              "node_id",
-              nodeId,
-              "cluster_id",
-              Long.toHexString(cluster),
-              "start_with",
-              NewCluster.startCommand(
-                  context,
-                  directory,
-                  nodeId,
-                  cluster,
-                  members,
-                  membership.member(nodeId).address())));
+      output.print(context, member.create(context, this::restore));
       return ExitCode.OK;
     }
 
-    /// The members of the new cluster, all of them voters.
-    private List<ClusterMember> parseMembers() {
-      List<ClusterMember> parsed;
-      try {
-        parsed =
-            ServerConfig.builder()
-                .set("cluster.node_id", Integer.toString(nodeId))
-                .set("cluster.initial_cluster", members, "--members")
-                .build()
-                .members();
-      } catch (ConfigException e) {
-        throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()));
-      }
-      if (parsed.stream().anyMatch(ClusterMember::learner)) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            "--members " + members + ": add learners later, when the cluster is running");
-      }
-      return parsed;
-    }
-
-    private static long parseClusterId(String hex) {
-      try {
-        long id = Long.parseUnsignedLong(hex, 16);
-        if (id != 0) {
-          return id;
-        }
-      } catch (NumberFormatException e) {
-        // Reported below, like 0.
-      }
-      throw new CommandException(
-          ExitCode.USAGE,
-          "--cluster-id " + hex + ": permitted: 1 to 16 hexadecimal digits, not all 0");
-    }
-
-    private void restore(NewDirectory.Founding founding) {
+    private void restore(Path directory, NewDirectory.Founding founding) {
       PathCheck.file(file, "backup");
-      PathCheck.toBeMade(directory);
-      try {
-        NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(file));
+      try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
+        NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(backup));
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);
       }

@@ -6,11 +6,14 @@ import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.KeyRange;
+import dengine.api.KeyValue;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.RangeQuery;
 import dengine.cli.Shell;
 import dengine.cli.context.Connector;
 import dengine.cli.context.GrpcConnector;
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
 import dengine.etcd.bolt.BoltFile;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.LeaseGrantRequest;
@@ -18,8 +21,11 @@ import dengine.proto.etcd.LeaseGrpc;
 import dengine.proto.etcd.MaintenanceGrpc;
 import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.SnapshotRequest;
+import dengine.raft.SnapshotPoint;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
+import dengine.storage.Disk;
+import dengine.storage.OfflineDirectory;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -31,6 +37,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -98,6 +105,7 @@ final class ImportCommandTest {
     assertThat(shell.run("import", snapshot.toString(), "-o", "json")).as(shell.err).isZero();
 
     assertThat(shell.out).isEqualToIgnoringNewLines("{\"keys\":" + KEYS + ",\"leases\":1}");
+    assertThat(shell.err).contains("warning: the keys have new revisions", "--dir");
     assertThat(count()).isEqualTo(KEYS);
     assertThat(text("many/001")).isEqualTo("v1");
     assertThat(text("many/003")).isEqualTo("w3");
@@ -107,6 +115,67 @@ final class ImportCommandTest {
     assertThat(client().get(Bytes.of((byte) 0, (byte) 0xff))).isPresent();
     assertThat(client().leases().status(0x4711).orElseThrow().keys())
         .containsExactly(Bytes.of("leased/1"), Bytes.of("leased/2"));
+  }
+
+  @Test
+  void aNewClusterKeepsEtcdsRevisionsAndContinuesAboveThem() throws IOException {
+    Path made = importInto("made");
+
+    try (EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.of(made).withClusterId(0x5eed));
+        EtcdSnapshot source = EtcdSnapshot.open(snapshot, _ -> true)) {
+      engine.waitReady(Duration.ofSeconds(30));
+      Client client = engine.client();
+      assertThat(client.query(RangeQuery.of(KeyRange.all())).count()).isEqualTo(KEYS);
+      source.forEach(
+          found -> {
+            KeyValue kept = client.get(Bytes.of(found.getKey().toByteArray())).orElseThrow();
+            assertThat(kept.value().toByteArray()).isEqualTo(found.getValue().toByteArray());
+            assertThat(List.of(kept.createRevision(), kept.modRevision(), kept.version()))
+                .containsExactly(
+                    found.getCreateRevision(), found.getModRevision(), found.getVersion());
+          });
+      assertThat(client.leases().status(0x4711).orElseThrow().keys())
+          .containsExactly(Bytes.of("leased/1"), Bytes.of("leased/2"));
+      assertThat(client.put("new", "1")).isGreaterThan(1_000_000_000_000L + 430);
+    }
+  }
+
+  /// Initial members compare the position and the time at which they start.
+  @Test
+  void membersStartAtTheSamePointOnlyIfTheyImportedTheSameKeys() {
+    SnapshotPoint first = start(importInto("first"));
+
+    assertThat(start(importInto("same"))).isEqualTo(first);
+    assertThat(start(importInto("part", "--prefix=many/")).time()).isNotEqualTo(first.time());
+  }
+
+  @Test
+  void aRunningClusterCannotSkipRevisions() {
+    assertThat(shell.run("import", snapshot.toString(), "--bump-revision=5")).isEqualTo(2);
+
+    assertThat(shell.err).contains("--bump-revision needs --dir");
+    assertThat(count()).isZero();
+  }
+
+  private Path importInto(String name, String... options) {
+    Path made = folder.resolve(name);
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "import",
+                snapshot.toString(),
+                "--dir=" + made,
+                "--members=1=127.0.0.1:9081",
+                "--cluster-id=5eed"));
+    command.addAll(List.of(options));
+    assertThat(shell.run(command.toArray(String[]::new))).as(shell.err).isZero();
+    return made;
+  }
+
+  private static SnapshotPoint start(Path directory) {
+    try (OfflineDirectory made = OfflineDirectory.open(Disk.system(), directory)) {
+      return made.inspect().snapshots().getFirst().point();
+    }
   }
 
   @Test

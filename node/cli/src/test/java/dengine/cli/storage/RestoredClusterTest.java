@@ -123,7 +123,7 @@ final class RestoredClusterTest {
   /// The key looks unchanged since that revision, but the client has seen a value that is lost.
   @Test
   void anEtcdWatchOfOneKeyCannotResumeFromARevisionOfTheOldCluster() throws Exception {
-    restoreAlone(backup());
+    restoreAlone(backup(), "--bump-revision=100");
     var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("greeting"));
 
     try (EtcdServer etcd = EtcdServer.start(engines.get(1), "127.0.0.1:0")) {

@@ -10,6 +10,7 @@ import dengine.grpc.service.CoalescingTask;
 import dengine.kv.KeyValueStore;
 import dengine.kv.VersionHistory;
 import dengine.kv.VersionHistory.Change;
+import dengine.kv.access.RestoreMark;
 import dengine.proto.etcd.Event;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -32,10 +33,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// One task at a time does all the work; only it touches the watches.
 final class WatchHub {
-
-  /// A revision that is further back may be one that a restore has skipped. Its client has then
-  /// seen writes that are lost, although the key looks unchanged.
-  private static final long MAX_RESUME_DISTANCE = 1_000_000_000;
 
   /// Changes that one watch that is behind looks at before the others have their turn.
   private static final int MOST_AT_A_TIME = 10_000;
@@ -145,11 +142,12 @@ final class WatchHub {
   /// Whether the record of a single key proves that a watch from before the history has missed
   /// nothing, as when it resumes after a restart. A range or a missing key proves nothing: deleted
   /// keys leave no trace. After a compaction that a client asked for, the watch fails as in etcd.
+  /// A revision from before a restore proves nothing either: its client may have seen lost writes.
   private boolean isUnchangedBeyondTheHistory(EtcdWatch watch) {
     if (!watch.keys.isOneKey()
         || watch.from >= history.oldestChanges()
         || watch.from < history.compacted()
-        || history.oldestChanges() - watch.from > MAX_RESUME_DISTANCE
+        || watch.from <= RestoreMark.revision(store)
         || store.revision() < revision) { // a snapshot is about to replace the store
       return false;
     }

@@ -1,0 +1,75 @@
+package dengine.kv.access;
+
+import dengine.api.Entry;
+import dengine.kv.KeyValueStore;
+import dengine.kv.StateHeader;
+import dengine.kv.StateInput;
+import dengine.kv.StateOutput;
+import dengine.kv.lease.StoredDeadline;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.List;
+
+/// Records in the replicated state where a restored, recovered or imported cluster begins. Earlier
+/// revisions may have been issued by the old cluster, for writes that are lost.
+///
+/// The mark is the create revision of the record that holds the access rules. Clients cannot see
+/// or delete that record, it reaches every node with the state, and it needs no new format.
+public final class RestoreMark {
+
+  private static final int HEADER_LIMIT = 64;
+
+  private RestoreMark() {}
+
+  /// All revisions after the returned one were issued by this cluster. In a cluster that was never
+  /// restored, it is 0 or the revision at which rules were first stored.
+  public static long revision(KeyValueStore store) {
+    Entry rules = store.entry(AccessRules.KEY);
+    return rules == null ? 0 : rules.keyValue().createRevision();
+  }
+
+  /// Writes the mark as the first record of a state without users.
+  public static void write(StateOutput state, long revision) throws IOException {
+    byte[] none = RulesCodec.encode(AccessRules.NONE);
+    write(state, revision, none, none.length);
+  }
+
+  private static void write(StateOutput state, long revision, byte[] rules, int length)
+      throws IOException {
+    state.add(rules, 0, 0, length, revision, revision, 1, StoredDeadline.NONE);
+  }
+
+  /// Copies a key-value state to a later revision, and marks that revision. Keys keep theirs.
+  public static void skipRevisions(long count, InputStream from, OutputStream to)
+      throws IOException {
+    InputStream buffered = new BufferedInputStream(from);
+    buffered.mark(HEADER_LIMIT);
+    StateHeader header =
+        StateHeader.read(buffered).orElseThrow(() -> new IOException("not a key-value state"));
+    buffered.reset();
+    long revision = Math.addExact(header.revision(), count);
+    StateInput in = new StateInput(buffered, header.revision(), header.time());
+    StateOutput out = new StateOutput(to, revision, header.time(), List.copyOf(in.leases()));
+    boolean more = in.next();
+    if (more && in.keyLength() == 0) {
+      write(out, revision, in.content(), in.valueLength());
+      more = in.next();
+    } else {
+      write(out, revision);
+    }
+    for (; more; more = in.next()) {
+      out.add(
+          in.content(),
+          0,
+          in.keyLength(),
+          in.valueLength(),
+          in.create(),
+          in.mod(),
+          in.version(),
+          in.deadline());
+    }
+    out.finish();
+  }
+}

@@ -1,0 +1,195 @@
+package dengine.storage;
+
+import dengine.engine.replica.SupportedVersions;
+import dengine.engine.spi.StateMachine;
+import dengine.raft.ClusterVersion;
+import dengine.raft.Entry;
+import dengine.raft.Membership;
+import dengine.raft.Position;
+import dengine.raft.RecoveredLog;
+import dengine.raft.SnapshotPoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// What a recovery keeps of a surviving node: its newest intact snapshot, and the log after it.
+final class SurvivorData implements AutoCloseable {
+
+  private static final int BATCH_BYTES = 1 << 20;
+
+  private final OfflineDirectory directory;
+  private final OfflineDirectory.Inspection found;
+  private final Optional<SnapshotFile> snapshot;
+
+  SurvivorData(OfflineDirectory directory) {
+    this.directory = directory;
+    this.found = directory.inspect();
+    this.snapshot = directory.newestIntact();
+  }
+
+  Optional<SnapshotFile> snapshot() {
+    return snapshot;
+  }
+
+  private Optional<SnapshotPoint> point() {
+    return snapshot.map(file -> file.snapshot().point());
+  }
+
+  /// The cluster version before the first of the [#entries].
+  ClusterVersion firstVersion() {
+    return point()
+        .map(SnapshotPoint::membership)
+        .or(found::founders)
+        .map(Membership::version)
+        .orElse(ClusterVersion.OLDEST);
+  }
+
+  /// The highest term that the node has seen.
+  long term() {
+    long ofSnapshot = point().map(it -> it.position().term()).orElse(0L);
+    return Math.max(found.recovered().hardState().term(), ofSnapshot);
+  }
+
+  /// Reads the entries after the snapshot in batches. There are none if the log does not reach the
+  /// snapshot or contradicts it.
+  void entries(Consumer<List<Entry>> reader) {
+    RecoveredLog log = found.recovered().log();
+    Position start = point().map(SnapshotPoint::position).orElse(log.base());
+    if (!start.equals(log.base()) && !isIn(log, start)) {
+      return;
+    }
+    for (long next = start.index() + 1; next <= log.lastIndex(); ) {
+      List<Entry> entries = directory.read(next, log.lastIndex(), BATCH_BYTES);
+      reader.accept(entries);
+      next += entries.size();
+    }
+  }
+
+  private boolean isIn(RecoveredLog log, Position position) {
+    long index = position.index();
+    return index > log.base().index()
+        && index <= log.lastIndex()
+        && directory.read(index, index, 0).getFirst().position().equals(position);
+  }
+
+  /// Restores the snapshot into an empty state machine, and applies all entries after it.
+  ///
+  /// @return where the machine is then, with these members at the cluster version of that index
+  /// @throws IllegalArgumentException if there is neither a snapshot nor an entry
+  SnapshotPoint replay(StateMachine machine, Membership members) throws IOException {
+    Replay replay = new Replay(machine, firstVersion());
+    if (snapshot.isPresent()) {
+      replay.restore(snapshot.get());
+    }
+    entries(replay::apply);
+    return new SnapshotPoint(replay.position, replay.time, members.withVersion(replay.version), 0);
+  }
+
+  @Override
+  public void close() {
+    snapshot.ifPresent(SnapshotFile::close);
+  }
+
+  /// Drives a state machine as a node would.
+  private static final class Replay {
+
+    private final StateMachine machine;
+    private final SupportedVersions supported;
+    private ClusterVersion version = ClusterVersion.OLDEST;
+    private Position position = Position.ORIGIN;
+    private long time;
+
+    Replay(StateMachine machine, ClusterVersion first) {
+      this.machine = machine;
+      this.supported = new SupportedVersions(machine);
+      reach(first);
+    }
+
+    void restore(SnapshotFile file) throws IOException {
+      position = file.snapshot().point().position();
+      time = file.snapshot().point().time();
+      supported.requireNotRetired(version);
+      try (InputStream state = file.stream()) {
+        machine.restore(state, position.index(), position.term(), time);
+      }
+    }
+
+    /// A batch ends with a configuration, whose version applies to the entries after it.
+    void apply(List<Entry> entries) {
+      for (int from = 0; from < entries.size(); ) {
+        int last = from;
+        while (last + 1 < entries.size() && entries.get(last).kind() != Entry.Kind.MEMBERSHIP) {
+          last++;
+        }
+        Batch batch = new Batch(entries.subList(from, last + 1));
+        if (batch.entries.stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
+          supported.requireNotRetired(version);
+        }
+        machine.apply(batch);
+        position = batch.entries.getLast().position();
+        time = batch.entries.getLast().time();
+        reach(SupportedVersions.versionIn(batch.entries));
+        from += batch.size();
+      }
+    }
+
+    private void reach(ClusterVersion next) {
+      version = version.max(next);
+      supported.requireKnown(version);
+      machine.setVersion(version.stateMachine());
+    }
+  }
+
+  private static final class Batch implements StateMachine.Batch {
+
+    private static final byte[] EMPTY = {};
+
+    private List<Entry> entries;
+
+    Batch(List<Entry> entries) {
+      this.entries = entries;
+    }
+
+    @Override
+    public int size() {
+      return entries.size();
+    }
+
+    @Override
+    public long index(int i) {
+      return entries.get(i).index();
+    }
+
+    @Override
+    public long term(int i) {
+      return entries.get(i).term();
+    }
+
+    @Override
+    public long time(int i) {
+      return entries.get(i).time();
+    }
+
+    @Override
+    public boolean isCommand(int i) {
+      return entries.get(i).kind() == Entry.Kind.COMMAND;
+    }
+
+    @Override
+    public byte[] command(int i) {
+      return isCommand(i) ? entries.get(i).payload() : EMPTY;
+    }
+
+    @Override
+    public void complete(int i, Object result) {
+      // No caller is waiting.
+    }
+
+    @Override
+    public void endAfter(int i) {
+      entries = entries.subList(0, i + 1);
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package dengine.cli.etcd;
+
+import dengine.api.expiry.Expiry;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.etcd.bolt.BoltFile;
+import dengine.kv.Limits;
+import dengine.kv.StateOutput;
+import dengine.kv.access.RestoreMark;
+import dengine.kv.lease.LeaseTable;
+import dengine.kv.lease.StoredDeadline;
+import dengine.proto.etcd.KeyValue;
+import dengine.storage.NewDirectory;
+import dengine.storage.StorageOptions;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32C;
+
+/// An etcd snapshot as the initial state of a new cluster. Keys keep their revisions, versions and
+/// leases, so a lock keeps its holder and its fencing token.
+final class ImportedState {
+
+  private final EtcdSnapshot snapshot;
+  private final Map<Long, Long> leases;
+  private final long revision;
+  private final long time;
+
+  /// @param skipped the number of revisions between etcd's last and this state
+  ImportedState(EtcdSnapshot snapshot, long skipped) {
+    this.snapshot = snapshot;
+    this.leases = snapshot.leases();
+    this.revision = Math.addExact(snapshot.revision(), skipped);
+    // Cluster time can start anywhere, and the initial members compare it. Deriving it from the
+    // data keeps members that have imported different data from forming a cluster.
+    CRC32C checksum = new CRC32C();
+    snapshot.forEach(found -> checksum.update(found.toByteArray()));
+    leases.forEach(
+        (id, seconds) ->
+            checksum.update((id + " " + seconds + " ").getBytes(StandardCharsets.UTF_8)));
+    this.time = checksum.getValue();
+  }
+
+  int leases() {
+    return leases.size();
+  }
+
+  /// Creates the data directory of one member.
+  void create(Path directory, NewDirectory.Founding founding) {
+    NewDirectory.create(StorageOptions.DEFAULT, directory, founding, revision, time, this::writeTo);
+  }
+
+  private void writeTo(OutputStream out) throws IOException {
+    List<LeaseTable.Stored> stored = new ArrayList<>();
+    leases.forEach(
+        (id, seconds) -> {
+          long ttl = Math.min(TimeUnit.SECONDS.toMillis(seconds), Limits.LONGEST_TTL_MILLIS);
+          stored.add(new LeaseTable.Stored(id, ttl, time + ttl));
+        });
+    StateOutput state = new StateOutput(out, revision, time, stored);
+    RestoreMark.write(state, revision);
+    try {
+      snapshot.forEachByKey(found -> add(state, found));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    state.finish();
+  }
+
+  private void add(StateOutput state, KeyValue found) {
+    int keyBytes = found.getKey().size();
+    int valueBytes = found.getValue().size();
+    long create = found.getCreateRevision();
+    long mod = found.getModRevision();
+    if (keyBytes == 0 || create < 1 || create > mod || mod > snapshot.revision()) {
+      throw new BoltFile.DamagedException("a key is empty or has impossible revisions");
+    }
+    if (keyBytes > Limits.LONGEST_KEY || valueBytes > Limits.LONGEST_VALUE) {
+      throw new CommandException(
+          ExitCode.NEGATIVE,
+          "the key at revision %d has %d bytes and its value %d, permitted: %d and %d"
+              .formatted(mod, keyBytes, valueBytes, Limits.LONGEST_KEY, Limits.LONGEST_VALUE));
+    }
+    // etcd counts two writes at one revision as two versions, which a state cannot have.
+    long version = Math.clamp(found.getVersion(), 1, mod - create + 1);
+    Expiry expiry =
+        leases.containsKey(found.getLease())
+            ? new Expiry.WithLease(found.getLease())
+            : Expiry.NEVER;
+    long deadline = StoredDeadline.of(expiry, time, StoredDeadline.NONE);
+    byte[] content = found.getKey().concat(found.getValue()).toByteArray();
+    try {
+      state.add(content, 0, keyBytes, valueBytes, create, mod, version, deadline);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

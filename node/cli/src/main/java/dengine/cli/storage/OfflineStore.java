@@ -1,0 +1,62 @@
+package dengine.cli.storage;
+
+import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.StateMachine;
+import dengine.kv.KvStore;
+import dengine.kv.access.GuardedStore;
+import dengine.kv.access.StoreCommands;
+import dengine.raft.Entry;
+import dengine.raft.RecoveredLog;
+import dengine.rocksdb.RocksOptions;
+import dengine.rocksdb.RocksStore;
+import dengine.storage.OfflineDirectory;
+import dengine.storage.SnapshotFile;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// The key-value store to which `recover` applies a survivor's log.
+///
+/// @param dataBytes the size of the survivor's snapshot and log entries
+record OfflineStore(long dataBytes) {
+
+  private static final int READ_BYTES = 1 << 20;
+
+  /// In memory, small records take several times their size on disk.
+  private static final int HEAP_PER_BYTE = 16;
+
+  /// Empty unless the survivor has data, and all of it is known to be the key-value store's. A
+  /// directory does not name its state machine, and applying another one's log would lose its data.
+  static Optional<OfflineStore> of(OfflineDirectory survivor) {
+    long bytes = 0;
+    Optional<SnapshotFile> newest = survivor.newestIntact();
+    if (newest.isPresent()) {
+      try (SnapshotFile snapshot = newest.get()) {
+        if (!RevisionGap.isOfStore(snapshot)) {
+          return Optional.empty();
+        }
+        bytes = snapshot.snapshot().bytes();
+      }
+    }
+    RecoveredLog log = survivor.inspect().recovered().log();
+    for (long next = log.base().index() + 1; next <= log.lastIndex(); ) {
+      List<Entry> entries = survivor.read(next, log.lastIndex(), READ_BYTES);
+      for (Entry entry : entries) {
+        if (entry.kind() == Entry.Kind.COMMAND) {
+          if (!StoreCommands.contains(entry.payload())) {
+            return Optional.empty();
+          }
+          bytes += entry.size();
+        }
+      }
+      next += entries.size();
+    }
+    return bytes == 0 ? Optional.empty() : Optional.of(new OfflineStore(bytes));
+  }
+
+  /// Opens an empty store: on RocksDB in the scratch directory if the data may not fit in memory.
+  StateMachine open(Path scratch, MemoryBudget memory) {
+    boolean fits = dataBytes <= memory.heapBytes() / HEAP_PER_BYTE;
+    return new GuardedStore(fits ? new KvStore() : RocksStore.open(RocksOptions.of(scratch)));
+  }
+}
