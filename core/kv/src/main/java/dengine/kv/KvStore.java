@@ -107,7 +107,8 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public long nextDeadline() {
-    return present().nextDeadline();
+    MvccState now = state;
+    return now == null ? Long.MAX_VALUE : now.nextDeadline();
   }
 
   /// The size of all newest records and of the indexes. Superseded records do not count as long as

@@ -30,7 +30,7 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /// An open RocksDB database. Reference-counted: the last holder to release it closes it, and
-/// deletes its files if another database has taken its place.
+/// disposes of its files if another database has taken its place.
 ///
 /// Written by one thread, read by any number of threads.
 final class Database {
@@ -60,8 +60,9 @@ final class Database {
   private final WriteOptions writing;
   private final AtomicInteger holders = new AtomicInteger(1);
   private volatile boolean replaced;
+  private volatile boolean corrupt;
 
-  private Database(Path path, RocksOptions wanted) throws RocksDBException {
+  private Database(Path path, RocksOptions wanted, boolean readOnly) throws RocksDBException {
     this.path = path;
     cache = new LRUCache(wanted.blockCacheBytes());
     filter = new BloomFilter(FILTER_BITS);
@@ -71,7 +72,10 @@ final class Database {
     // when the disk is full.
     writing = new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
     try {
-      db = RocksDB.open(options, path.toString());
+      db =
+          readOnly
+              ? RocksDB.openReadOnly(options, path.toString())
+              : RocksDB.open(options, path.toString());
     } catch (RocksDBException | RuntimeException e) {
       closeOptions();
       throw e;
@@ -80,9 +84,18 @@ final class Database {
 
   /// Opens a database, or creates one. The caller holds it.
   static Database open(Path path, RocksOptions options) {
+    return open(path, options, false);
+  }
+
+  /// Opens an existing database without changing any of its files. The caller holds it.
+  static Database openReadOnly(Path path) {
+    return open(path, RocksOptions.of(path), true);
+  }
+
+  private static Database open(Path path, RocksOptions options, boolean readOnly) {
     try {
       RocksDB.loadLibrary();
-      return new Database(path, options);
+      return new Database(path, options, readOnly);
     } catch (RocksDBException e) {
       throw RocksErrors.of("opening the database", path, e);
     } catch (UnsatisfiedLinkError | RuntimeException e) {
@@ -140,10 +153,23 @@ final class Database {
     }
   }
 
-  /// Releases a database that another one has replaced: the last holder deletes its files.
+  /// Releases a database that another one has replaced: the last holder deletes its files or, if
+  /// it is corrupt, moves them aside.
   void releaseAndDelete() {
     replaced = true;
     release();
+  }
+
+  boolean isReplaced() {
+    return replaced;
+  }
+
+  void markCorrupt() {
+    corrupt = true;
+  }
+
+  boolean isCorrupt() {
+    return corrupt;
   }
 
   /// Fills an empty database with the records of a snapshot, durably.
@@ -255,6 +281,15 @@ final class Database {
     }
   }
 
+  /// Reads every block of every file and verifies its checksum.
+  void verifyChecksums() {
+    try {
+      db.verifyChecksum();
+    } catch (RocksDBException e) {
+      throw RocksErrors.of("verifying checksums", path, e);
+    }
+  }
+
   /// Reads a numeric property of RocksDB.
   long property(String name) {
     try {
@@ -283,7 +318,11 @@ final class Database {
     }
     if (replaced) {
       try {
-        StateDirectory.delete(path);
+        if (corrupt) {
+          StateDirectory.keepAsCorrupt(path);
+        } else {
+          StateDirectory.delete(path);
+        }
       } catch (IOException e) {
         // The next start tries again.
         LOGGER.log(Level.WARNING, "event=delete_failed database=" + path, e);

@@ -57,6 +57,11 @@ final class RocksErrors {
     return failure.getCause() instanceof CorruptionException;
   }
 
+  /// The message of a failure, for a store that recovers without the operator.
+  static String withoutAdvice(StorageException failure) {
+    return String.valueOf(failure.getMessage()).replace(ADVICE, "");
+  }
+
   private static final class CorruptionException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -27,6 +27,7 @@ import dengine.kv.RangeCollector;
 import dengine.kv.StateInput;
 import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
+import dengine.kv.access.AccessRules;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.watch.ChangeRecorder;
@@ -62,10 +63,13 @@ import org.jspecify.annotations.Nullable;
 /// and time of its entry. By these the engine finds a state that is ahead of its log after a power
 /// cut, or was copied from elsewhere; it discards such a state and builds it again.
 ///
-/// A failed write is final: all later ones fail with the same cause, and the next start finds out
-/// what is on disk. A failed read throws a [StorageException] to its caller. If it found
-/// corruption, the store also reports that to the node, which stops.
+/// **Failures.** After a failed write, all later ones fail with the same cause, and the next start
+/// finds out what is on disk. A failed read throws a [StorageException] to its caller. If either
+/// finds corruption, the store also reports it to the node, which may then repair the store with
+/// [#restore]. The corrupt database is kept in the subdirectory `corrupt`.
 public final class RocksStore implements KeyValueStore {
+
+  private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
 
   private final RocksOptions options;
   private final DiskQuota quota;
@@ -120,24 +124,103 @@ public final class RocksStore implements KeyValueStore {
     return open(options, ExpiryBudget.DEFAULT);
   }
 
+  /// Like [#open], but replaces a database that is too corrupt to open with an empty one, which
+  /// the node then rebuilds from its own snapshot and log. Logs a warning, and keeps the old
+  /// database in the subdirectory `corrupt`.
+  ///
+  /// @throws StorageException if the directory cannot be used for another reason
+  public static RocksStore openOrRebuild(RocksOptions options) {
+    return open(options, ExpiryBudget.DEFAULT, true);
+  }
+
   static RocksStore open(RocksOptions options, ExpiryBudget budget) {
+    return open(options, budget, false);
+  }
+
+  private static RocksStore open(RocksOptions options, ExpiryBudget budget, boolean rebuild) {
     StateDirectory directory = StateDirectory.open(options.directory());
-    Database database = null;
     try {
       Path current = directory.current();
-      Path path = current == null ? directory.createNext() : current;
-      database = Database.open(path, options);
       if (current == null) {
-        directory.makeCurrent(path);
+        return create(options, budget, directory);
       }
-      return new RocksStore(options, budget, directory, database);
+      try {
+        return load(options, budget, directory, Database.open(current, options));
+      } catch (StorageException failure) {
+        if (!rebuild || !RocksErrors.isCorruption(failure)) {
+          throw failure;
+        }
+        return rebuild(options, budget, directory, current, failure);
+      }
     } catch (IOException e) {
-      release(database, directory);
+      directory.close();
       throw RocksErrors.of("opening", options.directory(), e);
     } catch (RuntimeException e) {
-      release(database, directory);
+      directory.close();
       throw e;
     }
+  }
+
+  private static RocksStore rebuild(
+      RocksOptions options,
+      ExpiryBudget budget,
+      StateDirectory directory,
+      Path corrupt,
+      StorageException cause)
+      throws IOException {
+    LOG.log(
+        System.Logger.Level.WARNING,
+        () ->
+            ("event=state-corrupt database=%s detail=\"moving it to 'corrupt' and rebuilding the"
+                    + " state from the snapshot and the log; check the disk\" cause=\"%s\"")
+                .formatted(corrupt, RocksErrors.withoutAdvice(cause)));
+    // In this order, so that STATE names an existing database after a crash at any point.
+    RocksStore empty = create(options, budget, directory);
+    try {
+      StateDirectory.keepAsCorrupt(corrupt);
+    } catch (IOException e) {
+      empty.close();
+      throw e;
+    }
+    return empty;
+  }
+
+  private static RocksStore create(
+      RocksOptions options, ExpiryBudget budget, StateDirectory directory) throws IOException {
+    Database database = Database.open(directory.createNext(), options);
+    try {
+      directory.makeCurrent(database.path);
+    } catch (IOException e) {
+      database.release();
+      throw e;
+    }
+    return load(options, budget, directory, database);
+  }
+
+  /// Reads everything that a node needs to start. Releases the database if that fails.
+  private static RocksStore load(
+      RocksOptions options, ExpiryBudget budget, StateDirectory directory, Database database) {
+    try {
+      byte[] rules = database.get(RecordFormat.key(AccessRules.KEY));
+      if (rules != null) {
+        RecordFormat.check(rules, 0, rules.length, database.path);
+      }
+      return new RocksStore(options, budget, directory, database);
+    } catch (RuntimeException e) {
+      database.release();
+      throw e;
+    }
+  }
+
+  /// Checks the state of a stopped node without changing it: verifies the checksums of all database
+  /// files, and compares a recount of the records with the stored totals and digest. There is no
+  /// digest to compare with if release 0.2.0 or earlier was the last to write.
+  ///
+  /// @param directory see [RocksOptions#directory]
+  /// @return the applied index; 0 if the directory holds no state
+  /// @throws StorageException if the state is corrupt or cannot be read
+  public static long verify(Path directory) {
+    return StateVerification.run(directory);
   }
 
   /// Index of the last applied entry that is on disk after a start.
@@ -208,9 +291,13 @@ public final class RocksStore implements KeyValueStore {
     corruption = report;
   }
 
-  private void reportIfCorrupt(StorageException failure) {
+  private void reportIfCorrupt(Database source, StorageException failure) {
     if (RocksErrors.isCorruption(failure)) {
-      corruption.accept(failure);
+      source.markCorrupt();
+      // A view or read may outlive its database. That says nothing about the repaired state.
+      if (!source.isReplaced()) {
+        corruption.accept(failure);
+      }
     }
   }
 
@@ -276,7 +363,9 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Optional<View> view() {
-    return Optional.of(retainPublished().view(leases.stored(), this::reportIfCorrupt));
+    ReadSnapshot snapshot = retainPublished();
+    return Optional.of(
+        snapshot.view(leases.stored(), failed -> reportIfCorrupt(snapshot.database, failed)));
   }
 
   @Override
@@ -286,7 +375,9 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void restore(InputStream snapshot, long index, long term, long time) throws IOException {
-    refuseAfterFailure();
+    if (!current().database.isCorrupt()) {
+      refuseAfterFailure();
+    }
     long applied = revision();
     if (index < applied) {
       throw new IOException(
@@ -307,6 +398,7 @@ public final class RocksStore implements KeyValueStore {
       fresh.releaseAndDelete();
       throw e;
     }
+    failure = null; // it concerned the database that is replaced now
     writing(
         old -> {
           replace(old, fresh, loaded, freshLeases);
@@ -486,7 +578,11 @@ public final class RocksStore implements KeyValueStore {
       }
     } finally {
       snapshot.release();
-      release(last, directory);
+      try {
+        last.release();
+      } finally {
+        directory.close();
+      }
     }
   }
 
@@ -534,6 +630,9 @@ public final class RocksStore implements KeyValueStore {
       return change.apply(current);
     } catch (RuntimeException e) {
       failure = e;
+      if (e instanceof StorageException failed) {
+        reportIfCorrupt(current, failed);
+      }
       throw e;
     }
   }
@@ -557,7 +656,7 @@ public final class RocksStore implements KeyValueStore {
     try {
       return read.apply(snapshot);
     } catch (StorageException unreadable) {
-      reportIfCorrupt(unreadable);
+      reportIfCorrupt(snapshot.database, unreadable);
       throw unreadable;
     } finally {
       snapshot.release();
@@ -584,15 +683,5 @@ public final class RocksStore implements KeyValueStore {
 
   private IllegalStateException closed() {
     return new IllegalStateException(this + " is closed");
-  }
-
-  private static void release(@Nullable Database database, StateDirectory directory) {
-    try {
-      if (database != null) {
-        database.release();
-      }
-    } finally {
-      directory.close();
-    }
   }
 }

@@ -22,12 +22,13 @@ import org.jspecify.annotations.Nullable;
 /// The directory of a store: numbered databases, `state-1` and so on, and a file `STATE` with the
 /// name of the current one. A restored snapshot becomes a new database; an atomic replacement of
 /// `STATE` makes it the current one. Databases that are not current are deleted when the directory
-/// is opened.
+/// is opened. The latest database that was found corrupt is kept as `corrupt`.
 ///
 /// Locked while it is open. For the writer thread.
 final class StateDirectory implements AutoCloseable {
 
   private static final String FORMAT = "dengine-rocksdb 1";
+  private static final String POINTER = "STATE";
   private static final Pattern DATABASE = Pattern.compile("state-([1-9][0-9]{0,17})");
 
   private final Path directory;
@@ -36,7 +37,7 @@ final class StateDirectory implements AutoCloseable {
 
   private StateDirectory(Path directory, DirectoryLock lock) {
     this.directory = directory;
-    this.pointer = directory.resolve("STATE");
+    this.pointer = directory.resolve(POINTER);
     this.lock = lock;
   }
 
@@ -62,6 +63,12 @@ final class StateDirectory implements AutoCloseable {
 
   /// The current database; null if there is none yet.
   @Nullable Path current() throws IOException {
+    return current(directory);
+  }
+
+  /// The same for a directory that is not open.
+  static @Nullable Path current(Path directory) throws IOException {
+    Path pointer = directory.resolve(POINTER);
     if (!Files.exists(pointer)) {
       return null;
     }
@@ -105,6 +112,15 @@ final class StateDirectory implements AutoCloseable {
     }
     Files.move(unfinished, pointer, StandardCopyOption.ATOMIC_MOVE);
     sync(directory);
+  }
+
+  /// Renames a closed database to `corrupt`, replacing any earlier one.
+  static void keepAsCorrupt(Path database) throws IOException {
+    Path kept = database.resolveSibling("corrupt");
+    if (Files.exists(kept)) {
+      delete(kept);
+    }
+    Files.move(database, kept);
   }
 
   /// Deletes a directory with everything in it.

@@ -62,8 +62,9 @@ public final class GuardedStore implements KeyValueStore {
   private volatile AccessRules rules;
   private volatile boolean hasRules;
 
-  /// While a snapshot is installed, readers may see its data before [#rules] is replaced.
-  private volatile boolean restoring;
+  /// The store's revision when the current restore began; negative if there is none. Readers may
+  /// see the snapshot's data before [#rules] is replaced.
+  private volatile long restoringFrom = -1;
 
   /// Guards a store, which may have data already.
   public GuardedStore(KeyValueStore inner) {
@@ -95,7 +96,9 @@ public final class GuardedStore implements KeyValueStore {
 
   /// The rules as of the last applied entry.
   public AccessRules rules() {
-    return restoring ? readRules() : rules;
+    long from = restoringFrom;
+    // Never from the old state, which may be corrupt.
+    return from >= 0 && inner.revision() != from ? readRules() : rules;
   }
 
   /// Calls this after each change of the rules, on the applying thread, before the change is
@@ -346,12 +349,12 @@ public final class GuardedStore implements KeyValueStore {
 
   @Override
   public void restore(InputStream snapshot, long index, long term, long time) throws IOException {
-    restoring = true;
+    restoringFrom = inner.revision();
     try {
       inner.restore(snapshot, index, term, time);
       changed();
     } finally {
-      restoring = false;
+      restoringFrom = -1;
     }
   }
 

@@ -184,6 +184,10 @@ final class ChangeHistory implements ChangeRecorder {
   /// but no watch may start there.
   @Override
   public void replaced(long revision) {
+    // A batch that failed halfway has left changes that no reader has seen, and none may.
+    for (long unseen = Math.max(oldest, head.sequence + 1); unseen <= sequence; unseen++) {
+      ring.setRelease(place(unseen), RecordedChange.replacement(unseen, revision));
+    }
     RecordedChange replacement = RecordedChange.replacement(++sequence, revision);
     ring.setRelease(place(sequence), replacement);
     oldest = sequence;

@@ -86,7 +86,8 @@ public interface ChangeRecorder {
   void published(long revision);
 
   /// A snapshot has replaced the whole state, and the new one is visible to readers. The changes
-  /// between the two states are unknown.
+  /// between the two states are unknown. If the last batch failed before [#published], its changes
+  /// are void.
   ///
   /// @param revision of the new state
   void replaced(long revision);

@@ -11,10 +11,12 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.RecoveredLog;
+import dengine.rocksdb.RocksStore;
 import dengine.storage.CutTail;
 import dengine.storage.DamagedSnapshot;
 import dengine.storage.Disk;
 import dengine.storage.OfflineDirectory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -39,6 +41,9 @@ public final class LogCommand {
   private static final int NEWEST = 10;
 
   private static final int MOST_ENTRIES = 100;
+
+  /// Where a server keeps its RocksDB state, within the data directory.
+  private static final String STATE_DIRECTORY = "state";
 
   @Command(
       name = "inspect",
@@ -168,7 +173,7 @@ public final class LogCommand {
   @Command(
       name = "verify",
       description = {
-        "Check every byte of the log and the snapshots.",
+        "Check every byte of the log, the snapshots and the RocksDB state, if there is one.",
         "Exit code 74: a file is damaged; the message has the file and the offset. An incomplete"
             + " end of the log is normal after a crash and no damage."
       })
@@ -188,7 +193,12 @@ public final class LogCommand {
       PathCheck.folder(directory, "data directory");
       try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), directory)) {
         opened.verify();
-        output.print(context, verified(opened.inspect()));
+        Map<String, @Nullable Object> facts = verified(opened.inspect());
+        Path state = directory.resolve(STATE_DIRECTORY);
+        if (Files.isDirectory(state)) {
+          facts.put("state_index", RocksStore.verify(state));
+        }
+        output.print(context, facts);
       }
       return ExitCode.OK;
     }

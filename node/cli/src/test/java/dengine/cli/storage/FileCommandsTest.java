@@ -6,6 +6,11 @@ import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.fixtures.process.Launcher;
+import dengine.kv.StateOutput;
+import dengine.rocksdb.RocksOptions;
+import dengine.rocksdb.RocksStore;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -231,6 +236,29 @@ final class FileCommandsTest {
     assertThat(shell.run("log", "verify", data.toString())).isEqualTo(74);
     assertThat(shell.out).isEmpty();
     assertThat(shell.err).contains("corrupt data in " + log + " at offset ");
+  }
+
+  @Test
+  void verifyingChecksTheRocksDbState() throws IOException {
+    Path state = data.resolve("state");
+    try (RocksStore store = RocksStore.open(RocksOptions.of(state))) {
+      ByteArrayOutputStream empty = new ByteArrayOutputStream();
+      new StateOutput(empty, 7, 0).finish();
+      store.restore(new ByteArrayInputStream(empty.toByteArray()), 7, 0);
+    }
+    assertThat(shell.run("log", "verify", data.toString())).isZero();
+    assertThat(shell.out).containsPattern("state_index +7");
+
+    Path table;
+    try (var files = Files.walk(state)) {
+      table = files.filter(file -> file.toString().endsWith(".sst")).findFirst().orElseThrow();
+    }
+    byte[] bytes = Files.readAllBytes(table);
+    bytes[10] ^= 1;
+    Files.write(table, bytes);
+
+    assertThat(shell.run("log", "verify", data.toString())).isEqualTo(74);
+    assertThat(shell.err).contains("Corruption").contains(table.toString());
   }
 
   @Test
