@@ -247,16 +247,18 @@ public final class Node implements AutoCloseable {
     long deadline = clock.nanoTime() + timeout.toNanos();
     // Only the leader decides: any other node refuses the write anyway, and says who leads.
     boolean leads = loop.leadership().role().role() == RoleChange.Kind.LEADER;
-    NodeException refusal = leads ? quota.refusal(command) : null;
+    long written = leads ? quota.bytesWritten(command) : 0;
+    NodeException refusal = leads ? quota.refusal(command, written) : null;
+    long bytes = Math.max(command.length, written);
     long pending = quota.pendingBytes().get();
-    if (pending > 0 && pending + command.length > maxPendingBytes) {
+    if (pending > 0 && pending + bytes > maxPendingBytes) {
       refusal = new NodeException.Refused(new Refusal.Overloaded("pendingBytes"));
     }
     if (command.length > maxCommandBytes) {
       refusal = new NodeException.Refused(new Refusal.TooLarge(command.length, maxCommandBytes));
     }
     PendingCall.Write call =
-        new PendingCall.Write(command, deadline, completion, quota.pendingBytes());
+        new PendingCall.Write(command, deadline, completion, quota.pendingBytes(), bytes);
     if (refusal != null) {
       call.fail(refusal);
     }

@@ -12,8 +12,6 @@ import dengine.api.Values;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.MvccState;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
@@ -112,7 +110,7 @@ public final class KvStore implements KeyValueStore {
   }
 
   /// The size of all newest records and of the indexes. Superseded records do not count as long as
-  /// they take no more than half of the limit; what is beyond that counts, because an open view
+  /// they take no more than half of the limit; what is beyond that counts while an open view
   /// keeps it in memory.
   @Override
   public Capacity capacity() {
@@ -122,25 +120,29 @@ public final class KvStore implements KeyValueStore {
     }
     Footprint size = now.footprint();
     long needed = size.liveBytes() + size.indexBytes();
-    long excess = Math.max(0, excess(size));
+    long excess = excess(now, size);
     return new Capacity(needed + excess, limitBytes, excess);
   }
 
-  /// Bytes of superseded records beyond what the limit leaves room for.
-  private long excess(Footprint size) {
-    return size.heldBytes() - size.liveBytes() - limitBytes / 2 - SUPERSEDED_BYTES;
+  /// Bytes of superseded records beyond what the limit leaves room for. Without a view they do not
+  /// count: only further batches free them, so they must not cause writes to be rejected.
+  private long excess(MvccState now, Footprint size) {
+    long superseded = now.hasOpenView() ? size.heldBytes() - size.liveBytes() : 0;
+    return Math.max(0, superseded - limitBytes / 2 - SUPERSEDED_BYTES);
   }
 
   @Override
   public long growth(byte[] command) {
-    if (TransactionCommand.is(command)) {
-      return TransactionCommand.growth(command, this::growth, LeaseTable::bytesOf);
-    }
-    if (LeaseCommand.is(command)) {
-      return LeaseCommand.growth(command);
-    }
     MvccState now = state;
-    return now == null ? command.length : now.growth(command, excess(now.footprint()) <= 0);
+    return now == null
+        ? command.length
+        : now.growth().net(command, excess(now, now.footprint()) == 0);
+  }
+
+  @Override
+  public long bytesWritten(byte[] command) {
+    MvccState now = state;
+    return now == null ? 0 : now.growth().written(command);
   }
 
   @Override

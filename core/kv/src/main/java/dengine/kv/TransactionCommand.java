@@ -124,6 +124,8 @@ public record TransactionCommand(Transaction transaction) {
   ///
   /// @param ofCommand by how much for an encoded [Command]
   /// @param ofLeasedKey by how much if a key of this length gets a lease
+  /// @deprecated It ignores the values that a touch rewrites. Use [KeyValueStore#growth].
+  @Deprecated
   public static long growth(
       byte[] encoded, ToLongFunction<byte[]> ofCommand, IntToLongFunction ofLeasedKey) {
     try {

@@ -54,6 +54,7 @@ final class Database {
 
   final Path path;
   final RocksDB db;
+  final AtomicInteger openViews = new AtomicInteger();
   private final Options options;
   private final Cache cache;
   private final BloomFilter filter;

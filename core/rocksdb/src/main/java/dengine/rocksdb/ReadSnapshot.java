@@ -13,6 +13,7 @@ import dengine.kv.RecordVisitor;
 import dengine.kv.StateDigest;
 import dengine.kv.StateOutput;
 import dengine.kv.encoding.RecordSum;
+import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.rocksdb.DeadlineIndex.Due;
 import java.io.IOException;
@@ -100,14 +101,21 @@ final class ReadSnapshot {
     return RecordFormat.hasExpired(stored, 0, applied.time()) ? null : stored;
   }
 
-  /// Bytes of a key and its record; 0 if the key does not exist.
-  long sizeOf(Bytes key) {
+  /// The size and deadline of a key's record, without a copy of its value.
+  Optional<Growth.Existing> existing(Bytes key) {
+    byte[] header = new byte[RecordFormat.LONGEST_HEADER];
+    int size;
     try {
-      int size = database.db.get(reading, RecordFormat.key(key), new byte[0]);
-      return size < 0 ? 0 : (long) key.length() + size;
+      size = database.db.get(reading, RecordFormat.key(key), header);
     } catch (RocksDBException e) {
       throw RocksErrors.of("reading", database.path, e);
     }
+    if (size < 0) {
+      return Optional.empty();
+    }
+    RecordFormat.check(header, 0, size, database.path);
+    int valueLength = size - RecordFormat.headerBytes(header, 0);
+    return Optional.of(new Growth.Existing(valueLength, RecordFormat.deadline(header, 0)));
   }
 
   /// Milliseconds until a key expires; 0 if it never does, or does not exist.
@@ -235,6 +243,7 @@ final class ReadSnapshot {
     private final Consumer<StorageException> onFailure;
 
     View(List<LeaseTable.Stored> leases, Consumer<StorageException> onFailure) {
+      database.openViews.incrementAndGet();
       this.onFailure = onFailure;
       this.leases = leases;
     }
@@ -283,6 +292,7 @@ final class ReadSnapshot {
     /// written, the writing thread releases the snapshot when it is done.
     private void releaseUnlessWriting() {
       if (state.compareAndSet(OPEN, CLOSED)) {
+        database.openViews.decrementAndGet();
         release();
       }
     }

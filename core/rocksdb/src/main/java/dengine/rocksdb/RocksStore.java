@@ -15,20 +15,17 @@ import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
-import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
 import dengine.kv.Limits;
-import dengine.kv.MalformedCommandException;
 import dengine.kv.PageBuilder;
 import dengine.kv.PastVersions;
 import dengine.kv.RangeCollector;
 import dengine.kv.StateInput;
-import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
 import dengine.kv.access.AccessRules;
-import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.watch.ChangeRecorder;
 import dengine.rocksdb.DeadlineIndex.Due;
@@ -74,6 +71,7 @@ public final class RocksStore implements KeyValueStore {
   private final RocksOptions options;
   private final DiskQuota quota;
   private final StateDirectory directory;
+  private final Growth growth = new Growth(new RecordSizes());
 
   /// Held by the store; null when closed. Belongs to the writer thread.
   private @Nullable Database database;
@@ -322,38 +320,16 @@ public final class RocksStore implements KeyValueStore {
         : reading(snapshot -> quota.capacity(snapshot.applied::liveBytes));
   }
 
+  /// While a view is open, replaced records stay on disk, so they count if the disk sets the limit.
   @Override
   public long growth(byte[] command) {
-    if (TransactionCommand.is(command)) {
-      return TransactionCommand.growth(command, this::growth, LeaseTable::bytesOf);
-    }
-    if (LeaseCommand.is(command)) {
-      return LeaseCommand.growth(command);
-    }
-    Command wanted;
-    try {
-      wanted = Command.decode(command);
-    } catch (MalformedCommandException malformed) {
-      return 0;
-    }
-    Bytes value =
-        switch (wanted) {
-          case Command.Put put -> put.value();
-          case Command.CompareAndSwap swap -> swap.value();
-          case Command.Delete _ -> null;
-        };
-    if (value == null) {
-      return 0;
-    }
-    Bytes key = wanted.key();
-    long size = (long) RecordFormat.LONGEST_HEADER + key.length() + value.length();
-    long before = reading(snapshot -> snapshot.sizeOf(key));
-    if (wanted.endsWithLease()) {
-      Entry present = entry(key);
-      boolean hasLease = present != null && present.lease() != 0;
-      return size - before + (hasLease ? 0 : LeaseTable.bytesOf(key.length()));
-    }
-    return size - before;
+    boolean limitedByDisk = limits().maxDataBytes() == 0;
+    return growth.net(command, !limitedByDisk || current().database.openViews.get() == 0);
+  }
+
+  @Override
+  public long bytesWritten(byte[] command) {
+    return growth.written(command);
   }
 
   @Override
@@ -683,5 +659,34 @@ public final class RocksStore implements KeyValueStore {
 
   private IllegalStateException closed() {
     return new IllegalStateException(this + " is closed");
+  }
+
+  private final class RecordSizes implements Growth.Records {
+
+    @Override
+    public Growth.@Nullable Existing find(Bytes key) {
+      try {
+        return reading(snapshot -> snapshot.existing(key)).orElse(null);
+      } catch (StorageException unreadable) {
+        // The event loop may be asking, and must survive. Any corruption has been reported.
+        return null;
+      }
+    }
+
+    @Override
+    public long bytes(int keyLength, int valueLength, boolean hasDeadline) {
+      long header = hasDeadline ? RecordFormat.LONGEST_HEADER : RecordFormat.HEADER_BYTES;
+      return header + keyLength + valueLength;
+    }
+
+    @Override
+    public int indexBytes() {
+      return 0;
+    }
+
+    @Override
+    public LeaseTable leases() {
+      return leases;
+    }
   }
 }

@@ -1,10 +1,17 @@
 package dengine.rocksdb;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Bytes;
+import dengine.engine.spi.StateMachine.View;
+import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KeyValueStoreConformance;
 import dengine.kv.Limits;
+import dengine.kv.TestBatch;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RocksStoreTest extends KeyValueStoreConformance {
@@ -16,6 +23,19 @@ class RocksStoreTest extends KeyValueStoreConformance {
   @Override
   protected int damageStride() {
     return 7;
+  }
+
+  @Test
+  void anOverwriteNeedsDiskSpaceWhileAViewIsOpen() {
+    KeyValueStore onDisk = open(Limits.DEFAULT);
+    Command put = new Command.Put(Bytes.of("key"), Bytes.wrap(new byte[1000]));
+    TestBatch.apply(onDisk, put);
+
+    try (View _ = onDisk.view().orElseThrow()) {
+      assertThat(onDisk.growth(put.encode())).isGreaterThan(1000);
+    }
+
+    assertThat(onDisk.growth(put.encode())).isZero();
   }
 
   /// The buffers are so small that files are written all the time.

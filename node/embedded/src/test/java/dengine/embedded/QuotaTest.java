@@ -6,12 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.Bytes;
 import dengine.api.LeaseStatus;
 import dengine.api.Leases;
+import dengine.api.Operation;
 import dengine.api.QuotaExceededException;
+import dengine.api.Transaction;
+import dengine.api.TransactionResult;
+import dengine.engine.NodeException;
+import dengine.engine.spi.StateMachine.View;
+import dengine.kv.KvStore;
 import dengine.kv.Limits;
+import dengine.kv.TransactionCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -83,6 +91,39 @@ final class QuotaTest {
         .isInstanceOf(QuotaExceededException.class)
         .hasMessageContaining("node 3")
         .hasMessageContaining("limits.max_data_size");
+  }
+
+  @Test
+  void touchesAreRejectedWhileASnapshotHoldsTooManyOldVersions() {
+    KvStore store = new KvStore(SMALL);
+    EmbeddedEngine engine =
+        EmbeddedEngine.builder(EngineConfig.builder(folder).limits(SMALL).build())
+            .store(store)
+            .start();
+    engines.add(engine);
+    engine.waitReady(LONG);
+    engine.client().put(Bytes.of("large"), LARGE);
+    engine.client().put("small", "value");
+    Transaction touch =
+        Transaction.of(
+            new Operation.Nested(
+                Transaction.of(new Operation.Touch(Bytes.of("large"), Optional.empty()))));
+    byte[] command = new TransactionCommand(touch).encode();
+
+    try (View _ = store.view().orElseThrow()) {
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 100; i++) {
+                  var _ = engine.node().propose(command, LONG);
+                }
+              })
+          .isInstanceOf(NodeException.Refused.class)
+          .hasMessageContaining("maxDataBytes");
+      assertThat(store.footprint().heldBytes()).isLessThan(24 << 20);
+      engine.client().delete("small");
+    }
+
+    assertThat(engine.node().propose(command, LONG)).isInstanceOf(TransactionResult.class);
   }
 
   /// Writes large values until one is refused.

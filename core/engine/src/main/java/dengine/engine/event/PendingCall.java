@@ -146,6 +146,7 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
   public static final class Write extends PendingCall {
     private final byte[] command;
     private final AtomicLong pendingBytes;
+    private final long bytes;
     private @Nullable Position position;
     private boolean passedOn;
     private @Nullable Origin origin;
@@ -154,21 +155,26 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     public record Origin(int node, long call) {}
 
     public Write(byte[] command, long deadline, @Nullable Completion completion) {
-      this(command, deadline, completion, new AtomicLong());
+      this(command, deadline, completion, new AtomicLong(), 0);
     }
 
-    /// @param pendingBytes counts the command's bytes until the call has ended
+    /// @param pendingBytes includes `bytes` until the call has ended
     public Write(
-        byte[] command, long deadline, @Nullable Completion completion, AtomicLong pendingBytes) {
+        byte[] command,
+        long deadline,
+        @Nullable Completion completion,
+        AtomicLong pendingBytes,
+        long bytes) {
       super(deadline, completion);
       this.command = command;
       this.pendingBytes = pendingBytes;
-      pendingBytes.addAndGet(command.length);
+      this.bytes = bytes;
+      pendingBytes.addAndGet(bytes);
     }
 
     @Override
     void ended() {
-      pendingBytes.addAndGet(-command.length);
+      pendingBytes.addAndGet(-bytes);
     }
 
     public byte[] command() {

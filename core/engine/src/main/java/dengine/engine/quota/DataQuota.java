@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// behalf of the fullest voter.
 ///
 /// Peers report how full they are. All replicas hold the same data, so between two reports a peer's
-/// state grows as this node's does.
+/// state grows as this node's does. The exception is a peer that keeps old versions for a snapshot:
+/// it grows by everything that is written.
 ///
 /// Any thread.
 public final class DataQuota {
@@ -30,6 +31,10 @@ public final class DataQuota {
   private final Map<Integer, Report> reports = new ConcurrentHashMap<>();
   private final Set<Integer> current = ConcurrentHashMap.newKeySet();
   private final AtomicLong pending = new AtomicLong();
+
+  /// Bytes that may still be written before a peer is full, for the connected peers that reported
+  /// old versions. Usually empty.
+  private final Map<Integer, AtomicLong> headroom = new ConcurrentHashMap<>();
 
   /// Size of this node's state at which the first peer is full, whether it has a vote or not.
   private volatile long leastCeiling = Long.MAX_VALUE;
@@ -46,7 +51,8 @@ public final class DataQuota {
     this.isVoter = isVoter;
   }
 
-  /// Bytes of the commands that callers wait for. They may enlarge the state any moment.
+  /// Bytes of the commands in flight, or of what they write if that is more. They may enlarge the
+  /// state at any moment.
   public AtomicLong pendingBytes() {
     return pending;
   }
@@ -55,9 +61,14 @@ public final class DataQuota {
   public void reported(int peer, Capacity capacity) {
     long own = machine.capacity().lastingBytes();
     // A peer that is behind has yet to apply what this node has applied.
-    long used = Math.max(capacity.usedBytes(), own);
+    long used = Math.max(capacity.lastingBytes(), own);
     long ceiling = capacity.isLimited() ? own + (capacity.limitBytes() - used) : Long.MAX_VALUE;
     reports.put(peer, new Report(capacity, ceiling));
+    if (capacity.passingBytes() > 0) {
+      headroom.put(peer, new AtomicLong(capacity.limitBytes() - capacity.usedBytes()));
+    } else {
+      headroom.remove(peer);
+    }
     current.add(peer);
     leastCeiling = reports.values().stream().mapToLong(Report::ceiling).min().orElse(ceiling);
   }
@@ -65,6 +76,7 @@ public final class DataQuota {
   /// The connection to a peer broke: it may come back with an earlier release.
   public void disconnected(int peer) {
     current.remove(peer);
+    headroom.remove(peer);
   }
 
   /// Whether a peer has reported since it was connected. Earlier releases do not report.
@@ -72,12 +84,39 @@ public final class DataQuota {
     return current.contains(peer);
   }
 
+  /// See [StateMachine#bytesWritten].
+  public long bytesWritten(byte[] command) {
+    return machine.bytesWritten(command);
+  }
+
   /// Why this command may not be proposed; null if it may. If it will have room when the writes
   /// under way are done and replaced values are gone, it may be proposed again soon.
   public @Nullable NodeException refusal(byte[] command) {
+    return refusal(command, bytesWritten(command));
+  }
+
+  /// The same for a caller that already knows [#bytesWritten].
+  public @Nullable NodeException refusal(byte[] command, long written) {
+    NodeException refusal = refusalByGrowth(command, written);
+    return refusal != null || headroom.isEmpty() || written == 0 || takeHeadroom(written)
+        ? refusal
+        : new NodeException.Refused(new Refusal.Overloaded(BUSY));
+  }
+
+  private boolean takeHeadroom(long written) {
+    for (Map.Entry<Integer, AtomicLong> peer : headroom.entrySet()) {
+      if (peer.getValue().get() < written && isVoter.test(peer.getKey())) {
+        return false;
+      }
+    }
+    headroom.values().forEach(left -> left.addAndGet(-written));
+    return true;
+  }
+
+  private @Nullable NodeException refusalByGrowth(byte[] command, long written) {
     Capacity own = machine.capacity();
     long before = own.usedBytes() + pending.get();
-    if (before + command.length <= Math.min(own.limitBytes(), leastCeiling)) {
+    if (before + Math.max(command.length, written) <= Math.min(own.limitBytes(), leastCeiling)) {
       return null;
     }
     long growth = machine.growth(command);

@@ -108,6 +108,16 @@ public interface StateMachine extends AutoCloseable {
     return command.length;
   }
 
+  /// The most bytes that applying a command writes, with no credit for what it replaces. Override
+  /// this if a short command can write much, or if an open [View] keeps replaced data. The leader
+  /// counts the result against the [#capacity] while the command is in flight. Called for every
+  /// command, on any thread; must be cheap.
+  ///
+  /// @return 0 for a deletion, and by default. The command then counts with its own length
+  default long bytesWritten(byte[] command) {
+    return 0;
+  }
+
   /// Takes a view of the present state, between two batches. Later batches must not change the
   /// view. Called on the thread that applies, so it must return within milliseconds. Slow work
   /// belongs in [View#writeTo], which runs concurrently with later batches.

@@ -93,11 +93,51 @@ final class DataQuotaTest {
     assertThat(quota.isCurrent(2)).isFalse();
   }
 
+  @Test
+  void aShortCommandCountsWithWhatItWrites() {
+    machine.capacity = new Capacity(95, 100, 60);
+    machine.written = 10;
+    machine.growth = 10;
+
+    assertThat(quota.refusal(new byte[1])).isInstanceOf(NodeException.Refused.class);
+  }
+
+  @Test
+  void overwritesFillAVoterThatKeepsOldVersions() {
+    machine.capacity = new Capacity(30, 1000);
+    machine.growth = 0;
+    machine.written = 10;
+    quota.reported(2, new Capacity(75, 100, 45));
+
+    assertThat(quota.refusal(new byte[1])).isNull();
+    assertThat(quota.refusal(new byte[1])).isNull();
+    assertThat(quota.refusal(new byte[1])).isInstanceOf(NodeException.Refused.class);
+
+    quota.reported(2, new Capacity(30, 100));
+    assertThat(quota.refusal(new byte[1])).isNull();
+  }
+
+  @Test
+  void oldVersionsBlockNoDeletesAndDoNotCountOnLearnersOrLostPeers() {
+    machine.capacity = new Capacity(30, 1000);
+    quota.reported(2, new Capacity(200, 100, 170));
+    quota.reported(4, new Capacity(200, 100, 170));
+    machine.growth = 0;
+    assertThat(quota.refusal(new byte[10])).isNull();
+
+    machine.growth = 10;
+    machine.written = 10;
+    assertThat(quota.refusal(new byte[10])).isInstanceOf(NodeException.Refused.class);
+    quota.disconnected(2);
+    assertThat(quota.refusal(new byte[10])).isNull();
+  }
+
   /// A state machine that only has a size.
   private static final class Sized implements StateMachine {
 
     private Capacity capacity = Capacity.UNLIMITED;
     private long growth = Long.MAX_VALUE;
+    private long written;
 
     @Override
     public Capacity capacity() {
@@ -106,7 +146,12 @@ final class DataQuotaTest {
 
     @Override
     public long growth(byte[] command) {
-      return Math.min(growth, command.length);
+      return Math.min(growth, Math.max(written, command.length));
+    }
+
+    @Override
+    public long bytesWritten(byte[] command) {
+      return written;
     }
 
     @Override

@@ -372,7 +372,12 @@ public final class GuardedStore implements KeyValueStore {
 
   @Override
   public long growth(byte[] command) {
-    return inner.growth(NumberedCommand.plain(CallerCommand.plain(command)));
+    return inner.growth(CallerCommand.plain(command));
+  }
+
+  @Override
+  public long bytesWritten(byte[] command) {
+    return inner.bytesWritten(CallerCommand.plain(command));
   }
 
   @Override

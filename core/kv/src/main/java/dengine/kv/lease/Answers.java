@@ -64,6 +64,12 @@ final class Answers {
     return (long) slots.length * Long.BYTES;
   }
 
+  /// What [#bytes] is at least, once this many numbers are unacknowledged.
+  static long bytesFor(long unacknowledged) {
+    int needed = Math.clamp(unacknowledged, FIRST, MOST);
+    return (long) Integer.highestOneBit(2 * needed - 1) * Long.BYTES;
+  }
+
   /// Forgets what the client knows.
   void forget(long upTo) {
     long last = Math.min(upTo, answered + slots.length);

@@ -93,7 +93,7 @@ public final class LeaseTable {
     /// Guarded by the lease.
     final Set<Bytes> keys = new HashSet<>(2);
 
-    /// Of a client's session. Only the applying thread looks into them.
+    /// Of a client's session. Other threads may only ask for their size.
     volatile @Nullable Answers answers;
 
     Lease(long id, long ttl, long deadline) {
@@ -350,6 +350,14 @@ public final class LeaseTable {
     answerBytes += answers.bytes();
     digest += answers.digest();
     return answer;
+  }
+
+  /// The most bytes by which a write enlarges its session. Any thread.
+  long growthOfSession(NumberedCommand write) {
+    Lease session = leases.get(write.session());
+    return session == null
+        ? 0
+        : Math.max(0, Answers.bytesFor(write.number() - write.answered()) - session.answerBytes());
   }
 
   private Object grant(long id, long ttl, long time, Keys store) {

@@ -8,7 +8,6 @@ import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Values;
-import dengine.api.expiry.Expiry;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.ExpiryBudget;
@@ -23,8 +22,8 @@ import dengine.kv.StateInput;
 import dengine.kv.StateOutput;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
-import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.RecordSum;
+import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.StoredDeadline;
 import dengine.kv.memory.Slabs.Slab;
@@ -33,10 +32,10 @@ import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +55,8 @@ public final class MvccState {
   private final VersionedRecords records = new VersionedRecords();
   private final HashIndex index = new HashIndex(records);
   private final Pins pins = new Pins();
+  private final AtomicInteger openViews = new AtomicInteger();
+  private final Growth growth = new Growth(new RecordSizes());
   private final long seed;
   private final StoreWriter writer;
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
@@ -128,35 +129,14 @@ public final class MvccState {
     return new Footprint(now.count(), now.liveBytes(), now.heldBytes(), now.indexBytes());
   }
 
-  /// The bytes by which a command would enlarge the state, if it were applied now.
-  ///
-  /// @param frees whether the record that it replaces counts as freed
-  public long growth(byte[] encoded, boolean frees) {
-    EncodedCommand command = new EncodedCommand();
-    if (command.parse(encoded) != null || command.kind == EncodedCommand.DELETE) {
-      return 0;
-    }
-    boolean hasDeadline = !(command.expiry instanceof Expiry.Never);
-    long size = RecordLayout.size(command.keyLength, command.valueLength, hasDeadline);
-    if (command.expiry instanceof Expiry.WithLease) {
-      size += LeaseTable.bytesOf(command.keyLength);
-    }
-    if (!frees) {
-      return size;
-    }
-    int keyEnd = command.keyAt + command.keyLength;
-    Bytes key = Bytes.wrap(Arrays.copyOfRange(encoded, command.keyAt, keyEnd));
-    Long replaced = read(key, null, (_, slab, at) -> bytesOf(slab, at));
-    return replaced == null ? size + INDEX_BYTES : size - replaced;
+  /// Estimates what commands add to this state.
+  public Growth growth() {
+    return growth;
   }
 
-  /// Bytes of a record, and of its place in a lease.
-  private static long bytesOf(byte[] slab, int at) {
-    long inLease =
-        StoredDeadline.isLease(RecordLayout.deadline(slab, at))
-            ? LeaseTable.bytesOf(RecordLayout.keyLength(slab, at))
-            : 0;
-    return RecordLayout.size(slab, at) + inLease;
+  /// Whether a view prevents superseded records from being freed.
+  public boolean hasOpenView() {
+    return openViews.get() > 0;
   }
 
   /// Reads a key at the newest revision; null if it does not exist.
@@ -318,6 +298,7 @@ public final class MvccState {
   /// The state as it is now, pinned until the view is closed.
   public StateMachine.View view() {
     int pin = pins.pin(published.revision());
+    openViews.incrementAndGet();
     return new PinnedView(published, pin, leases().stored());
   }
 
@@ -353,6 +334,34 @@ public final class MvccState {
       if (address == Slabs.NONE) {
         return null;
       }
+    }
+  }
+
+  private final class RecordSizes implements Growth.Records {
+
+    @Override
+    public Growth.@Nullable Existing find(Bytes key) {
+      return read(
+          key,
+          null,
+          (_, slab, at) ->
+              new Growth.Existing(
+                  RecordLayout.valueLength(slab, at), RecordLayout.deadline(slab, at)));
+    }
+
+    @Override
+    public long bytes(int keyLength, int valueLength, boolean hasDeadline) {
+      return RecordLayout.size(keyLength, valueLength, hasDeadline);
+    }
+
+    @Override
+    public int indexBytes() {
+      return INDEX_BYTES;
+    }
+
+    @Override
+    public LeaseTable leases() {
+      return writer.leases();
     }
   }
 
@@ -452,6 +461,7 @@ public final class MvccState {
       // Only once: after that another reader may have the pin's cell.
       if (closed.compareAndSet(false, true)) {
         pins.release(pin);
+        openViews.decrementAndGet();
       }
     }
   }

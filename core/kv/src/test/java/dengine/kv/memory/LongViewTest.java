@@ -7,6 +7,7 @@ import dengine.api.Bytes;
 import dengine.engine.spi.StateMachine.View;
 import dengine.kv.Command;
 import dengine.kv.KvStore;
+import dengine.kv.Limits;
 import dengine.kv.Snapshots;
 import dengine.kv.TestBatch;
 import dengine.kv.memory.Slabs.Slab;
@@ -44,6 +45,24 @@ class LongViewTest {
     overwrite(2 * KEYS);
     assertThat(store.footprint().heldBytes())
         .isLessThan(store.footprint().liveBytes() * 5 / 2 + (8 << 20));
+  }
+
+  /// Only batches free memory. If writes stayed rejected, no batch would ever come.
+  @Test
+  void oldVersionsStopCountingWhenTheViewIsClosed() {
+    KvStore small = new KvStore(Limits.DEFAULT.withMaxDataBytes(4 << 20));
+    Command put = new Command.Put(Bytes.of("k"), Bytes.wrap(new byte[1 << 20]));
+    TestBatch.apply(small, put);
+    View view = small.view().orElseThrow();
+    for (int i = 0; i < 20; i++) {
+      TestBatch.apply(small, put);
+    }
+    assertThat(small.capacity().percent()).isGreaterThan(100);
+
+    view.close();
+
+    assertThat(small.capacity().percent()).isLessThan(50);
+    assertThat(small.growth(put.encode())).isZero();
   }
 
   @Test

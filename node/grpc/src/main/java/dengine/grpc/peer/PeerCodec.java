@@ -198,13 +198,15 @@ final class PeerCodec {
     }
   }
 
-  /// Encodes an echo: a packet without messages, followed by the sender's capacity. An earlier
-  /// release sends the header alone, and ignores what follows it.
+  /// Encodes an echo: a packet without messages, followed by the sender's capacity. Release 0.1.0
+  /// sends the header alone, and 0.2.0 omits the passing bytes. Both ignore what follows.
   static byte[] echo(Capacity capacity) {
-    byte[] packet = new byte[HEADER_BYTES + CAPACITY_BYTES];
+    byte[] packet = new byte[HEADER_BYTES + CAPACITY_BYTES + Long.BYTES];
     ByteBuffer out = ByteBuffer.wrap(packet);
     out.put(VERSION).put((byte) 0).putShort((short) 0).putInt(0);
-    out.putLong(capacity.usedBytes()).putLong(capacity.limitBytes());
+    out.putLong(capacity.usedBytes())
+        .putLong(capacity.limitBytes())
+        .putLong(capacity.passingBytes());
     out.putInt(CRC_AT, checksum(packet));
     return packet;
   }
@@ -217,8 +219,10 @@ final class PeerCodec {
     ByteBuffer in = ByteBuffer.wrap(echo);
     long used = in.getLong(HEADER_BYTES);
     long limit = in.getLong(HEADER_BYTES + Long.BYTES);
-    return in.getInt(CRC_AT) == checksum(echo) && used >= 0 && limit >= 0
-        ? new Capacity(used, limit)
+    int passingAt = HEADER_BYTES + CAPACITY_BYTES;
+    long passing = echo.length < passingAt + Long.BYTES ? 0 : in.getLong(passingAt);
+    return in.getInt(CRC_AT) == checksum(echo) && passing >= 0 && used >= passing && limit >= 0
+        ? new Capacity(used, limit, passing)
         : null;
   }
 

@@ -56,6 +56,11 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   @Override
+  public long bytesWritten(byte[] command) {
+    return machine.bytesWritten(withoutSerial(command));
+  }
+
+  @Override
   public long growth(byte[] command) {
     return machine.growth(withoutSerial(command));
   }

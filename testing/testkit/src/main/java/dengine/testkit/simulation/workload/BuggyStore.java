@@ -233,6 +233,11 @@ final class BuggyStore implements KeyValueStore {
   }
 
   @Override
+  public long bytesWritten(byte[] command) {
+    return honest.bytesWritten(command);
+  }
+
+  @Override
   public long growth(byte[] command) {
     return honest.growth(command);
   }

@@ -1,0 +1,154 @@
+package dengine.kv.lease;
+
+import dengine.api.Bytes;
+import dengine.api.Operation;
+import dengine.api.TimeToLive;
+import dengine.api.Transaction;
+import dengine.api.expiry.Expiry;
+import dengine.kv.MalformedCommandException;
+import dengine.kv.TransactionCommand;
+import dengine.kv.encoding.EncodedCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Estimates, for the quota, how much a command adds to a store's records, leases and sessions.
+/// Deletes always count as 0, so that they work when the store is full.
+///
+/// Any thread.
+public final class Growth {
+
+  /// What the estimate needs to know about a store.
+  public interface Records {
+
+    /// The current record of a key; null if there is none.
+    @Nullable Existing find(Bytes key);
+
+    /// The size of a record in bytes.
+    long bytes(int keyLength, int valueLength, boolean hasDeadline);
+
+    /// Bytes that a new key adds to the indexes.
+    int indexBytes();
+
+    /// The store's leases and sessions.
+    LeaseTable leases();
+  }
+
+  /// @param deadline see [StoredDeadline]
+  public record Existing(int valueLength, long deadline) {}
+
+  private enum Credit {
+    /// Every put counts as a new key, which saves looking it up.
+    NONE,
+    /// An existing key is already in the indexes, but its old record stays.
+    KEY,
+    /// The old record is freed.
+    RECORD
+  }
+
+  private final Records records;
+
+  public Growth(Records records) {
+    this.records = records;
+  }
+
+  /// See [dengine.engine.spi.StateMachine#growth].
+  ///
+  /// @param frees whether replaced records count as freed
+  public long net(byte[] command, boolean frees) {
+    return of(command, frees ? Credit.RECORD : Credit.KEY);
+  }
+
+  /// See [dengine.engine.spi.StateMachine#bytesWritten].
+  public long written(byte[] command) {
+    return of(command, Credit.NONE);
+  }
+
+  private long of(byte[] encoded, Credit credit) {
+    if (NumberedCommand.is(encoded)) {
+      return of(NumberedCommand.decode(encoded), credit);
+    }
+    if (TransactionCommand.is(encoded)) {
+      try {
+        return of(TransactionCommand.decode(encoded).transaction(), credit);
+      } catch (MalformedCommandException malformed) {
+        return 0;
+      }
+    }
+    if (LeaseCommand.is(encoded)) {
+      return LeaseCommand.growth(encoded);
+    }
+    EncodedCommand put = new EncodedCommand();
+    if (put.parse(encoded) != null || put.kind == EncodedCommand.DELETE) {
+      return 0;
+    }
+    Existing old = credit == Credit.NONE ? null : records.find(put.key());
+    return ofPut(put.keyLength, put.valueLength, put.expiry, old, credit);
+  }
+
+  private long of(NumberedCommand write, Credit credit) {
+    if (!write.isWrite()) {
+      return 0;
+    }
+    long own = of(write.command(), credit);
+    long session = records.leases().growthOfSession(write);
+    return session == 0 || written(write.command()) == 0 ? own : Math.max(0, own) + session;
+  }
+
+  private long of(Transaction transaction, Credit credit) {
+    return Math.max(of(transaction.operations(), credit), of(transaction.alternatives(), credit));
+  }
+
+  private long of(List<Operation> operations, Credit credit) {
+    long total = 0;
+    for (Operation operation : operations) {
+      long growth =
+          switch (operation) {
+            case Operation.Put put -> {
+              Existing old = credit == Credit.NONE ? null : records.find(put.key());
+              yield ofPut(put.key().length(), put.value().length(), expiry(put.ttl()), old, credit);
+            }
+            case Operation.Touch touch -> ofTouch(touch, credit);
+            case Operation.Nested nested -> of(nested.transaction(), credit);
+            case Operation.Get _, Operation.Query _, Operation.Delete _, Operation.DeleteRange _ ->
+                0;
+          };
+      // No credit for a key that shrinks: transactions in flight could all claim the same bytes.
+      total += Math.max(0, growth);
+    }
+    return total;
+  }
+
+  /// A touch writes a new record with a copy of the current value.
+  private long ofTouch(Operation.Touch touch, Credit credit) {
+    Existing old = records.find(touch.key());
+    return old == null
+        ? 0
+        : ofPut(touch.key().length(), old.valueLength(), expiry(touch.ttl()), old, credit);
+  }
+
+  private long ofPut(
+      int keyLength, int valueLength, Expiry expiry, @Nullable Existing old, Credit credit) {
+    long before = old == null ? StoredDeadline.NONE : old.deadline();
+    boolean hadDeadline = before != StoredDeadline.NONE;
+    boolean hasDeadline =
+        expiry instanceof Expiry.Keep
+            ? old == null || hadDeadline
+            : !(expiry instanceof Expiry.Never);
+    long growth = records.bytes(keyLength, valueLength, hasDeadline);
+    if (old == null) {
+      growth += records.indexBytes();
+    } else if (credit == Credit.RECORD) {
+      growth -= records.bytes(keyLength, old.valueLength(), hadDeadline);
+    }
+    // A smaller value does not make up for a lease: with RocksDB, only leases take heap.
+    return expiry instanceof Expiry.WithLease && !StoredDeadline.isLease(before)
+        ? Math.max(0, growth) + LeaseTable.bytesOf(keyLength)
+        : growth;
+  }
+
+  private static Expiry expiry(Optional<Duration> ttl) {
+    return ttl.isEmpty() ? Expiry.NEVER : Expiry.decode(TimeToLive.millis(ttl.get()));
+  }
+}
