@@ -47,6 +47,42 @@ groups:
           summary: "Node {{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind the leader."
           description: "It is down, unreachable, or slower than the writes. Until it has caught up, the cluster may not survive the loss of another node."
 
+      - alert: DEngineReplicaDiverged
+        expr: max by (job, member) (dengine_replica_state{state=~"diverged|repairing"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The state of node {{ $labels.member }} of {{ $labels.job }} is corrupt or differs from the majority's."
+          description: "The node does not serve. It repairs itself, unless cluster.auto_repair is false or it has diverged twice within an hour. See 'dengine status' and event=replica-diverged in its log."
+
+      - alert: DEngineReplicaDisputed
+        expr: max by (job, member) (dengine_replica_state{state="disputed"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The state of node {{ $labels.member }} of {{ $labels.job }} differs from another member's, and no majority agrees."
+          description: "The nodes keep serving and may return different data. Start any voters that are down, so that a majority can decide. See 'dengine status' and event=replicas-disputed in the logs."
+
+      # A repair can start and finish between two scrapes, so DEngineReplicaDiverged may miss it.
+      - alert: DEngineReplicaRepaired
+        expr: >-
+          increase(dengine_replica_repairs_total[1h]) > 0
+          or (dengine_replica_repairs_total > 0 unless dengine_replica_repairs_total offset 1h)
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state of node {{ $labels.node }} of {{ $labels.job }} was repaired within the last hour."
+          description: "The cause is faulty hardware or a bug, and a second divergence within an hour stops the node. Keep evidence.snap from its data directory, and check its memory and disk."
+
+      - alert: DEngineReplicaNotCompared
+        expr: min by (job, member) (dengine_replica_state{state="not_compared"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state of node {{ $labels.member }} of {{ $labels.job }} has not been compared for 30 minutes."
+          description: "A divergence would go unnoticed. The node is unreachable or far behind, or an upgrade is unfinished; 'dengine status' shows which."
+
       - alert: DEngineNearlyFull
         expr: dengine_store_used_bytes / dengine_store_limit_bytes > 0.8
         for: 5m

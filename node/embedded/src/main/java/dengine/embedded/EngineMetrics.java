@@ -2,12 +2,14 @@ package dengine.embedded;
 
 import dengine.engine.NodeOptions;
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.SnapshotActivity;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.spi.Capacity;
 import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
 import dengine.kv.watch.WatchLimits;
+import dengine.raft.ClusterVersion;
 import dengine.raft.RaftOptions;
 import dengine.storage.StorageOptions;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -28,7 +30,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +81,8 @@ public final class EngineMetrics implements MeterBinder {
     Meters meters = new Meters(registry, engine, status);
     EngineConfig config = engine.config();
     bindRaft(meters);
+    bindVersions(meters, engine.node().replicas().member(engine.nodeId()));
+    bindReplicas(meters);
     bindQueues(meters);
     bindLimits(meters, config.raft(), config.watch());
     bindFailures(meters);
@@ -93,6 +100,9 @@ public final class EngineMetrics implements MeterBinder {
         "time until the node's certificate expires; not a number without TLS",
         EngineMetrics::certificateSeconds);
     status.listen(new PeerLags(registry, engine, status)::show);
+    ReplicaStates states = new ReplicaStates(registry, engine);
+    states.show();
+    status.listen(_ -> states.show());
   }
 
   private static double certificateSeconds(EmbeddedEngine engine) {
@@ -102,8 +112,8 @@ public final class EngineMetrics implements MeterBinder {
         .orElse(Double.NaN);
   }
 
-  /// Updates the set of `dengine.raft.peer.lag` meters to the present peers. Without this call
-  /// a new peer's meter may appear only from the second reading on.
+  /// Updates the sets of `dengine.raft.peer.lag` and `dengine.replica.state` meters to the current
+  /// members. Without this call a new member's meters may appear only from the second reading on.
   public void refresh() {
     status.of(engine::status);
   }
@@ -134,6 +144,69 @@ public final class EngineMetrics implements MeterBinder {
         NO_UNIT,
         "1 if this node serves: it leads, or knows a leader that serves",
         e -> e.lifecycle().state().isServing() ? 1 : 0);
+    meters.gauge(
+        "dengine.node.ready",
+        NO_UNIT,
+        "1 if this node is ready for traffic, as `/readyz` reports it",
+        e -> isReady(e) ? 1 : 0);
+  }
+
+  private static boolean isReady(EmbeddedEngine engine) {
+    return engine.lifecycle().state().isServing()
+        && !engine.admin().isDraining()
+        && engine.node().notReadyReason().isEmpty();
+  }
+
+  private static void bindVersions(Meters meters, Optional<ReplicaStatus.Member> self) {
+    meters.gauge(
+        "dengine.release.info",
+        NO_UNIT,
+        "always 1; the tag names the release that this node runs",
+        Tags.of("release", self.map(ReplicaStatus.Member::release).orElse("")),
+        _ -> 1);
+    version(meters, "dengine.cluster.version", "the cluster version", ReplicaStatus::version);
+    version(
+        meters,
+        "dengine.cluster.supported.version",
+        "the highest cluster version that every member is known to run",
+        ReplicaStatus::supported);
+  }
+
+  private static void version(
+      Meters meters, String name, String meaning, Function<ReplicaStatus, ClusterVersion> value) {
+    String description = meaning + ", by part: engine, state_machine";
+    meters.gauge(
+        name,
+        NO_UNIT,
+        description,
+        Tags.of("part", "engine"),
+        e -> value.apply(e.node().replicas()).engine());
+    meters.gauge(
+        name,
+        NO_UNIT,
+        description,
+        Tags.of("part", "state_machine"),
+        e -> value.apply(e.node().replicas()).stateMachine());
+  }
+
+  private static void bindReplicas(Meters meters) {
+    meters.gauge(
+        "dengine.replica.agreed.index",
+        NO_UNIT,
+        "the last index at which this node's state equaled that of a majority; 0 for none",
+        e -> e.node().replicas().agreedIndex());
+    meters.counter(
+        "dengine.replica.divergences",
+        NO_UNIT,
+        "times this node found that a member's state, including its own, differs or is corrupt",
+        Tags.empty(),
+        e -> e.node().replicas().divergences());
+    meters.counter(
+        "dengine.replica.repairs",
+        NO_UNIT,
+        "times this node's state was replaced with a healthy member's",
+        Tags.empty(),
+        e -> e.node().replicas().member(e.nodeId()).map(ReplicaStatus.Member::repairs).orElse(0));
   }
 
   private static void bindQueues(Meters meters) {
@@ -515,8 +588,18 @@ public final class EngineMetrics implements MeterBinder {
         @Nullable String unit,
         String description,
         ToDoubleFunction<EmbeddedEngine> value) {
+      gauge(name, unit, description, Tags.empty(), value);
+    }
+
+    /// @param extra tags that tell apart several gauges of one name
+    void gauge(
+        String name,
+        @Nullable String unit,
+        String description,
+        Tags extra,
+        ToDoubleFunction<EmbeddedEngine> value) {
       Gauge.builder(name, engine, value)
-          .tags(node)
+          .tags(node.and(extra))
           .baseUnit(unit)
           .description(description)
           .register(registry);
@@ -561,8 +644,49 @@ public final class EngineMetrics implements MeterBinder {
     }
   }
 
-  /// How far each peer is behind the leader. These are the only meters that come and go: each new
-  /// status adds and removes them, so reading the meters keeps the set right.
+  /// One gauge for each member and each state that it can be in. They come and go like [PeerLags].
+  private static final class ReplicaStates {
+    private final MultiGauge states;
+    private final WeakReference<EmbeddedEngine> engine;
+
+    ReplicaStates(MeterRegistry registry, EmbeddedEngine engine) {
+      this.engine = new WeakReference<>(engine);
+      this.states =
+          MultiGauge.builder("dengine.replica.state")
+              .tags(Meters.tags(engine))
+              .description(
+                  "1 if this node sees the member in this state, otherwise 0: not_compared, agrees,"
+                      + " disputed, diverged, repairing")
+              .register(registry);
+    }
+
+    void show() {
+      List<MultiGauge.Row<?>> rows = new ArrayList<>();
+      for (ReplicaStatus.Member member : replicas().map(ReplicaStatus::members).orElse(List.of())) {
+        int id = member.id();
+        for (ReplicaStatus.State state : ReplicaStatus.State.values()) {
+          Tags tags =
+              Tags.of("member", String.valueOf(id), "state", state.name().toLowerCase(Locale.ROOT));
+          rows.add(MultiGauge.Row.of(tags, this, self -> self.value(id, state)));
+        }
+      }
+      states.register(rows);
+    }
+
+    private double value(int id, ReplicaStatus.State state) {
+      return replicas()
+          .flatMap(now -> now.member(id))
+          .map(member -> member.state() == state ? 1.0 : 0.0)
+          .orElse(Double.NaN);
+    }
+
+    private Optional<ReplicaStatus> replicas() {
+      return Optional.ofNullable(engine.get()).map(alive -> alive.node().replicas());
+    }
+  }
+
+  /// How far each peer is behind the leader. These meters come and go: each new status adds and
+  /// removes them, so reading the meters keeps the set right.
   static final class PeerLags {
 
     private final MultiGauge lags;

@@ -104,6 +104,22 @@ final class EngineMetricsTest {
   }
 
   @Test
+  void releaseReplicaStateAndReadinessAreReported() {
+    try (EmbeddedEngine engine = measured(EngineConfig.of(folder))) {
+      engine.waitReady(LONG);
+      Awaitility.await().until(() -> value("dengine.node.ready") == 1);
+
+      engine.admin().drain(true);
+
+      assertThat(value("dengine.node.ready")).isZero();
+      assertThat(registry.get("dengine.release.info").gauge().getId().getTag("release"))
+          .isNotEmpty()
+          .isEqualTo(engine.node().replicas().members().getFirst().release());
+      assertThat(registry.get("dengine.replica.state").tag("member", "1").gauges()).hasSize(5);
+    }
+  }
+
+  @Test
   void aClosedStoreHasNoSize() {
     KvStore honest = new KvStore();
     AtomicBoolean closed = new AtomicBoolean();

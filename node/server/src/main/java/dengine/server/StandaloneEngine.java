@@ -115,6 +115,9 @@ public final class StandaloneEngine implements AutoCloseable {
   /// ```java
   /// EmbeddedEngine.start(StandaloneEngine.engineConfig(ServerConfig.load(file)));
   /// ```
+  ///
+  /// The result does not include [ServerConfig#autoUpgrade] and [ServerConfig#autoRepair]; pass
+  /// them to [EmbeddedEngine.Builder].
   public static EngineConfig engineConfig(ServerConfig config) {
     return EngineSetup.of(config);
   }
@@ -231,7 +234,11 @@ public final class StandaloneEngine implements AutoCloseable {
 
   private static EmbeddedEngine start(
       ServerConfig config, EngineConfig engineConfig, GrpcTransport transport) {
-    EmbeddedEngine.Builder builder = EmbeddedEngine.builder(engineConfig).transport(transport);
+    EmbeddedEngine.Builder builder =
+        EmbeddedEngine.builder(engineConfig)
+            .transport(transport)
+            .autoUpgrade(config.autoUpgrade())
+            .autoRepair(config.autoRepair());
     if (config.stateMachine() == StateMachineKind.MEMORY) {
       return builder.start();
     }

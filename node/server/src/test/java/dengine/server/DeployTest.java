@@ -31,7 +31,7 @@ final class DeployTest {
   /// A metric of Prometheus itself: whether a target could be scraped.
   private static final String UP = "up";
 
-  private static final Set<String> LABELS = Set.of("job", "instance", "node", "peer");
+  private static final Set<String> LABELS = Set.of("job", "instance", "node", "peer", "member");
 
   private static MeteredCluster cluster;
 
@@ -139,6 +139,7 @@ final class DeployTest {
             .replaceAll("\"[^\"]*\"", "")
             .replaceAll("\\{[^}]*}", "")
             .replaceAll("\\[[^]]*]", "")
+            .replaceAll("\\boffset +\\w+", "")
             .replaceAll("\\b(by|without|on|ignoring) *\\([^)]*\\)", "")
             .replaceAll("\\b[a-z_]+ *\\(", "(");
     return Stream.of(bare.split("[^A-Za-z0-9_:.]+"))

@@ -15,11 +15,11 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// A leader with one peer, so that it has all metrics, including those for each peer.
 final class MeteredCluster implements AutoCloseable {
@@ -98,7 +98,10 @@ final class MeteredCluster implements AutoCloseable {
     Meter.Id id = meter.getId();
     NamingConvention convention = leader.metrics().config().namingConvention();
     String name = convention.name(id.getName(), id.getType(), id.getBaseUnit());
-    return Optional.of(name + "_total").filter(types::containsKey).orElse(name);
+    return Stream.of(name + "_total", name + "_info")
+        .filter(types::containsKey)
+        .findFirst()
+        .orElse(name);
   }
 
   /// The type of a meter in Prometheus.

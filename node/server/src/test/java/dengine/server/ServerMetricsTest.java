@@ -23,6 +23,23 @@ final class ServerMetricsTest {
   @TempDir Path folder;
 
   @Test
+  void aServerThatHoldsUpgradesReportsThatWithItsRelease() {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.listen_address", "127.0.0.1:0")
+            .set("cluster.auto_upgrade", "false")
+            .build();
+    try (StandaloneEngine server = StandaloneEngine.start(config)) {
+      var self = server.engine().node().replicas().members().getFirst();
+
+      assertThat(self.holdsUpgrade()).isTrue();
+      assertThat(server.scrapeMetrics())
+          .contains("dengine_release_info{node=\"1\",release=\"" + self.release() + "\"} 1");
+    }
+  }
+
+  @Test
   void remoteRequestsAreCountedAndThoseOfTheApplicationAreNot() {
     ServerConfig config =
         ServerConfig.builder()

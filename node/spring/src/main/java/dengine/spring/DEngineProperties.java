@@ -137,6 +137,10 @@ record DEngineProperties(
   /// @param clusterId Id of the cluster. By default found out or derived from the members.
   /// @param memory Memory budget from which the engine derives its limits, at least 64MB. By
   ///     default the whole heap.
+  /// @param autoUpgrade Whether the cluster version rises automatically once all members support a
+  ///     higher one. False on any member keeps a rollback possible until Admin.upgrade() is called.
+  /// @param autoRepair Whether this node rebuilds its state from a healthy member when the state is
+  ///     corrupt or differs from the majority's. If false, the node stops instead.
   record Embedded(
       @Nullable String directory,
       @Nullable Integer nodeId,
@@ -144,7 +148,9 @@ record DEngineProperties(
       @Nullable String address,
       @DefaultValue List<String> join,
       @Nullable Long clusterId,
-      @Nullable DataSize memory) {
+      @Nullable DataSize memory,
+      @DefaultValue("true") boolean autoUpgrade,
+      @DefaultValue("true") boolean autoRepair) {
 
     Embedded {
       directory = present(directory);

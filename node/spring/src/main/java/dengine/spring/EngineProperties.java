@@ -73,7 +73,12 @@ final class EngineProperties {
   EmbeddedEngine start(EngineConfig config) {
     EmbeddedEngine engine;
     try {
-      engine = EmbeddedEngine.builder(config).memory(memory()).start();
+      engine =
+          EmbeddedEngine.builder(config)
+              .memory(memory())
+              .autoUpgrade(embedded.autoUpgrade())
+              .autoRepair(embedded.autoRepair())
+              .start();
     } catch (StorageException unusable) {
       throw invalid(DIRECTORY, directory(), unusable);
     } catch (UncheckedIOException cannotListen) {

@@ -81,6 +81,18 @@ class EmbeddedEngineTest {
                     .isEqualTo(128 << 20));
   }
 
+  @ParameterizedTest
+  @CsvSource({"node-id=1, false", "auto-repair=false, false", "auto-upgrade=false, true"})
+  void theAutoUpgradePropertyHoldsUpgrades(String setting, boolean holds) {
+    application()
+        .withPropertyValues("dengine.embedded." + setting)
+        .run(
+            context ->
+                assertThat(context.getBean(EmbeddedEngine.class).node().replicas().members())
+                    .extracting(member -> member.holdsUpgrade())
+                    .containsExactly(holds));
+  }
+
   @Test
   void componentsMayWriteUntilTheyAreClosed() {
     application().withBean(Farewell.class).run(context -> assertThat(context).hasNotFailed());

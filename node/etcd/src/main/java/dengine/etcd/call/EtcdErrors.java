@@ -147,7 +147,7 @@ public final class EtcdErrors {
           error(Status.FAILED_PRECONDITION, message);
       case NotLeaderException _ -> error(Status.UNAVAILABLE, "etcdserver: leader changed");
       // No timeout, and no other attempt helps: the caller has to learn what does.
-      case ClusterUnavailableException _ when message.contains("not all members") ->
+      case ClusterUnavailableException _ when message.contains("cluster version") ->
           error(Status.UNAVAILABLE, message);
       // It took place, but there is no memory for its answer: not a code that invites a retry.
       case OutcomeUnknownException _

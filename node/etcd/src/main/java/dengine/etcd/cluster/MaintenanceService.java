@@ -3,6 +3,7 @@ package dengine.etcd.cluster;
 import dengine.api.ClusterMember;
 import dengine.api.KeyRange;
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.SnapshotStore;
 import dengine.etcd.call.EtcdContext;
@@ -33,6 +34,8 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
@@ -78,10 +81,33 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     if (status.leader() == 0) {
       response.addErrors("etcdserver: no leader");
     }
+    for (AlarmMember alarm : alarms()) {
+      // etcd's text, including the trailing space.
+      response.addErrors("memberID:" + alarm.getMemberID() + " alarm:" + alarm.getAlarm() + " ");
+    }
     return response.build();
   }
 
-  /// The one alarm that there can be is the node's own, and it ends when there is room again.
+  /// `NOSPACE` for this node, and `CORRUPT` for every member whose state is in doubt.
+  private List<AlarmMember> alarms() {
+    List<AlarmMember> alarms = new ArrayList<>();
+    Capacity capacity = context.node().capacity();
+    if (capacity.usedBytes() >= capacity.limitBytes()) {
+      alarms.add(alarm(context.node().id(), AlarmType.NOSPACE));
+    }
+    for (ReplicaStatus.Member member : context.node().replicas().members()) {
+      if (member.state().isAlarming()) {
+        alarms.add(alarm(member.id(), AlarmType.CORRUPT));
+      }
+    }
+    return alarms;
+  }
+
+  private static AlarmMember alarm(int member, AlarmType type) {
+    return AlarmMember.newBuilder().setMemberID(member).setAlarm(type).build();
+  }
+
+  /// Alarms clear when their cause does, so deactivating one has no effect.
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> caller) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
@@ -89,12 +115,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
           EtcdErrors.error(Status.UNIMPLEMENTED, "etcdserver: only a node raises an alarm"));
       return;
     }
-    Capacity capacity = context.node().capacity();
     AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(context.header());
-    if (request.getAction() == AlarmRequest.AlarmAction.GET
-        && capacity.usedBytes() >= capacity.limitBytes()) {
-      response.addAlarms(
-          AlarmMember.newBuilder().setMemberID(context.node().id()).setAlarm(AlarmType.NOSPACE));
+    if (request.getAction() == AlarmRequest.AlarmAction.GET) {
+      alarms().stream()
+          .filter(
+              one -> request.getAlarm() == AlarmType.NONE || request.getAlarm() == one.getAlarm())
+          .forEach(response::addAlarms);
     }
     caller.onNext(response.build());
     caller.onCompleted();

@@ -2,6 +2,7 @@ package dengine.etcd.json;
 
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.Node;
+import dengine.engine.ReplicaStatus.State;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -22,6 +23,9 @@ public record HealthChecks(EmbeddedEngine engine) {
       return Optional.empty(); // the liveness probe from before etcd had /livez
     }
     Node node = engine.node();
+    if (isCorrupt(node)) {
+      return Optional.of("ALARM CORRUPT");
+    }
     if (node.role().leader() == 0) {
       return Optional.of("RAFT NO LEADER");
     }
@@ -29,5 +33,14 @@ public record HealthChecks(EmbeddedEngine engine) {
       return Optional.of("STOPPING");
     }
     return node.notReadyReason().map(reason -> reason.toUpperCase(Locale.ROOT));
+  }
+
+  /// etcd fails every member's check for any member's alarm. Here only a node that has stopped
+  /// serving fails, so that load balancers keep using the others. A disputed node still serves.
+  private static boolean isCorrupt(Node node) {
+    return node.replicas()
+        .member(node.id())
+        .filter(self -> self.state() == State.DIVERGED || self.state() == State.REPAIRING)
+        .isPresent();
   }
 }

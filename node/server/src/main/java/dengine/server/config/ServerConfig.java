@@ -122,6 +122,26 @@ public record ServerConfig(
         VersionHistory.Bounds.DEFAULT);
   }
 
+  /// The setting `cluster.auto_upgrade`: whether this node lets the cluster version rise
+  /// automatically.
+  public boolean autoUpgrade() {
+    return isOn(Settings.AUTO_UPGRADE);
+  }
+
+  /// The setting `cluster.auto_repair`: whether this node replaces a diverged or corrupt state
+  /// instead of stopping.
+  public boolean autoRepair() {
+    return isOn(Settings.AUTO_REPAIR);
+  }
+
+  /// Reads a flag that is on by default from [#effective], because a released record cannot gain
+  /// components.
+  private boolean isOn(Setting<Boolean> flag) {
+    String off = flag.type().toml(false);
+    return effective.stream()
+        .noneMatch(one -> one.key().equals(flag.key()) && one.toml().equals(off));
+  }
+
   /// The defaults: a cluster of one node, with its data in `./data`, listening on `127.0.0.1:9081`.
   public static ServerConfig defaults() {
     return builder().build();

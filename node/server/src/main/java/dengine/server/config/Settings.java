@@ -72,6 +72,20 @@ final class Settings {
           new UnitValues.TimeSpan(Duration.ofMillis(100), Duration.ofHours(1)),
           Duration.ofSeconds(30),
           "a joining node that no member accepts within this time does not start");
+  static final Setting<Boolean> AUTO_UPGRADE =
+      Setting.of(
+          "cluster.auto_upgrade",
+          new ValueTypes.TrueOrFalse(),
+          true,
+          "whether the cluster version rises automatically once all members support a higher one;"
+              + " false on any member keeps a rollback possible until 'dengine upgrade' is run");
+  static final Setting<Boolean> AUTO_REPAIR =
+      Setting.of(
+          "cluster.auto_repair",
+          new ValueTypes.TrueOrFalse(),
+          true,
+          "whether this node rebuilds its state from a healthy member when the state is corrupt or"
+              + " differs from the majority's; with false, the node stops instead");
   static final Setting<Path> DB_ROOT_DIR =
       Setting.of(
           "cluster.db_root_dir",
@@ -429,6 +443,8 @@ final class Settings {
           JOIN_READ_ONLY,
           JOIN_REPLACES,
           JOIN_TIMEOUT,
+          AUTO_UPGRADE,
+          AUTO_REPAIR,
           DB_ROOT_DIR,
           DEADLINE,
           CATCHUP_THRESHOLD,

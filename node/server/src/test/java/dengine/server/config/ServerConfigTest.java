@@ -25,6 +25,20 @@ final class ServerConfigTest {
   @TempDir Path folder;
 
   @Test
+  void automaticUpgradeAndRepairAreOnUnlessTurnedOff() {
+    ServerConfig held = ServerConfig.builder().set("cluster.auto_upgrade", "false").build();
+    ServerConfig manual =
+        ServerConfig.builder()
+            .environment(Map.of("DENGINE__CLUSTER__AUTO_REPAIR", "false"))
+            .build();
+
+    assertThat(held.autoUpgrade()).isFalse();
+    assertThat(held.autoRepair()).isTrue();
+    assertThat(manual.autoUpgrade()).isTrue();
+    assertThat(manual.autoRepair()).isFalse();
+  }
+
+  @Test
   void withoutAnyInputTheNodeIsAClusterOfItsOwn() {
     ServerConfig config = ServerConfig.defaults();
 
