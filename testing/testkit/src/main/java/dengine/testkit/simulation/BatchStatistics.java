@@ -2,6 +2,7 @@ package dengine.testkit.simulation;
 
 import dengine.testkit.simulation.scenario.Coverage;
 import dengine.testkit.simulation.scenario.FaultKind;
+import dengine.testkit.simulation.workload.CommandKinds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -17,12 +18,17 @@ final class BatchStatistics {
       List.of(
           "answered over the wire",
           "asked to take over",
+          "compacted revision not read",
           "crash in recovery",
           "damaged disk refused",
+          "different backups refused",
           "disk wiped",
           "handed over",
           "incomplete last batch cut",
           "joint configuration left by another leader",
+          "KEEP of a leased key through a follower",
+          "KEEP of a leased key while a member is down",
+          "largest command replicated",
           "leader gave away its own vote",
           "leader told that its term is over",
           "leadership announced",
@@ -31,7 +37,14 @@ final class BatchStatistics {
           "lone voter grown to three",
           "machine moved",
           "new disk not recognised",
+          "oversized command rejected",
+          "past revision read",
           "power cut with unsynced writes",
+          "put rejected by the quota",
+          "read while behind after a restart",
+          "restored from a backup",
+          "role changed",
+          "rolling restart",
           "snapshot received",
           "snapshot refused for lack of room",
           "snapshot rotten",
@@ -40,12 +53,15 @@ final class BatchStatistics {
           "stopped when asked",
           "three voters reduced to one",
           "told that it is no member any more",
+          "touch rejected by the quota",
           "transfer continued after a restart of the sender",
           "transfer continued by another sender",
           "transfer resumed",
           "vote denied",
           "voter again after its disk was lost",
-          "voter replaced");
+          "voter replaced",
+          "watch compacted by a restore",
+          "write rejected by a follower's quota");
 
   private final long start = System.nanoTime();
   private final Coverage coverage = new Coverage();
@@ -112,6 +128,9 @@ final class BatchStatistics {
         missing.add(kind.name());
       }
     }
+    CommandKinds.all().stream()
+        .filter(kind -> !coverage.counts().containsKey(kind))
+        .forEach(missing::add);
     return missing;
   }
 

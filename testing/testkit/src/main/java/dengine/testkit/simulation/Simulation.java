@@ -10,6 +10,7 @@ import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.Coverage;
 import dengine.testkit.simulation.scenario.EventScheduler;
+import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
 import java.util.ArrayList;
@@ -102,6 +103,40 @@ final class Simulation {
   ///
   /// @throws Violation if something happened that never may, or the cluster does not recover
   Outcome run() {
+    try {
+      simulate();
+    } catch (Violation failure) {
+      if (!workload.expects(failure)) {
+        throw failure;
+      }
+    } finally {
+      workload.close();
+    }
+    workload.restored().ifPresent(this::runRestored);
+    return new Outcome(
+        plan.seed(),
+        parameters.machines(),
+        scheduler.done(),
+        scheduler.now(),
+        checker.elections(),
+        workload.answered(),
+        workload.unknown(),
+        checker.looks(),
+        workload.isDecided(),
+        checker.trace(),
+        coverage.counts());
+  }
+
+  /// A second, shorter run with the same founders and faults, whose members do not change.
+  private void runRestored(SystemUnderTest restored) {
+    RunPlan shorter = plan.horizon(plan.horizon() / 4).without(FaultKind.CHANGES);
+    Outcome outcome = new Simulation(shorter, restored).run();
+    coverage.addAll(outcome.marks());
+    checker.mix(outcome.trace());
+  }
+
+  private void simulate() {
+    machines().forEach(workload::install);
     machines().forEach(SimulatedMachine::start);
     workload.begin();
     faultInjector.begin();
@@ -123,18 +158,6 @@ final class Simulation {
     awaitAgreement();
     awaitShortLogs();
     workload.judge();
-    return new Outcome(
-        plan.seed(),
-        parameters.machines(),
-        scheduler.done(),
-        scheduler.now(),
-        checker.elections(),
-        workload.answered(),
-        workload.unknown(),
-        checker.looks(),
-        workload.isDecided(),
-        checker.trace(),
-        coverage.counts());
   }
 
   private List<SimulatedMachine> machines() {

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.fixtures.process.Launcher;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.simulation.workload.CommandKinds;
 import dengine.testkit.simulation.workload.StoreWorkload;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 class SimulationTest {
 
   private static final int SEEDS = 3;
+  private static final int MAX_SEEDS_FOR_ALL_KINDS = 60;
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
   /// Nodes that die in every run have a lot to say.
@@ -56,6 +60,25 @@ class SimulationTest {
     assertThat(answered).isGreaterThan(100L * SEEDS);
     assertThat(looks).isGreaterThan(SEEDS);
     assertThat(undecided).isLessThanOrEqualTo(SEEDS / 50);
+  }
+
+  /// Fails for a new kind of command until a workload generates it.
+  @Test
+  @Tag("slow")
+  void everyKindOfCommandIsGenerated() {
+    Set<String> missing = new TreeSet<>(CommandKinds.all());
+    for (long seed = 1; seed <= MAX_SEEDS_FOR_ALL_KINDS && !missing.isEmpty(); seed++) {
+      missing.removeAll(run(seed).marks().keySet());
+    }
+    assertThat(missing).isEmpty();
+  }
+
+  @Test
+  void commandKindsIncludeKindBytesTypesAndExpiries() {
+    assertThat(CommandKinds.all())
+        .contains("command kind 8", "command kind 10", "command kind 65")
+        .contains("command Operation$Touch Keep", "command LeaseRequest$Renew")
+        .doesNotContain("command kind 0", "command kind 66");
   }
 
   /// Three members need a snapshot, which is sent to two at a time, one byte per round trip.

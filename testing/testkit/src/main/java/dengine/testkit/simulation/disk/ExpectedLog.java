@@ -60,11 +60,12 @@ public final class ExpectedLog extends ForwardingStorage {
   }
 
   /// The configuration that counts after a restart: the last in the log, or that of the newest
-  /// snapshot, or the founders'.
+  /// snapshot, or the founders'. The snapshot of a restore does not count: it names no disks yet.
   public Optional<Membership> lastMembership() {
     return present
         .lastMembership()
         .or(() -> snapshots.latest().map(snapshot -> snapshot.point().membership()))
+        .filter(membership -> !membership.equals(membership.withoutDisks()))
         .or(() -> meta().founders());
   }
 

@@ -17,13 +17,29 @@ public final class CommittedLogChecker {
   private final MembershipChecker memberships;
   private final List<Entry> entries = new ArrayList<>();
 
+  /// The index before the first entry: that of the backup in a restored cluster, otherwise 0.
+  private long base;
+
   CommittedLogChecker(InvariantChecker checker, MembershipChecker memberships) {
     this.checker = checker;
     this.memberships = memberships;
   }
 
+  /// The cluster was restored from a backup, and its log starts after this index.
+  public void startAfter(long index) {
+    base = index;
+  }
+
   public long lastIndex() {
-    return entries.size();
+    return base + entries.size();
+  }
+
+  /// The commands that were committed, in log order.
+  public List<byte[]> commands() {
+    return entries.stream()
+        .filter(entry -> entry.kind() == Entry.Kind.COMMAND)
+        .map(Entry::payload)
+        .toList();
   }
 
   Position last() {
@@ -31,7 +47,7 @@ public final class CommittedLogChecker {
   }
 
   private Entry entry(long index) {
-    return entries.get((int) index - 1);
+    return entries.get((int) (index - base) - 1);
   }
 
   /// A node has the state of `upTo`, and had that of `from` before.
@@ -41,10 +57,10 @@ public final class CommittedLogChecker {
     // A snapshot takes the place of a log that may be another one until it is written anew.
     long installed = log.snapshots().newest(upTo);
     checker.check(
-        installed <= entries.size(), node, "it has a snapshot of entries that no node applied");
-    for (long index = Math.max(from, installed) + 1; index <= upTo; index++) {
+        installed <= lastIndex(), node, "it has a snapshot of entries that no node applied");
+    for (long index = Math.max(base, Math.max(from, installed)) + 1; index <= upTo; index++) {
       Optional<Entry> own = image.entry(index);
-      if (index <= entries.size()) {
+      if (index <= lastIndex()) {
         Entry known = entry(index);
         checker.check(
             own.isEmpty() || own.get().equals(known),
@@ -63,9 +79,10 @@ public final class CommittedLogChecker {
   void hasSnapshot(SimulatedMachine node, SnapshotStore.Snapshot snapshot) {
     Position at = snapshot.point().position();
     checker.check(
-        at.index() <= entries.size(),
-        node,
-        "it has a snapshot of " + at + ", which no node applied");
+        at.index() <= lastIndex(), node, "it has a snapshot of " + at + ", which no node applied");
+    if (at.index() <= base) {
+      return;
+    }
     Entry there = entry(at.index());
     checker.check(
         there.position().equals(at) && there.time() == snapshot.point().time(),

@@ -6,6 +6,7 @@ import dengine.engine.spi.StorageException;
 import dengine.raft.Membership;
 import dengine.storage.Disk;
 import dengine.storage.FileStorageEngine;
+import dengine.storage.NewDirectory;
 import dengine.storage.StorageOptions;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.disk.DiskDamage;
@@ -13,6 +14,7 @@ import dengine.testkit.simulation.disk.ExpectedLog;
 import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.storage.SimulatedDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -248,6 +250,28 @@ public final class MachineDisk {
     remembered = null;
     disk = new SimulatedDisk();
     prepare();
+  }
+
+  /// Creates the data directory from a backup, as `snapshot restore` does.
+  public void restore(byte[] backup, Membership members, NewDirectory.Gap gap) {
+    Path file = Path.of("backups", "backup");
+    try {
+      disk.createDirectory(Path.of("backups"));
+      disk.create(file).close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    disk.put(file, backup);
+    long incarnation = random.nextLong(1, Long.MAX_VALUE);
+    NewDirectory.restore(
+        options(disk),
+        file,
+        directory,
+        new NewDirectory.Founding(identity(), incarnation, members),
+        gap);
+    disk.lose(file);
+    // The tool has exited, and what it did not sync is lost.
+    disk = disk.afterPowerCut(choice -> 0);
   }
 
   /// Puts a new disk in that says it was the old one.

@@ -3,7 +3,9 @@ package dengine.testkit.simulation.machine;
 import dengine.engine.Node;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
+import dengine.testkit.simulation.Violation;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /// What runs on the simulated machines, and who uses it.
 @FunctionalInterface
@@ -42,6 +44,9 @@ public interface SystemUnderTest {
   /// The nodes of a run and their users.
   interface Workload {
 
+    /// Fills a machine's empty disk before its first start.
+    default void install(SimulatedMachine machine) {}
+
     /// Starts a node.
     RunningNode start(Parts parts);
 
@@ -70,7 +75,7 @@ public interface SystemUnderTest {
 
     /// Compares everything that users saw with what is permitted.
     ///
-    /// @throws dengine.testkit.simulation.Violation if something is not
+    /// @throws Violation if something is not
     void judge();
 
     long answered();
@@ -79,5 +84,18 @@ public interface SystemUnderTest {
 
     /// Whether [#judge] came to an end.
     boolean isDecided();
+
+    /// The cluster that is restored from a backup of this one after [#judge], if any.
+    default Optional<SystemUnderTest> restored() {
+      return Optional.empty();
+    }
+
+    /// Whether this is the failure that the run was set up to provoke.
+    default boolean expects(Violation failure) {
+      return false;
+    }
+
+    /// Releases what the run holds, however it ended.
+    default void close() {}
   }
 }

@@ -16,7 +16,7 @@ public final class EventScheduler {
   }
 
   private final PriorityQueue<Item> items = new PriorityQueue<>();
-  private final Thread owner = Thread.currentThread();
+  private Thread owner = Thread.currentThread();
   private Runnable afterEach = () -> {};
   private long now;
   private long entered;
@@ -25,6 +25,11 @@ public final class EventScheduler {
   /// What is done after each item.
   public void afterEach(Runnable check) {
     afterEach = check;
+  }
+
+  /// Makes this the one thread that may schedule events. The previous one must wait meanwhile.
+  public void handTo(Thread next) {
+    owner = next;
   }
 
   public long now() {

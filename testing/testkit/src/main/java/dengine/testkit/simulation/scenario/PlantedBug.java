@@ -200,7 +200,34 @@ public enum PlantedBug {
   // Restarts.
 
   /// A restarted node serves local reads before it has caught up.
-  READS_IGNORE_A_RESTART;
+  READS_IGNORE_A_RESTART,
+  /// A node reports that it is ready as soon as it knows a leader.
+  READY_WHILE_BEHIND,
+
+  // Commands.
+
+  /// `KEEP` is sent as the key's remaining time to live, which takes the key out of its lease.
+  KEEP_LEAVES_ITS_LEASE,
+  /// A history compaction is acknowledged and removes nothing.
+  COMPACTION_IS_IGNORED,
+  /// A role is read first, and then replaced in a separate step.
+  ROLE_CHANGE_FROM_A_STALE_READ,
+
+  // Limits.
+
+  /// A node accepts commands that its transport cannot deliver.
+  ENTRY_TOO_LARGE_TO_REPLICATE,
+  /// The quota does not count a `Touch`, because it carries no value.
+  QUOTA_IGNORES_TOUCH,
+  /// The leader enforces only its own quota.
+  QUOTA_IGNORES_FOLLOWERS,
+
+  // Restore.
+
+  /// A restored cluster continues right after the revision of its backup.
+  RESTORE_REUSES_REVISIONS,
+  /// Members do not compare the backups that they were restored from.
+  DIFFERENT_BACKUPS_ARE_ACCEPTED;
 
   /// Whether there is something to find.
   public boolean isMistake() {

@@ -5,6 +5,7 @@ import dengine.api.Entry;
 import dengine.api.KeyValue;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
+import dengine.api.Operation;
 import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
@@ -12,6 +13,7 @@ import dengine.api.Transaction;
 import dengine.api.Values;
 import dengine.engine.spi.Capacity;
 import dengine.kv.Command;
+import dengine.kv.CompactCommand;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
@@ -70,6 +72,11 @@ final class BuggyStore implements KeyValueStore {
 
   private long appliedAt;
 
+  /// The size of the data, and the revision at which it was measured.
+  private long usedBytes;
+
+  private long measuredAt;
+
   /// In which term it led when it last applied something; 0 if it did not.
   private long led;
 
@@ -78,12 +85,13 @@ final class BuggyStore implements KeyValueStore {
   BuggyStore(
       SimulatedCluster cluster,
       NodeProcess process,
+      Limits limits,
       UnaryOperator<ChangeRecorder> witness,
       Consumer<Batch> log) {
     this.log = log;
     this.bug = cluster.plan().bug();
     this.coverage = cluster.coverage();
-    this.honest = new KvStore(Limits.DEFAULT, budget(cluster));
+    this.honest = new KvStore(limits, budget(cluster));
     this.process = process;
     this.witness = witness;
   }
@@ -117,7 +125,8 @@ final class BuggyStore implements KeyValueStore {
           LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE,
           LEASE_RENEWALS_ARE_FORGOTTEN,
           LOCK_IS_GIVEN_TWICE,
-          NUMBERS_ARE_IGNORED -> {
+          NUMBERS_ARE_IGNORED,
+          COMPACTION_IS_IGNORED -> {
         honest.apply(new Misunderstood(batch));
         latest = told;
       }
@@ -227,9 +236,23 @@ final class BuggyStore implements KeyValueStore {
     return new ByteArrayInputStream(bytes.toByteArray());
   }
 
+  /// A small quota counts records and leases, but not the indexes. Their size depends on a hash
+  /// seed that differs in every process, so a run could not be repeated.
   @Override
   public Capacity capacity() {
-    return honest.capacity();
+    long quota = limits().maxDataBytes();
+    if (quota == 0) {
+      return honest.capacity();
+    }
+    if (measuredAt != revision()) {
+      measuredAt = revision();
+      usedBytes = footprint().liveBytes();
+      for (LeaseStatus lease : leases()) {
+        usedBytes +=
+            LeaseTable.LEASE_BYTES + honest.keysOfLease(lease.id()) * LeaseTable.bytesOf(0);
+      }
+    }
+    return new Capacity(usedBytes, quota);
   }
 
   @Override
@@ -239,7 +262,12 @@ final class BuggyStore implements KeyValueStore {
 
   @Override
   public long growth(byte[] command) {
-    return honest.growth(command);
+    boolean ignored =
+        bug == PlantedBug.QUOTA_IGNORES_TOUCH
+            && TransactionCommand.is(command)
+            && TransactionCommand.decode(command).transaction().operations().stream()
+                .allMatch(Operation.Touch.class::isInstance);
+    return ignored ? 0 : honest.growth(command);
   }
 
   @Override
@@ -309,6 +337,7 @@ final class BuggyStore implements KeyValueStore {
 
   @Override
   public byte @Nullable [] value(Bytes key) {
+    BlockingCall.awaitTurn();
     return honest.value(key);
   }
 
@@ -367,6 +396,9 @@ final class BuggyStore implements KeyValueStore {
       byte[] command = super.command(i);
       if (bug == PlantedBug.NUMBERS_ARE_IGNORED) {
         return NumberedCommand.plain(command);
+      }
+      if (bug == PlantedBug.COMPACTION_IS_IGNORED && CompactCommand.is(command)) {
+        return new CompactCommand(0).encode();
       }
       if (bug == PlantedBug.LOCK_IS_GIVEN_TWICE && TransactionCommand.is(command)) {
         var writes = TransactionCommand.decode(command).transaction().operations();

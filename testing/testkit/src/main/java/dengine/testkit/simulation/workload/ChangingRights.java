@@ -29,7 +29,7 @@ import java.util.random.RandomGenerator;
 /// A user whose right to some keys comes and goes, and who writes, reads and watches them all the
 /// time. Nothing that happened at a revision at which there was no right may be his, whatever
 /// happens to leaders and disks. Digests of the states show that all replicas decide alike.
-final class ChangingRights {
+final class ChangingRights implements Activity {
 
   /// Only the user writes it.
   private static final Bytes OWN = Bytes.of("/u/own");
@@ -76,11 +76,13 @@ final class ChangingRights {
     return permitted ? rules.withGrant(USER.user(), "some") : rules;
   }
 
-  void begin() {
+  @Override
+  public void begin() {
     visits.begin();
   }
 
-  void end() {
+  @Override
+  public void end() {
     visits.end();
   }
 
@@ -194,7 +196,8 @@ final class ChangingRights {
   }
 
   /// Compares what the user did with the rules as they were at each revision.
-  void judge() {
+  @Override
+  public void judge() {
     TreeMap<Long, Boolean> permitted = new TreeMap<>();
     permitted.put(0L, true); // nobody has to sign in
     for (Map.Entry<Long, Set<WatchEvent.Change>> at : ledger.between(1, ledger.last()).entrySet()) {

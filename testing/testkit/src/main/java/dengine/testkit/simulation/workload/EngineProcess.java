@@ -5,6 +5,7 @@ import dengine.embedded.EngineConfig;
 import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
+import dengine.engine.spi.Clock;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.service.ClientServices;
 import dengine.raft.Membership;
@@ -25,12 +26,16 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
   private static final int MAX_CALLS = 4096;
 
   static EngineProcess start(
-      SimulatedCluster cluster, SystemUnderTest.Parts parts, ExpectedChanges ledger) {
+      SimulatedCluster cluster,
+      SystemUnderTest.Parts parts,
+      ExpectedChanges ledger,
+      NodeLimits limits) {
     RunParameters parameters = cluster.parameters();
     RandomGenerator random = cluster.random();
     EngineConfig config =
         config(cluster, parts)
             .withClusterId(SimulatedMachine.CLUSTER)
+            .withLimits(limits.of(parts.id()))
             .withRaft(parameters.raft())
             .withSnapshots(parameters.snapshots())
             .withPersistence(parameters.persistence())
@@ -42,11 +47,12 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
                 new BuggyStore(
                     cluster,
                     parts.process(),
+                    config.limits(),
                     recorder -> ledger.witness(parts.machine(), recorder),
                     ledger::committed))
             .storage(parts.storage())
-            .transport(parts.transport())
-            .clock(parts.process())
+            .transport(limits.around(parts.id(), parts.transport()))
+            .clock(new CallerClock(parts.process()))
             .execution(parts.process())
             .random(random)
             .addedByOthers()
@@ -89,6 +95,20 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
           new MemberAddress(member, cluster.machine(member).address(), !initial.isVoter(member)));
     }
     return EngineConfig.of(id, members, parts.directory());
+  }
+
+  /// The clock of a process, which a [BlockingCall] reads only when it is its turn.
+  private record CallerClock(Clock clock) implements Clock {
+    @Override
+    public long nanoTime() {
+      BlockingCall.awaitTurn();
+      return clock.nanoTime();
+    }
+
+    @Override
+    public long wallMillis() {
+      return clock.wallMillis();
+    }
   }
 
   @Override

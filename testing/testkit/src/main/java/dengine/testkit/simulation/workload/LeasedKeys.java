@@ -31,7 +31,7 @@ import java.util.random.RandomGenerator;
 /// disks, a lease lives for its time from each acknowledged renewal, and from each election. All of
 /// its keys go at one revision, and none of them stays. Digests of the states show that all
 /// replicas agree. They also contend for a lock, which no two of them may believe to hold.
-final class LeasedKeys {
+final class LeasedKeys implements Activity {
 
   private static final String PREFIX = "/leased/";
   private static final Bytes LOCK = Bytes.of("/lock");
@@ -74,11 +74,13 @@ final class LeasedKeys {
     this.visits = new LeaderVisits(cluster, random, this::act);
   }
 
-  void begin() {
+  @Override
+  public void begin() {
     visits.begin();
   }
 
-  void end() {
+  @Override
+  public void end() {
     visits.end();
   }
 
@@ -226,11 +228,16 @@ final class LeasedKeys {
             .lease(new LeaseRequest.ListAll())
             // Clients over the network have sessions, which last longer.
             .thenAccept(
-                leases -> gone |= leases.stream().noneMatch(one -> times.containsKey(one.id())));
+                leases -> {
+                  // The only request that is not in the log.
+                  cluster.coverage().hit(CommandKinds.name(LeaseRequest.ListAll.class));
+                  gone |= leases.stream().noneMatch(one -> times.containsKey(one.id()));
+                });
   }
 
   /// Compares what clients were told with what all nodes have done.
-  void judge() {
+  @Override
+  public void judge() {
     Map<Long, Attached> all = new TreeMap<>();
     ledger.between(1, ledger.last()).forEach((revision, changes) -> judge(all, revision, changes));
     List<Bytes> left = all.values().stream().flatMap(one -> one.keys.stream()).toList();

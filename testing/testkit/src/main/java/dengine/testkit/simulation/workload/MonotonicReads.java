@@ -1,40 +1,69 @@
 package dengine.testkit.simulation.workload;
 
+import dengine.api.Bytes;
+import dengine.api.ReadPolicy;
+import dengine.api.Values;
 import dengine.embedded.EmbeddedEngine;
-import dengine.engine.Persistence;
+import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.scenario.PlantedBug;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
-/// Checks that the state from which a node would serve `EVENTUAL` reads never goes back in time,
-/// whatever happens to its process. It only observes, so it does not change the course of a run.
-/// `MemFirst` is exempt, because a power cut may take its writes back.
+/// A client on each node whose `EVENTUAL` reads must never go back in time, whatever happens to the
+/// node's process. `MemFirst` is exempt, because a power cut may take its writes back.
 final class MonotonicReads {
+
+  private static final List<Bytes> KEYS = List.of(Bytes.of("/k0"));
 
   private final SimulatedCluster cluster;
 
-  /// The highest revision that was readable on each disk, by incarnation.
+  /// The highest revision that was read from each disk, by incarnation.
   private final Map<Long, Long> served = new HashMap<>();
+
+  /// The process on each node that has yet to respond.
+  private final Map<Integer, NodeProcess> waiting = new HashMap<>();
 
   MonotonicReads(SimulatedCluster cluster) {
     this.cluster = cluster;
   }
 
-  void check(SimulatedMachine machine) {
-    if (machine.running() instanceof EngineProcess(EmbeddedEngine engine)
-        && engine.config().persistence() instanceof Persistence.DiskFirst
-        && !engine.node().condition().isEnding()
-        && (engine.node().hasRegainedState()
-            || cluster.plan().bug() == PlantedBug.READS_IGNORE_A_RESTART)) {
-      long revision = engine.store().revision();
-      long highest = served.merge(machine.incarnation(), revision, Math::max);
-      if (revision < highest) {
-        cluster
-            .checker()
-            .check(false, machine, "serves revision " + revision + " after " + highest);
-      }
+  void read(SimulatedMachine machine) {
+    PlantedBug bug = cluster.plan().bug();
+    NodeProcess process = machine.process();
+    if ((bug == PlantedBug.NONE || bug == PlantedBug.READS_IGNORE_A_RESTART)
+        && cluster.parameters().losesPower()
+        && process != null
+        && !process.equals(waiting.put(machine.id(), process))) {
+      LeaderVisits.on(machine, engine -> read(process, engine));
     }
+  }
+
+  private void read(NodeProcess process, EmbeddedEngine engine) {
+    SimulatedMachine machine = process.machine();
+    long disk = machine.incarnation();
+    long before = served.getOrDefault(disk, 0L);
+    CompletableFuture<Values> response =
+        cluster.plan().bug() == PlantedBug.READS_IGNORE_A_RESTART
+            ? CompletableFuture.completedFuture(engine.store().getMany(KEYS))
+            : engine.client().async().getMany(KEYS, ReadPolicy.EVENTUAL);
+    cluster
+        .coverage()
+        .hitIf(engine.store().revision() < before, "read while behind after a restart");
+    var _ =
+        response.whenComplete(
+            (found, failure) -> {
+              waiting.remove(machine.id(), process);
+              if (failure == null && process.isAlive()) {
+                served.merge(disk, found.revision(), Math::max);
+                if (found.revision() < before) {
+                  String what = "served revision " + found.revision() + " after " + before;
+                  cluster.checker().check(false, machine, what);
+                }
+              }
+            });
   }
 }

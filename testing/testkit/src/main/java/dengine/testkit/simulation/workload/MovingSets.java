@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 /// Some keys that transactions move from one range to another and back, all together, with a new
 /// value. Whatever happens to leaders and disks, at every revision and in every answer all of them
 /// are in one range and have one value.
-final class MovingSets {
+final class MovingSets implements Activity {
 
   private static final KeyRange ALL = KeyRange.prefix("/sets/");
   private static final List<String> PLACES = List.of("/sets/a/", "/sets/b/");
@@ -55,11 +55,13 @@ final class MovingSets {
     this.visits = new LeaderVisits(cluster, random, this::act);
   }
 
-  void begin() {
+  @Override
+  public void begin() {
     visits.begin();
   }
 
-  void end() {
+  @Override
+  public void end() {
     visits.end();
   }
 
@@ -143,7 +145,8 @@ final class MovingSets {
   }
 
   /// Compares what clients were told with what all nodes have done.
-  void judge() {
+  @Override
+  public void judge() {
     TreeMap<Long, TreeMap<Bytes, Bytes>> states = new TreeMap<>();
     states.put(0L, new TreeMap<>());
     ledger

@@ -6,6 +6,7 @@ import dengine.api.LeaseRequest;
 import dengine.api.WatchEvent;
 import dengine.api.WriteNumber;
 import dengine.embedded.EmbeddedEngine;
+import dengine.kv.access.Caller;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,7 +20,7 @@ import java.util.random.RandomGenerator;
 
 /// A client that sends its writes again and again, also those that were answered. Each takes effect
 /// once, and has one answer. Every write has a key of its own, so that nothing hides another one.
-final class NumberedWrites {
+final class NumberedWrites implements Activity {
 
   private static final String PREFIX = "/once/";
 
@@ -27,6 +28,7 @@ final class NumberedWrites {
   private static final Duration LIFETIME = Duration.ofDays(1);
 
   private static final int MOST_OPEN = 20;
+  private static final Caller USER = new Caller("grace", 1);
 
   private final SimulatedCluster cluster;
 
@@ -36,6 +38,7 @@ final class NumberedWrites {
   private final ExpectedChanges ledger;
   private final LeaderVisits visits;
   private final long session;
+  private final boolean asUser;
   private boolean begun;
   private long last;
 
@@ -44,7 +47,9 @@ final class NumberedWrites {
 
   private final Map<Long, Long> answers = new HashMap<>();
 
-  NumberedWrites(SimulatedCluster cluster, ExpectedChanges ledger) {
+  /// @param asUser whether the writes have a user, whom the session then belongs to
+  NumberedWrites(SimulatedCluster cluster, ExpectedChanges ledger, boolean asUser) {
+    this.asUser = asUser;
     this.cluster = cluster;
     this.ledger = ledger;
     this.random = new SplittableRandom(~cluster.plan().seed() * 37);
@@ -52,11 +57,13 @@ final class NumberedWrites {
     this.visits = new LeaderVisits(cluster, random, this::act);
   }
 
-  void begin() {
+  @Override
+  public void begin() {
     visits.begin();
   }
 
-  void end() {
+  @Override
+  public void end() {
     visits.end();
   }
 
@@ -64,7 +71,7 @@ final class NumberedWrites {
     if (!Transfers.areKnown(cluster, ledger, engine)) {
       return;
     }
-    AsyncClient client = engine.client().async();
+    AsyncClient client = (asUser ? engine.client().as(USER) : engine.client()).async();
     if (!begun) {
       CompletableFuture<Void> _ =
           client
@@ -101,7 +108,8 @@ final class NumberedWrites {
   }
 
   /// Compares what the client was told with what all nodes have done.
-  void judge() {
+  @Override
+  public void judge() {
     Map<Long, Long> written = new HashMap<>();
     ledger
         .between(1, ledger.last())

@@ -38,6 +38,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
 
   private static final long SCOUT_EVERY = 4 * RunParameters.MILLI;
 
+  private static final int WRITES_AFTER_BACKUP = 10;
+
   private final SimulatedCluster cluster;
   private final EventScheduler scheduler;
   private final RandomGenerator random;
@@ -47,11 +49,13 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
   private final Optional<ExpiringKeys> mortals;
   private final ExpectedChanges ledger;
   private final SimulatedWatchers simulatedWatchers;
-  private final Optional<ChangingRights> rights;
-  private final Optional<Transfers> transfers;
   private final Optional<LeasedKeys> leases;
-  private final Optional<MovingSets> sets;
-  private final Optional<NumberedWrites> numbered;
+  private final Optional<RoleChanges> roles;
+  private final Optional<GreedyClient> greedy;
+  private final List<Activity> activities = new ArrayList<>();
+  private final Features features;
+  private final NodeLimits limits;
+  private Optional<RestoredWorkload.Remains> remains = Optional.empty();
   private final MonotonicReads monotonicReads;
   private boolean running = true;
 
@@ -82,24 +86,49 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
         cluster.plan().seed() % 2 == 0 ? Optional.empty() : Optional.of(new ExpiringKeys(cluster));
     this.ledger = new ExpectedChanges(cluster.checker());
     this.simulatedWatchers = new SimulatedWatchers(cluster, ledger);
-    // Once there are users, remote clients would have to sign in.
-    boolean users =
-        parameters.remoteClients() == 0 && (bug() == PlantedBug.NONE || bug().isAboutRights());
-    // Others must be found by what they are about, in the runs that find them now.
-    boolean bank = bug() == PlantedBug.NONE || bug().isAboutTransactions();
-    this.sets = bank ? Optional.of(new MovingSets(cluster, ledger)) : Optional.empty();
+    this.features = Features.of(cluster.plan(), parameters);
+    this.limits = new NodeLimits(cluster, features);
     // They let time pass, too.
     boolean leased = mortals.isPresent() && (bug() == PlantedBug.NONE || bug().isAboutLeases());
-    boolean once = bug() == PlantedBug.NONE || bug().isAboutNumbers();
-    this.numbered = once ? Optional.of(new NumberedWrites(cluster, ledger)) : Optional.empty();
     this.leases = leased ? Optional.of(new LeasedKeys(cluster, ledger)) : Optional.empty();
-    this.transfers = bank ? Optional.of(new Transfers(cluster, ledger)) : Optional.empty();
-    this.rights = users ? Optional.of(new ChangingRights(cluster, ledger)) : Optional.empty();
+    this.roles =
+        features.roles() ? Optional.of(new RoleChanges(cluster, ledger)) : Optional.empty();
+    this.greedy =
+        features.quota()
+            ? Optional.of(new GreedyClient(cluster, ledger, limits))
+            : Optional.empty();
+    addActivities();
+  }
+
+  /// An injected bug gets only the clients that it concerns.
+  private void addActivities() {
+    boolean all = bug() == PlantedBug.NONE;
+    // Once there are users, remote clients would have to authenticate.
+    boolean users =
+        parameters.remoteClients() == 0 && roles.isEmpty() && (all || bug().isAboutRights());
+    if (users) {
+      activities.add(new ChangingRights(cluster, ledger));
+    }
+    if (all || bug().isAboutTransactions()) {
+      activities.add(new Transfers(cluster, ledger));
+      activities.add(new MovingSets(cluster, ledger));
+    }
+    leases.ifPresent(activities::add);
+    // Its keys are never deleted, so it would fill a small quota permanently.
+    if ((all && greedy.isEmpty()) || bug().isAboutNumbers()) {
+      activities.add(new NumberedWrites(cluster, ledger, all && !users && random.nextBoolean()));
+    }
+    if (features.model()) {
+      activities.add(new ModelledCommands(cluster, ledger));
+    }
+    roles.ifPresent(activities::add);
+    greedy.ifPresent(activities::add);
+    features.maxCommandBytes().ifPresent(max -> activities.add(new LargeWrites(cluster, max)));
   }
 
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
-    return EngineProcess.start(cluster, parts, ledger);
+    return EngineProcess.start(cluster, parts, ledger, limits);
   }
 
   @Override
@@ -134,15 +163,52 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
 
   @Override
   public void judge() {
+    if (features.rollingRestart()) {
+      new RollingRestart(cluster, ledger, this::isServed).run();
+    }
     mortals.ifPresent(ExpiringKeys::awaitEnd);
     leases.ifPresent(LeasedKeys::awaitEnd);
     simulatedWatchers.awaitEnd();
-    rights.ifPresent(ChangingRights::judge);
-    transfers.ifPresent(Transfers::judge);
-    sets.ifPresent(MovingSets::judge);
-    leases.ifPresent(LeasedKeys::judge);
-    numbered.ifPresent(NumberedWrites::judge);
+    activities.forEach(Activity::judge);
     decided = history.judge();
+    cluster
+        .checker()
+        .committed()
+        .commands()
+        .forEach(it -> CommandKinds.count(it, cluster.coverage()));
+    if (features.restore()) {
+      remains = Optional.of(backUp());
+    }
+  }
+
+  /// Takes a backup, and continues to write, so that the backup is out of date.
+  private RestoredWorkload.Remains backUp() {
+    Backup first = Backup.take(cluster);
+    writeAfter(first);
+    Optional<Backup> other = Optional.empty();
+    if (features.mixedBackups()) {
+      other = Optional.of(Backup.take(cluster));
+    }
+    return new RestoredWorkload.Remains(first, other, ledger.last());
+  }
+
+  private void writeAfter(Backup backup) {
+    for (int i = 0; i < WRITES_AFTER_BACKUP; i++) {
+      boolean _ = isServed();
+    }
+    cluster
+        .checker()
+        .check(ledger.last() > backup.revision(), cluster.machine(1), "no write after the backup");
+  }
+
+  @Override
+  public Optional<SystemUnderTest> restored() {
+    return remains.map(old -> next -> new RestoredWorkload(next, features, old));
+  }
+
+  @Override
+  public void close() {
+    roles.ifPresent(RoleChanges::close);
   }
 
   @Override
@@ -161,11 +227,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     scout();
     mortals.ifPresent(ExpiringKeys::begin);
     simulatedWatchers.begin(overTheWire);
-    rights.ifPresent(ChangingRights::begin);
-    transfers.ifPresent(Transfers::begin);
-    sets.ifPresent(MovingSets::begin);
-    leases.ifPresent(LeasedKeys::begin);
-    numbered.ifPresent(NumberedWrites::begin);
+    activities.forEach(Activity::begin);
     for (int client = 1; client <= parameters.clients(); client++) {
       next(client);
     }
@@ -175,11 +237,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
   public void end() {
     running = false;
     mortals.ifPresent(ExpiringKeys::end);
-    rights.ifPresent(ChangingRights::end);
-    transfers.ifPresent(Transfers::end);
-    sets.ifPresent(MovingSets::end);
-    leases.ifPresent(LeasedKeys::end);
-    numbered.ifPresent(NumberedWrites::end);
+    activities.forEach(Activity::end);
   }
 
   private void next(int client) {
@@ -235,7 +293,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     long term = 0;
     int leaders = 0;
     for (SimulatedMachine machine : cluster.machines().values()) {
-      monotonicReads.check(machine);
+      monotonicReads.read(machine);
       SystemUnderTest.RunningNode running = machine.running();
       if (running != null && running.node().isLeading()) {
         leaders++;
@@ -265,6 +323,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     for (SimulatedMachine machine : cluster.machines().values()) {
       // Several may believe to lead while some are cut off.
       if (machine.leads()) {
+        greedy.ifPresent(client -> LeaderVisits.on(machine, client::free));
         Turn write = new Turn(0, machine);
         Turn read = new Turn(0, machine);
         turns.add(write);

@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
 
 /// Money that moves between accounts by transactions. Whatever happens to leaders and disks, the
 /// sum is the same at every revision and in every answer, and an answer says what was done.
-final class Transfers {
+final class Transfers implements Activity {
 
   private static final List<Bytes> ACCOUNTS =
       List.of(Bytes.of("/bank/a"), Bytes.of("/bank/b"), Bytes.of("/bank/c"));
@@ -56,11 +56,13 @@ final class Transfers {
     this.visits = new LeaderVisits(cluster, random, this::act);
   }
 
-  void begin() {
+  @Override
+  public void begin() {
     visits.begin();
   }
 
-  void end() {
+  @Override
+  public void end() {
     visits.end();
   }
 
@@ -157,7 +159,8 @@ final class Transfers {
   }
 
   /// Compares what clients were told with what all nodes have done.
-  void judge() {
+  @Override
+  public void judge() {
     TreeMap<Long, Map<Bytes, Integer>> balances = new TreeMap<>(Map.of(0L, Map.of()));
     for (long revision : ledger.between(1, ledger.last()).keySet()) {
       List<Operation.Put> written = written(revision);

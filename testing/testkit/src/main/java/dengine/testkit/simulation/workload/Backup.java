@@ -1,0 +1,59 @@
+package dengine.testkit.simulation.workload;
+
+import dengine.api.Bytes;
+import dengine.api.Entry;
+import dengine.api.KeyRange;
+import dengine.api.RangeQuery;
+import dengine.embedded.EmbeddedEngine;
+import dengine.engine.spi.SnapshotStore;
+import dengine.testkit.simulation.Violation;
+import dengine.testkit.simulation.machine.SimulatedCluster;
+import dengine.testkit.simulation.scenario.EventScheduler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// A snapshot file as `snapshot save` copies it.
+///
+/// @param revision of the snapshot
+/// @param entries the keys that the snapshot must contain: those of [#CHECKED]
+record Backup(Bytes file, long revision, List<Entry> entries) {
+
+  /// The keys of [RequestGenerator], which never expire.
+  static final KeyRange CHECKED = KeyRange.prefix("/k");
+
+  private static final int PATIENCE_TIMEOUTS = 200;
+
+  /// Backs up the leader of a healthy cluster in which no client writes these keys any more.
+  static Backup take(SimulatedCluster cluster) {
+    List<Backup> taken = new ArrayList<>();
+    for (int i = 0; i < PATIENCE_TIMEOUTS && taken.isEmpty(); i++) {
+      LeaderVisits.on(cluster.someLeader(cluster.random()), engine -> save(engine, taken::add));
+      EventScheduler scheduler = cluster.scheduler();
+      scheduler.runUntil(scheduler.now() + cluster.parameters().electionTimeout());
+    }
+    if (taken.isEmpty()) {
+      throw new Violation("the leader takes no snapshot: " + cluster.machines());
+    }
+    return taken.getFirst();
+  }
+
+  private static void save(EmbeddedEngine engine, Consumer<Backup> saved) {
+    if (!engine.isLeader()) {
+      return;
+    }
+    var _ =
+        engine
+            .node()
+            .snapshot()
+            .thenRun(
+                () -> {
+                  List<Entry> entries = engine.store().query(RangeQuery.of(CHECKED)).entries();
+                  try (SnapshotStore.Reading reading = engine.node().openSnapshot()) {
+                    SnapshotStore.Snapshot snapshot = reading.snapshot();
+                    Bytes file = Bytes.wrap(reading.read(0, (int) snapshot.bytes()));
+                    saved.accept(new Backup(file, snapshot.point().position().index(), entries));
+                  }
+                });
+  }
+}

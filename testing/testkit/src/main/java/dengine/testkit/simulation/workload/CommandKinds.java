@@ -1,0 +1,166 @@
+package dengine.testkit.simulation.workload;
+
+import dengine.api.Condition;
+import dengine.api.LeaseRequest;
+import dengine.api.Operation;
+import dengine.api.TimeToLive;
+import dengine.api.Transaction;
+import dengine.api.expiry.Expiry;
+import dengine.engine.spi.StateMachine;
+import dengine.kv.Command;
+import dengine.kv.KeyValueStore;
+import dengine.kv.KvStore;
+import dengine.kv.TransactionCommand;
+import dengine.kv.access.GuardedStore;
+import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.NumberedCommand;
+import dengine.testkit.simulation.scenario.Coverage;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// Names the kinds of commands. The list of all kinds is derived from the product, so a new kind is
+/// reported as missing until a workload generates it.
+public final class CommandKinds {
+
+  /// Longer than the fixed part of any command.
+  private static final int MAX_PROBE_BYTES = 64;
+
+  private CommandKinds() {}
+
+  /// Every kind byte that the store knows; every type of command, operation, condition and lease
+  /// request; and each of those that has a time to live with every type of expiry.
+  public static Set<String> all() {
+    Set<String> kinds = new TreeSet<>();
+    IntStream.range(0, 256).filter(CommandKinds::isKnown).forEach(it -> kinds.add(kindByte(it)));
+    for (Class<?> root :
+        List.of(Command.class, Operation.class, Condition.class, LeaseRequest.class)) {
+      for (Class<?> type : root.getPermittedSubclasses()) {
+        if (Stream.of(type.getRecordComponents()).anyMatch(it -> it.getName().startsWith("ttl"))) {
+          Stream.of(Expiry.class.getPermittedSubclasses())
+              .forEach(expiry -> kinds.add(name(type, expiry)));
+        } else {
+          kinds.add(name(type));
+        }
+      }
+    }
+    return kinds;
+  }
+
+  /// Counts the kinds in an encoded command.
+  static void count(byte[] command, Coverage coverage) {
+    coverage.hit(kindByte(command[1] & 0xff));
+    byte[] plain = NumberedCommand.plain(command);
+    if (TransactionCommand.is(plain)) {
+      count(TransactionCommand.decode(plain).transaction(), coverage);
+    } else if (LeaseCommand.is(plain)) {
+      coverage.hit(name(LeaseCommand.decode(plain).request().getClass()));
+    } else if (EncodedCommand.isOfOneKey(plain[1])) {
+      coverage.hit(kindByte(plain[1] & 0xff));
+      coverage.hit(
+          switch (Command.decode(plain)) {
+            case Command.Put put -> name(put, put.ttlMillis());
+            case Command.CompareAndSwap swap -> name(swap, swap.ttlMillis());
+            case Command other -> name(other.getClass());
+          });
+    }
+  }
+
+  private static void count(Transaction transaction, Coverage coverage) {
+    transaction.conditions().forEach(condition -> coverage.hit(name(condition.getClass())));
+    for (List<Operation> branch : List.of(transaction.operations(), transaction.alternatives())) {
+      for (Operation operation : branch) {
+        coverage.hit(
+            switch (operation) {
+              case Operation.Put put -> name(put, put.ttl().map(TimeToLive::millis).orElse(0L));
+              case Operation.Touch touch ->
+                  name(touch, touch.ttl().map(TimeToLive::millis).orElse(0L));
+              default -> name(operation.getClass());
+            });
+      }
+    }
+  }
+
+  static String name(Class<?> type) {
+    return "command " + type.getName().substring(type.getPackageName().length() + 1);
+  }
+
+  private static String name(Class<?> type, Class<?> expiry) {
+    return name(type) + " " + expiry.getSimpleName();
+  }
+
+  private static String name(Object command, long ttlMillis) {
+    return name(command.getClass(), Expiry.decode(ttlMillis).getClass());
+  }
+
+  private static String kindByte(int kind) {
+    return "command kind " + kind;
+  }
+
+  /// Whether the store answers some command of this kind with anything but "unknown kind".
+  private static boolean isKnown(int kind) {
+    try (KeyValueStore store = new GuardedStore(new KvStore())) {
+      for (int length = 5; length <= MAX_PROBE_BYTES; length++) {
+        byte[] command = new byte[length];
+        command[0] = 1;
+        command[1] = (byte) kind;
+        Probe probe = new Probe(store.revision() + 1, command);
+        store.apply(probe);
+        if (!probe.result.contains("unknown kind of command " + kind)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /// A batch of one command.
+  private static final class Probe implements StateMachine.Batch {
+    private final long index;
+    private final byte[] command;
+    private String result = "";
+
+    Probe(long index, byte[] command) {
+      this.index = index;
+      this.command = command;
+    }
+
+    @Override
+    public int size() {
+      return 1;
+    }
+
+    @Override
+    public long index(int i) {
+      return index;
+    }
+
+    @Override
+    public long term(int i) {
+      return 1;
+    }
+
+    @Override
+    public long time(int i) {
+      return 0;
+    }
+
+    @Override
+    public boolean isCommand(int i) {
+      return true;
+    }
+
+    @Override
+    public byte[] command(int i) {
+      return command;
+    }
+
+    @Override
+    public void complete(int i, Object outcome) {
+      result = outcome.toString();
+    }
+  }
+}

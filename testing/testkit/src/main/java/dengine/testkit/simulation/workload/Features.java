@@ -1,0 +1,74 @@
+package dengine.testkit.simulation.workload;
+
+import static dengine.testkit.simulation.scenario.PlantedBug.COMPACTION_IS_IGNORED;
+import static dengine.testkit.simulation.scenario.PlantedBug.DIFFERENT_BACKUPS_ARE_ACCEPTED;
+import static dengine.testkit.simulation.scenario.PlantedBug.ENTRY_TOO_LARGE_TO_REPLICATE;
+import static dengine.testkit.simulation.scenario.PlantedBug.KEEP_LEAVES_ITS_LEASE;
+import static dengine.testkit.simulation.scenario.PlantedBug.QUOTA_IGNORES_FOLLOWERS;
+import static dengine.testkit.simulation.scenario.PlantedBug.QUOTA_IGNORES_TOUCH;
+import static dengine.testkit.simulation.scenario.PlantedBug.READY_WHILE_BEHIND;
+import static dengine.testkit.simulation.scenario.PlantedBug.RESTORE_REUSES_REVISIONS;
+import static dengine.testkit.simulation.scenario.PlantedBug.ROLE_CHANGE_FROM_A_STALE_READ;
+
+import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.RunParameters;
+import dengine.testkit.simulation.scenario.RunPlan;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+
+/// The optional parts of a run. Each seed gets a few of them, which keeps runs short. A run with an
+/// injected bug gets only the part that finds this bug.
+///
+/// @param model whether [ModelledCommands] runs
+/// @param roles whether [RoleChanges] runs
+/// @param quota whether nodes have a small data quota
+/// @param maxCommandBytes the transport's limit, if it is small
+/// @param rollingRestart whether the run ends with a [RollingRestart]
+/// @param restore whether a new cluster is restored from a backup after the run
+/// @param mixedBackups whether one member of that cluster gets another backup
+record Features(
+    boolean model,
+    boolean roles,
+    boolean quota,
+    OptionalInt maxCommandBytes,
+    boolean rollingRestart,
+    boolean restore,
+    boolean mixedBackups) {
+
+  /// Above the largest command of the other workloads, and the largest batch of entries.
+  private static final int MIN_COMMAND_LIMIT = 600;
+
+  /// With smaller chunks, the snapshot of a full store takes longer than a run.
+  private static final int MIN_CHUNK_BYTES = 200;
+
+  static Features of(RunPlan plan, RunParameters parameters) {
+    RandomGenerator random = new SplittableRandom(~plan.seed() * 41);
+    PlantedBug bug = plan.bug();
+    boolean model = pick(bug, random, 3, KEEP_LEAVES_ITS_LEASE, COMPACTION_IS_IGNORED);
+    boolean roles = pick(bug, random, 4, ROLE_CHANGE_FROM_A_STALE_READ);
+    boolean quota = pick(bug, random, 3, QUOTA_IGNORES_TOUCH, QUOTA_IGNORES_FOLLOWERS);
+    boolean small = pick(bug, random, 3, ENTRY_TOO_LARGE_TO_REPLICATE);
+    boolean rolling = pick(bug, random, 6, READY_WHILE_BEHIND);
+    boolean restore =
+        pick(bug, random, 6, RESTORE_REUSES_REVISIONS, DIFFERENT_BACKUPS_ARE_ACCEPTED);
+    boolean mixed = pick(bug, random, 3, DIFFERENT_BACKUPS_ARE_ACCEPTED);
+    return new Features(
+        model,
+        roles,
+        quota && parameters.snapshots().pieceBytes() >= MIN_CHUNK_BYTES,
+        small && !roles && parameters.raft().maxMessageBytes() <= MIN_COMMAND_LIMIT
+            ? OptionalInt.of(MIN_COMMAND_LIMIT + random.nextInt(300))
+            : OptionalInt.empty(),
+        rolling,
+        restore && parameters.learners() == 0, // a restore creates voters only
+        mixed && parameters.nodes() > 1);
+  }
+
+  private static boolean pick(
+      PlantedBug bug, RandomGenerator random, int oneIn, PlantedBug... finds) {
+    boolean drawn = random.nextInt(oneIn) == 0;
+    return bug == PlantedBug.NONE ? drawn : List.of(finds).contains(bug);
+  }
+}

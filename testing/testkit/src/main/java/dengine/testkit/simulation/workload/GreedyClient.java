@@ -1,0 +1,184 @@
+package dengine.testkit.simulation.workload;
+
+import dengine.api.Bytes;
+import dengine.api.KeyRange;
+import dengine.api.LeaseRequest;
+import dengine.api.Operation;
+import dengine.api.QuotaExceededException;
+import dengine.api.RangeQuery;
+import dengine.api.RejectedException;
+import dengine.api.TimeToLive;
+import dengine.api.Transaction;
+import dengine.api.WatchEvent;
+import dengine.embedded.EmbeddedEngine;
+import dengine.kv.TransactionCommand;
+import dengine.testkit.simulation.machine.SimulatedCluster;
+import dengine.testkit.simulation.machine.SimulatedMachine;
+import dengine.testkit.simulation.machine.SystemUnderTest;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Fills the data quota with puts and with touches that attach keys to a lease, keeps it full for a
+/// while, and frees it again. A leader must reject a write that adds data once any voter that it
+/// has heard from is full, and must always accept deletes.
+final class GreedyClient implements Activity {
+
+  private static final String PREFIX = "/greedy/";
+  private static final KeyRange ALL = KeyRange.prefix(PREFIX);
+  private static final long LEASE = 1L << 51;
+  private static final Bytes VALUE = Bytes.wrap(new byte[500]);
+  private static final int BURST = 4;
+
+  /// The quota is checked before a write is in the log. Writes in flight count with their encoded
+  /// size only, and not at all after their deadline or a change of leader.
+  private static final long OVERSHOOT_BYTES = 8 << 10;
+
+  private final SimulatedCluster cluster;
+  private final RandomGenerator random;
+  private final ExpectedChanges ledger;
+  private final NodeLimits limits;
+  private final LeaderVisits visits;
+  private final Set<Bytes> rejected = new HashSet<>();
+  private long written;
+  private int rejections;
+
+  /// Bursts wait for this revision, so that writes with an unknown outcome cannot pile up.
+  private long lastBurstAt = -1;
+
+  GreedyClient(SimulatedCluster cluster, ExpectedChanges ledger, NodeLimits limits) {
+    this.cluster = cluster;
+    this.ledger = ledger;
+    this.limits = limits;
+    this.random = new SplittableRandom(~cluster.plan().seed() * 53);
+    this.visits = new LeaderVisits(cluster, random, this::act);
+  }
+
+  @Override
+  public void begin() {
+    visits.begin();
+  }
+
+  @Override
+  public void end() {
+    visits.end();
+  }
+
+  /// Deletes all its keys through a leader.
+  void free(EmbeddedEngine engine) {
+    rejections = 0;
+    var _ =
+        engine
+            .client()
+            .async()
+            .deleteRange(ALL)
+            .whenComplete(
+                (_, failure) ->
+                    check(
+                        !(cause(failure) instanceof QuotaExceededException),
+                        "a delete was rejected"));
+  }
+
+  private void act(EmbeddedEngine engine) {
+    cluster.machines().values().forEach(this::checkSize);
+    if (!engine.isLeader() || !Transfers.areKnown(cluster, ledger, engine)) {
+      return;
+    }
+    if (rejections > 20) {
+      free(engine);
+    } else if (engine.store().lease(LEASE).isEmpty()) {
+      var _ = engine.client().async().lease(new LeaseRequest.Grant(LEASE, Duration.ofDays(1)));
+    } else if (engine.store().revision() > lastBurstAt) {
+      lastBurstAt = engine.store().revision();
+      touch(engine);
+      for (int i = 0; i < BURST; i++) {
+        put(engine);
+      }
+    }
+  }
+
+  private void put(EmbeddedEngine engine) {
+    Bytes key = Bytes.of(PREFIX + ++written);
+    // Small values close the last gap below the quota.
+    Bytes value = rejections == 0 ? VALUE : Bytes.wrap(new byte[random.nextInt(100)]);
+    var _ =
+        grow(engine, value.length(), "put", () -> engine.client().async().put(key, value))
+            .whenComplete(
+                (_, failure) -> {
+                  if (cause(failure) instanceof RejectedException) {
+                    rejected.add(key);
+                  }
+                });
+  }
+
+  private void touch(EmbeddedEngine engine) {
+    List<Operation> touches =
+        engine.store().query(RangeQuery.of(ALL).keysOnly()).entries().stream()
+            .filter(entry -> entry.lease() == 0)
+            .limit(2)
+            .<Operation>map(
+                entry -> new Operation.Touch(entry.key(), Optional.of(TimeToLive.of(LEASE))))
+            .toList();
+    if (!touches.isEmpty()) {
+      Transaction transaction = new Transaction(List.of(), touches, List.of());
+      int bytes = new TransactionCommand(transaction).encode().length;
+      var _ = grow(engine, bytes, "touch", () -> engine.client().async().commit(transaction));
+    }
+  }
+
+  /// Makes a write that adds at least `bytes` to the state.
+  private <T> CompletableFuture<T> grow(
+      EmbeddedEngine engine, int bytes, String what, Supplier<CompletableFuture<T>> write) {
+    long used = engine.node().capacity().lastingBytes();
+    long quota = limits.knownQuota(engine.node());
+    boolean isOwn = quota == limits.quota(engine.nodeId());
+    return write
+        .get()
+        .whenComplete(
+            (_, failure) -> {
+              check(
+                  used + bytes <= quota || cause(failure) instanceof RejectedException,
+                  "a " + what + " was accepted with " + used + " of " + quota + " bytes in use");
+              if (cause(failure) instanceof QuotaExceededException) {
+                rejections++;
+                cluster.coverage().hit(what + " rejected by the quota");
+                cluster.coverage().hitIf(!isOwn, "write rejected by a follower's quota");
+              }
+            });
+  }
+
+  private void checkSize(SimulatedMachine machine) {
+    SystemUnderTest.RunningNode running = machine.running();
+    long used = running == null ? 0 : running.node().capacity().lastingBytes();
+    if (used > limits.largestQuota() + OVERSHOOT_BYTES) {
+      cluster.checker().check(false, machine, "holds " + used + " bytes, far above every quota");
+    }
+  }
+
+  private static @Nullable Throwable cause(@Nullable Throwable failure) {
+    return failure instanceof CompletionException e ? e.getCause() : failure;
+  }
+
+  @Override
+  public void judge() {
+    for (Set<WatchEvent.Change> changes : ledger.between(1, ledger.last()).values()) {
+      for (WatchEvent.Change change : changes) {
+        if (rejected.contains(change.key())) {
+          check(false, "a rejected write was applied: " + change.key());
+        }
+      }
+    }
+  }
+
+  private void check(boolean holds, String what) {
+    cluster.checker().check(holds, cluster.machine(1), "quota: " + what);
+  }
+}
