@@ -30,6 +30,7 @@ public final class MemoryStorage implements StorageEngine, LogStore, MetaStore {
   private @Nullable Membership founders;
   private @Nullable Membership restored;
   private long incarnation;
+  private volatile Optional<Quarantine> quarantine = Optional.empty();
   private Position base = Position.ORIGIN;
   private long baseTime;
   public final MemorySnapshots snapshots = new MemorySnapshots();
@@ -97,6 +98,21 @@ public final class MemoryStorage implements StorageEngine, LogStore, MetaStore {
   @Override
   public synchronized void reincarnate(long random) {
     incarnation = random;
+  }
+
+  @Override
+  public Optional<Quarantine> quarantine() {
+    return quarantine;
+  }
+
+  @Override
+  public void setQuarantine(Optional<Quarantine> found) {
+    quarantine = found;
+  }
+
+  /// Drops the entries after this index, although they were synced.
+  synchronized void loseAfter(long index) {
+    entries.subList(at(index + 1), entries.size()).clear();
   }
 
   /// The members for which a backup was restored here; null for none.

@@ -1,0 +1,153 @@
+package dengine.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.engine.replica.SupportedVersions;
+import dengine.engine.spi.StorageException;
+import dengine.raft.ClusterVersion;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+final class ClusterVersionTest extends SumsFixture {
+
+  private static final ClusterVersion FIRST = new ClusterVersion(2, 1);
+  private static final ClusterVersion SECOND = new ClusterVersion(2, 2);
+
+  @Test
+  void aNewClusterStartsAtTheNewestVersionWithItsFirstEntryEvenUnderAHold() {
+    settings = builder -> builder.autoUpgrade(false);
+
+    runAll(2, 2);
+
+    assertThat(write("3")).isEqualTo(3);
+    assertThat(write("double")).isEqualTo(6);
+    Configuration first = onLeader(Node::membership);
+    assertThat(first.index()).isEqualTo(1);
+    assertThat(first.membership().version()).isEqualTo(SECOND);
+  }
+
+  @Test
+  void aNewClusterNeedsOnlyAQuorumOnceItsMembersHaveMet() {
+    runAll(1, 2);
+    until(() -> nodes.values().stream().allMatch(node -> node.membership().committed()));
+
+    nodes.remove(3).close();
+
+    assertThat(write("double")).isZero();
+  }
+
+  @Test
+  void theVersionRisesWithTheLastUpgradedMemberAndChangesMeaningsAtOneIndex() {
+    runAll(1, 1);
+    write("10");
+    run(1, 1, 2);
+    run(2, 1, 2);
+    assertThat(write("-1")).isEqualTo(9);
+
+    run(3, 1, 2);
+    untilAllAreAt(SECOND);
+
+    assertThat(write("-1")).isEqualTo(9);
+    assertThat(write("double")).isEqualTo(18);
+    runAll(1, 2); // the log is replayed under the versions that it was written under
+    untilAllHave(18);
+  }
+
+  @Test
+  void aCommandOfANewerVersionIsRejectedAndTheErrorNamesTheOldMember() {
+    run(1, 1, 2);
+    run(2, 1, 2);
+    run(3, 1, 1);
+    write("1");
+    nodes.remove(3).close();
+
+    assertThatThrownBy(() -> write("double"))
+        .isInstanceOf(NodeException.Refused.class)
+        .hasMessageContainingAll("cluster version 2.1 is too old", "node 3");
+    assertThatThrownBy(() -> onLeader(node -> node.upgrade(LONG)))
+        .isInstanceOf(NodeException.Refused.class)
+        .hasMessageContaining("node 3");
+    assertThat(write("1")).isEqualTo(2);
+  }
+
+  @Test
+  @Tag("slow")
+  void aHeldUpgradeAllowsARollbackUntilTheOperatorFinishesIt() {
+    runAll(1, 1);
+    write("10");
+    settings = builder -> builder.autoUpgrade(false);
+    runAll(1, 2);
+    until(() -> onLeader(Node::replicas).supported().equals(SECOND));
+    assertThat(write("-1")).isEqualTo(9);
+    assertThat(onLeader(Node::replicas).version()).isEqualTo(FIRST);
+    run(3, 1, 1);
+    untilAllHave(9);
+    run(3, 1, 2);
+    until(() -> onLeader(Node::replicas).supported().equals(SECOND));
+
+    ClusterVersion reached = onLeader(node -> node.upgrade(LONG));
+
+    assertThat(reached).isEqualTo(SECOND);
+    untilAllAreAt(SECOND);
+    assertThatThrownBy(() -> run(3, 1, 1))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContainingAll("the cluster version is 2.2", "at most 2.1");
+  }
+
+  @Test
+  void aMemberThatIsTooOldStopsBeforeItStoresANewerVersion() {
+    runAll(1, 2);
+    write("1");
+    int old = follower();
+    nodes.remove(old).close();
+    disks.remove(old);
+
+    run(old, 1, 1);
+
+    assertThat(causeOfStop(old)).hasMessageContainingAll("version is 2.2", "at most 2.1");
+    assertThat(disks.get(old).recovered().log().lastIndex()).isZero();
+  }
+
+  @Test
+  void aMachineStopsRatherThanApplyACommandOfAVersionThatItNoLongerSupports() {
+    runAll(1, 1);
+    write("1");
+
+    run(3, 2, 2);
+
+    assertThat(causeOfStop(3)).hasMessageContaining("needs at least 2");
+    assertThat(sums.get(3).sum).isZero();
+  }
+
+  @Test
+  void aSnapshotIsRestoredUnderItsVersion() {
+    runAll(1, 2);
+    write("5");
+    untilAllHave(5);
+    nodes.get(3).snapshot().join();
+
+    run(3, 2, 2);
+    write("-1");
+    write("1");
+
+    untilAllHave(6);
+  }
+
+  @Test
+  void theReleaseThatNodesReportIsTheVersionOfTheBuild() throws IOException {
+    assertThat(Files.readString(Path.of("pom.xml")))
+        .contains("<version>" + SupportedVersions.RELEASE + "</version>");
+  }
+
+  private void untilAllAreAt(ClusterVersion version) {
+    until(
+        () -> nodes.values().stream().allMatch(node -> node.replicas().version().equals(version)));
+    write("0");
+    long index = onLeader(Node::appliedIndex);
+    until(() -> nodes.values().stream().allMatch(node -> node.appliedIndex() >= index));
+  }
+}

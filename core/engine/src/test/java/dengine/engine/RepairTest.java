@@ -1,0 +1,194 @@
+package dengine.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.engine.ReplicaStatus.State;
+import dengine.engine.spi.DigestMismatchException;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+final class RepairTest extends SumsFixture {
+
+  @Test
+  void aLeaderWithAWrongStateIsNamedAndRepairedWhileTheClusterIsIdle() {
+    startWith(5);
+    int wrong = onLeader(Node::id);
+
+    sums.get(wrong).sum = 6;
+
+    untilRepaired(wrong);
+    assertThat(sums.get(wrong).sum).isEqualTo(5);
+    until(() -> nodes.values().stream().allMatch(node -> node.replicas().divergences() > 0));
+    until(() -> disks.get(wrong).quarantine().isEmpty());
+    assertThat(disks.get(wrong).snapshots.list()).hasSize(1);
+  }
+
+  @Test
+  @Tag("slow")
+  void aFollowerIsRepairedUnderLoadAndMissesNoWrite() {
+    startWith(5);
+    int wrong = follower();
+    sums.get(wrong).sum = 1_000_000;
+
+    long sum = 5;
+    while (nodes.get(wrong).replicas().member(wrong).orElseThrow().repairs() == 0) {
+      sum = write("1");
+    }
+
+    untilRepaired(wrong);
+    untilAllHave(sum);
+  }
+
+  @Test
+  @Tag("slow")
+  void aStateThatCannotBeReadIsReplaced() {
+    startWith(5);
+    int corrupt = follower();
+
+    sums.get(corrupt).unreadable = true;
+    write("1");
+
+    untilRepaired(corrupt);
+    untilAllHave(6);
+  }
+
+  @Test
+  @Tag("slow")
+  void aFailedRecountKeepsNoSnapshotAndStartsARepair() {
+    startWith(5);
+    int rotten = follower();
+    sums.get(rotten).failsRecount = true;
+
+    assertThatThrownBy(() -> nodes.get(rotten).snapshot().join())
+        .hasCauseInstanceOf(DigestMismatchException.class);
+
+    untilRepaired(rotten);
+  }
+
+  @Test
+  @Tag("slow")
+  void aQuarantineOutlastsARestartAndTheNodeServesNothingMeanwhile() {
+    startWith(5);
+    int wrong = follower();
+    settings = builder -> builder.autoRepair(false);
+    run(wrong, 1, 1);
+    untilAllHave(5);
+    sums.get(wrong).sum = 6;
+    assertThat(causeOfStop(wrong)).hasMessageContainingAll("differs", "repair is off");
+    assertThatThrownBy(() -> run(wrong, 1, 1)).hasMessageContaining("out of service");
+    until(() -> stateOf(wrong, onLeader(Node::id)) == State.DIVERGED);
+    network.cutOff(wrong);
+    settings = builder -> builder;
+
+    Node restarted = run(wrong, 1, 1);
+
+    assertThat(restarted.notReadyReason()).contains("repairing its state");
+    assertThat(restarted.hasRegainedState()).isFalse();
+    assertThatThrownBy(() -> restarted.read(true, () -> 1, LONG)).hasMessageContaining("repairing");
+    assertThatThrownBy(restarted::openSnapshot).hasMessageContaining("repairing");
+    network.heal();
+    untilRepaired(wrong);
+    untilAllHave(5);
+  }
+
+  @Test
+  @Tag("slow")
+  void aSecondDivergenceStopsTheNodeForGood() {
+    startWith(5);
+    int wrong = follower();
+
+    sums.get(wrong).digestOffset = 1;
+
+    assertThat(causeOfStop(wrong)).hasMessageContaining("repaired less than an hour ago");
+    assertThatThrownBy(() -> run(wrong, 1, 1)).hasMessageContaining("QUARANTINE");
+    assertThat(write("1")).isEqualTo(6);
+  }
+
+  @Test
+  @Tag("slow")
+  void digestsThatAllDifferRaiseAnAlarmAndStopNobody() {
+    runAll(1, 1);
+    sums.forEach((id, machine) -> machine.digestOffset = id);
+
+    write("5");
+    long index = onLeader(Node::appliedIndex);
+
+    until(() -> nodes.keySet().stream().allMatch(id -> stateOf(id, id) == State.DISPUTED));
+    assertThat(write("1")).isEqualTo(6);
+    assertThat(nodes.values()).allMatch(node -> node.replicas().agreedIndex() < index);
+  }
+
+  @Test
+  @Tag("slow")
+  void aDirectoryThatWasReplacedByAnOlderCopyIsTakenOutOfService() {
+    startWith(5);
+    int outdated = follower();
+    long index = writeAndGetIndex();
+    untilAcknowledged(outdated, index);
+    nodes.remove(outdated).close();
+    disks.get(outdated).loseAfter(index - 1);
+
+    run(outdated, 1, 1);
+
+    assertThat(causeOfStop(outdated)).hasMessageContaining("replaced by an older copy");
+    assertThatThrownBy(() -> run(outdated, 1, 1)).hasMessageContaining("older copy");
+  }
+
+  @Test
+  @Tag("slow")
+  void aFollowerThatAcknowledgesBeforeItSyncsGetsLostEntriesAgain() {
+    NodeOptions memFirst = STEADY.withPersistence(new Persistence.MemFirst(Duration.ofMillis(50)));
+    settings = builder -> builder.options(memFirst);
+    runAll(1, 1);
+    write("5");
+    int outdated = follower();
+    long index = writeAndGetIndex();
+    untilAcknowledged(outdated, index);
+    nodes.remove(outdated).close();
+    disks.get(outdated).loseAfter(index - 1);
+    long term = onLeader(Node::role).term();
+
+    Node restarted = run(outdated, 1, 1);
+
+    until(() -> restarted.appliedIndex() >= index);
+    assertThat(restarted.role().term()).isEqualTo(term);
+  }
+
+  /// The leader must stay: only it knows what a follower has acknowledged.
+  private static final NodeOptions STEADY =
+      QUICK.withRaft(QUICK.raft().withTiming(Duration.ofSeconds(1), Duration.ofMillis(50)));
+
+  private void startWith(long sum) {
+    settings = builder -> builder.options(STEADY);
+    runAll(1, 1);
+    write(Long.toString(sum));
+    untilAllHave(sum);
+  }
+
+  private long writeAndGetIndex() {
+    write("0");
+    return onLeader(Node::appliedIndex);
+  }
+
+  private void untilAcknowledged(int id, long index) {
+    until(
+        () ->
+            onLeader(Node::status).peers().stream()
+                .anyMatch(peer -> peer.id() == id && peer.matchIndex() >= index));
+  }
+
+  private State stateOf(int member, int seenBy) {
+    return nodes.get(seenBy).replicas().member(member).orElseThrow().state();
+  }
+
+  private void untilRepaired(int id) {
+    until(
+        () ->
+            nodes.values().stream()
+                .map(node -> node.replicas().member(id).orElseThrow())
+                .allMatch(member -> member.repairs() == 1 && member.state() == State.AGREES));
+    until(() -> nodes.get(id).notReadyReason().isEmpty());
+  }
+}
