@@ -489,15 +489,27 @@ public final class Node implements AutoCloseable {
   /// @throws NodeException.OutcomeUnknown if the timeout passed or this node lost its leadership
   public ClusterVersion upgrade(Duration timeout) {
     checkMayBlock();
-    if (life.isClosing()) {
-      throw new NodeException.Stopped("the node is closing", life.cause());
-    }
     try {
-      return join(loop.replicas().upgrade(), timeout, "upgrade");
+      return join(upgrade(), timeout, "upgrade");
     } catch (NodeException.DeadlinePassed late) {
       throw new NodeException.OutcomeUnknown(
           "the upgrade was not committed within " + timeout.toMillis() + " ms");
     }
+  }
+
+  /// The same without waiting. Cancel the result to give up.
+  public CompletableFuture<ClusterVersion> upgrade() {
+    CompletableFuture<ClusterVersion> done = loop.replicas().upgrade();
+    Watching ending =
+        watchCondition(
+            now -> {
+              if (now.isEnding()) {
+                done.completeExceptionally(
+                    new NodeException.OutcomeUnknown("the node stopped during the upgrade"));
+              }
+            });
+    var _ = done.whenComplete((_, _) -> ending.close());
+    return done;
   }
 
   /// Whether every other member is connected and runs release 0.2.0 or a later one.

@@ -147,12 +147,14 @@ final class FollowerLogic {
   /// Durable entries are evicted from memory beyond `maxUnappliedBytes`, so there are more only
   /// while the disk is slow. If the state machine is slow, the committed entries that it needs next
   /// are on disk only. Uncommitted entries on disk are no reason to drop more: waiting would not
-  /// reduce them, and what is dropped might be needed to commit them.
+  /// reduce them, and what is dropped might be needed to commit them. Nor does waiting help a
+  /// quarantined node, whose leader may need its acknowledgements before it can repair it.
   private boolean isOverloaded() {
     RaftOptions options = state.options();
     RaftLog log = state.log();
     return log.tailBytes() > options.maxTailBytes() + 2 * options.maxUnappliedBytes()
-        || state.applied() < Math.min(state.commit(), log.evictedUnapplied());
+        || (state.applied() < Math.min(state.commit(), log.evictedUnapplied())
+            && !state.isQuarantined());
   }
 
   /// In this term the log is known to equal the leader's up to `matched`.

@@ -23,6 +23,9 @@ public final class Raft {
   /// The `reader` of an [Effect.ReadEntries] whose entries are for the state machine.
   public static final int APPLIER = 0;
 
+  /// Election timeouts without a leader after which a node campaigns although it is quarantined.
+  private static final int LAST_RESORT_TIMEOUTS = 5;
+
   private final RaftState state;
   private final Replication replication;
   private final ReadIndex readIndex;
@@ -34,7 +37,6 @@ public final class Raft {
   private final LogCompaction logCompaction;
   private final DiskBootstrap diskBootstrap;
   private boolean stopped;
-  private boolean mayLead = true;
 
   /// Whether a node may take part in elections and replication as soon as it starts.
   public enum Bootstrap {
@@ -105,8 +107,7 @@ public final class Raft {
     this.followerLogic = new FollowerLogic(state);
     this.applyQueue = new ApplyQueue(state, start.appliedIndex());
     this.logCompaction = new LogCompaction(state, followerLogic, applyQueue);
-    this.elections =
-        new Elections(state, leaderLogic, () -> mayLead && !logCompaction.isInstalling());
+    this.elections = new Elections(state, leaderLogic, this::mayCampaign);
     this.diskBootstrap = new DiskBootstrap(state, start);
   }
 
@@ -138,10 +139,12 @@ public final class Raft {
     reconfiguration.permitVersion(supported, held);
   }
 
-  /// Sets whether this node may lead. One that may not still votes and stores the log, but starts
-  /// no election. If it leads, it hands over with the next event.
-  public void permitLeading(boolean permitted) {
-    mayLead = permitted;
+  /// Sets whether the state machine is out of service until it gets a snapshot. The node then still
+  /// votes and stores the log, however far ahead of the state machine that gets. It campaigns only
+  /// if no other node has won for a long time, because its log may be the only complete one. As a
+  /// leader it hands over as soon as another voter has that log.
+  public void setQuarantined(boolean quarantined) {
+    state.setQuarantined(quarantined);
   }
 
   /// Has a leader whose log ends right before this index append a no-op with its next tick.
@@ -339,7 +342,8 @@ public final class Raft {
     }
     if (state.role() instanceof Role.Leader leader) {
       leaderLogic.afterEvent(leader);
-      if (reconfiguration.mustStepDown() || !mayLead) {
+      if (reconfiguration.mustStepDown()
+          || (state.isQuarantined() && leaderLogic.hasSuccessor(leader))) {
         leaderLogic.stepDownAfterRemoval(leader);
         elections.becomeFollower(state.term(), 0);
       }
@@ -348,6 +352,12 @@ public final class Raft {
     }
     logCompaction.afterEvent();
     applyQueue.advance();
+  }
+
+  private boolean mayCampaign() {
+    long lastResort = LAST_RESORT_TIMEOUTS * state.options().electionTimeout().toNanos();
+    return !logCompaction.isInstalling()
+        && (!state.isQuarantined() || state.leaderSilence() >= lastResort);
   }
 
   private void onTick() {

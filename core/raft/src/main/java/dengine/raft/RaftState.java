@@ -47,6 +47,7 @@ final class RaftState {
 
   private boolean recognised;
   private boolean removed;
+  private boolean quarantined;
   private boolean membershipChanged;
   private RoleChange announced;
   private Consumer<Effect> sink = effect -> {};
@@ -169,6 +170,15 @@ final class RaftState {
   /// does not show.
   boolean isRemoved() {
     return removed;
+  }
+
+  /// See [Raft#setQuarantined].
+  boolean isQuarantined() {
+    return quarantined;
+  }
+
+  void setQuarantined(boolean now) {
+    quarantined = now;
   }
 
   void markRemoved() {
@@ -372,6 +382,11 @@ final class RaftState {
     leaderHeardAt = now;
     electionDeadline =
         now + options.patience().toNanos() + random.nextLong(options.electionTimeout().toNanos());
+  }
+
+  /// Nanoseconds since this node heard from a leader, or since its start.
+  long leaderSilence() {
+    return now - leaderHeardAt;
   }
 
   /// Whether this node has promised a live leader not to vote for another node (thesis §4.2.3,

@@ -308,9 +308,9 @@ public final class EventLoop implements EventQueue {
 
   /// Rejects a command that the cluster's version does not have.
   private boolean isTooNew(Event.Proposal proposal) {
-    NodeException refusal = replicas.refusal(proposal.payload());
-    if (refusal instanceof NodeException.Refused refused) {
-      refuse(proposal.ticket(), refused.refusal());
+    Refusal refusal = replicas.refusal(proposal.payload());
+    if (refusal != null) {
+      refuse(proposal.ticket(), refusal);
     }
     return refusal != null;
   }
@@ -349,9 +349,7 @@ public final class EventLoop implements EventQueue {
     if (leadership.isLeading()) {
       forwarded.take().forEach(requests::add);
     } else if (leadership.role().role() != RoleChange.Kind.LEADER) {
-      int leader = leadership.role().leader();
-      forwarded.ask(
-          leadership.role(), command -> replicas.refusalForLeader(leader, command), effects::add);
+      forwarded.ask(leadership.role(), replicas::refusal, effects::add);
     }
   }
 
@@ -437,6 +435,7 @@ public final class EventLoop implements EventQueue {
         calls.committed(components.membership().committed());
       }
       case Effect.Compact compact -> effects.add(compact);
+      case Effect.SendSnapshot _ when replicas.isQuarantined() -> {} // the next leader sends one
       case Effect.SendSnapshot send -> effects.add(send);
       case Effect.FetchSnapshot fetch -> {
         replicas.requireKnown(fetch.offer().point().membership().version());

@@ -166,11 +166,9 @@ public final class ForwardedCalls {
 
   /// Asks the leader, if there is one.
   ///
-  /// @param check returns why a command must not be passed on, or null
-  void ask(
-      RoleChange role,
-      Function<byte[], @Nullable NodeException> check,
-      Consumer<Effect.Send> send) {
+  /// @param check returns why a command must not be passed on, or null. With [Refusal.NotLeader]
+  ///     the command waits, and so do the writes after it
+  void ask(RoleChange role, Function<byte[], @Nullable Refusal> check, Consumer<Effect.Send> send) {
     int leader = role.leader();
     if (leader == 0 || !quota.isCurrent(leader)) {
       notBefore = now + PAUSE_NANOS;
@@ -189,15 +187,12 @@ public final class ForwardedCalls {
           reads.add(read);
           until = Math.max(until, read.deadline());
         }
+        case PendingCall.Write write when !waiting.isEmpty() -> waiting.add(write);
         case PendingCall.Write write -> {
-          NodeException refusal = check.apply(write.command());
-          if (refusal != null) {
-            write.fail(refusal);
-            continue;
-          }
-          Message message = ask(leader, role.term(), write);
-          if (message != null) {
-            send.accept(new Effect.Send(leader, message));
+          switch (check.apply(write.command())) {
+            case null -> ask(leader, role.term(), write, send);
+            case Refusal.NotLeader _ -> addAgain(write);
+            case Refusal refusal -> write.fail(new NodeException.Refused(refusal));
           }
         }
       }
@@ -210,19 +205,19 @@ public final class ForwardedCalls {
     }
   }
 
-  /// Null if the write had to be refused.
-  private @Nullable Message ask(int leader, long term, PendingCall.Write write) {
+  private void ask(int leader, long term, PendingCall.Write write, Consumer<Effect.Send> send) {
     byte[] command = write.command();
     if (bytes > 0 && bytes + command.length > MOST_BYTES) {
       dropEnded();
     }
     if (bytes > 0 && bytes + command.length > MOST_BYTES) {
       write.fail(new NodeException.Refused(new Refusal.Overloaded("forwardedBytes")));
-      return null;
+      return;
     }
     write.passedOn(true);
     long number = ask(leader, List.of(write), command.length);
-    return new Message.Forward.Propose(term, number, write.deadline() - now, command);
+    Message message = new Message.Forward.Propose(term, number, write.deadline() - now, command);
+    send.accept(new Effect.Send(leader, message));
   }
 
   private long ask(int leader, List<PendingCall> calls, long size) {

@@ -40,6 +40,10 @@ final class OwnHealth {
   private @Nullable Result dispute;
   private long disputedSince;
   private long suspicion;
+
+  /// Reports repeat older checkpoints, and an agreement before this index clears no suspicion.
+  private long outvotedIndex;
+
   private String reason = "";
 
   /// Whether the state failed its own recount, so that equal digests do not clear the suspicion.
@@ -85,11 +89,13 @@ final class OwnHealth {
     result.matching().forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
     switch (result.verdict()) {
       case AGREES -> agreed(result, now);
-      case OUTVOTED ->
-          suspect(
-              "its state differs from that of the majority at index %d, and last agreed at index %d"
-                  .formatted(result.index(), agreedIndex),
-              now);
+      case OUTVOTED -> {
+        outvotedIndex = Math.max(outvotedIndex, result.index());
+        suspect(
+            "its state differs from that of the majority at index %d, and last agreed at index %d"
+                .formatted(result.index(), agreedIndex),
+            now);
+      }
       case UNDECIDED -> undecided(result, now);
     }
   }
@@ -101,9 +107,12 @@ final class OwnHealth {
   private void agreed(Result result, long now) {
     agreedIndex = result.index();
     agreedAt = now;
-    dispute = null;
+    if (dispute != null && dispute.index() <= result.index()) {
+      dispute = null;
+    }
     result.differing().forEach(peer -> outvoted.put(peer, result.index()));
-    if (!failedRecount) {
+    boolean stillDisputed = health == Health.DISPUTED && dispute != null;
+    if (!failedRecount && result.index() >= outvotedIndex && !stillDisputed) {
       become(Health.AGREES);
     }
   }
@@ -111,7 +120,7 @@ final class OwnHealth {
   private void undecided(Result result, long now) {
     if (result.differing().stream().anyMatch(this::isSound)) {
       disputedSince = dispute == null ? now : disputedSince;
-      dispute = result;
+      dispute = dispute != null && dispute.index() > result.index() ? dispute : result;
     } else if (health == Health.VERIFYING && result.matching().stream().anyMatch(this::isSound)) {
       // The other voters may be down, or may run a release without digests.
       become(Health.NOT_COMPARED);

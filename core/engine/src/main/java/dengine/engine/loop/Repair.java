@@ -91,7 +91,7 @@ final class Repair {
     }
     Applier applier = loop.components().applier();
     own.quarantined(stored.reason());
-    raft.permitLeading(false);
+    raft.setQuarantined(true);
     applier.pause();
     return () ->
         applier.quarantine(
@@ -173,7 +173,7 @@ final class Repair {
 
   private void leaveService(String reason) {
     own.quarantined(reason);
-    raft.permitLeading(false);
+    raft.setQuarantined(true);
     loop.post(new Event.Tick(), false);
   }
 
@@ -234,7 +234,7 @@ final class Repair {
     repairs++;
     repairedAt = now;
     own.restored(hasDigest);
-    raft.permitLeading(true);
+    raft.setQuarantined(false);
     loop.components().snapshots().taker().keepOnlyNewest();
     loop.components().applier().requestCheckpoint();
   }

@@ -1,7 +1,6 @@
 package dengine.engine.loop;
 
 import dengine.engine.Configuration;
-import dengine.engine.NodeException;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.apply.Applier;
@@ -19,6 +18,7 @@ import dengine.raft.Event;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Raft;
+import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
 import java.util.List;
 import java.util.Optional;
@@ -171,15 +171,14 @@ public final class ReplicaMonitor {
     return done;
   }
 
-  /// See [VersionNegotiation#refusal].
-  @Nullable NodeException refusal(byte[] command) {
-    return versions.refusal(command);
+  /// Whether this node's snapshots may hold a wrong state.
+  boolean isQuarantined() {
+    return own.health() == Health.QUARANTINED;
   }
 
-  /// The same for a command that is passed on. A leader that reports checks the version itself, and
-  /// knows it better.
-  @Nullable NodeException refusalForLeader(int leader, byte[] command) {
-    return reports.current(leader).isPresent() ? null : versions.refusal(command);
+  /// See [VersionNegotiation#refusal].
+  @Nullable Refusal refusal(byte[] command) {
+    return versions.refusal(command, loop.components().membership().committed().membership());
   }
 
   /// Stops the node rather than let it store data of a version that it does not know.

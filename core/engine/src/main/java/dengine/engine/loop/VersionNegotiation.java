@@ -5,6 +5,7 @@ import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.replica.SupportedVersions;
 import dengine.raft.ClusterVersion;
+import dengine.raft.Membership;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
 import dengine.raft.RoleChange;
@@ -113,19 +114,25 @@ final class VersionNegotiation {
     return upgrade.done.isDone();
   }
 
-  /// Why a command must not enter the log; null if it may.
-  @Nullable NodeException refusal(byte[] command) {
-    if (versions.permits(version(), command)) {
+  /// Why a command must not enter the log; null if it may. [Refusal.NotLeader] means that this node
+  /// cannot tell before it has caught up.
+  ///
+  /// A follower has to check too, because its leader may run a release that does not know the
+  /// command. It relies on the committed version only: that leader's log may lack a later one.
+  @Nullable Refusal refusal(byte[] command, Membership committed) {
+    if (versions.permits(committed.version(), command)) {
       return null;
     }
-    if (raft.roleChange().role() == RoleChange.Kind.LEADER && !raft.leadsAndHasCaughtUp()) {
-      // It may be about to raise the version.
-      return new NodeException.Refused(new Refusal.NotLeader(0));
+    if (versions.permits(version(), command)) {
+      boolean leads = raft.roleChange().role() == RoleChange.Kind.LEADER;
+      return leads ? null : new Refusal.NotLeader(0);
     }
-    String why =
+    if (raft.firstApplied() == 0) {
+      return new Refusal.NotLeader(0);
+    }
+    return new Refusal.Overloaded(
         "%s %s is too old for this request: %s"
-            .formatted(SupportedVersions.LIMIT, version(), obstacles());
-    return new NodeException.Refused(new Refusal.Overloaded(why));
+            .formatted(SupportedVersions.LIMIT, version(), obstacles()));
   }
 
   /// What keeps the version from rising, and what to do about it.

@@ -41,6 +41,22 @@ final class OwnHealthTest {
   }
 
   @Test
+  void anOlderAgreementClearsNeitherASuspicionNorADispute() {
+    Checkpoint older = new Checkpoint(9, 1);
+    checkpoint(9, 1);
+    checkpoint(10, 666);
+    hear(2, Health.AGREES, 0, older, new Checkpoint(10, 7));
+    own.tick(6 * SECOND, THREE);
+
+    hear(2, Health.AGREES, 0, older);
+    assertThat(own.health()).isEqualTo(Health.DISPUTED);
+    hear(3, Health.AGREES, 0, older, new Checkpoint(10, 7));
+    hear(3, Health.AGREES, 0, older);
+
+    assertThat(own.health()).isEqualTo(Health.SUSPECT);
+  }
+
+  @Test
   void aSecondSuspectKeepsServingSoThatAMajorityDoes() {
     own.failedRecount("rot", 0);
 

@@ -177,8 +177,8 @@ public final class NodeProcess implements Clock, Execution {
     return askedToStop;
   }
 
-  /// Its disk has failed, so it may end, now or a little later.
-  void expectToStop() {
+  /// It may end now or a little later, for example because its disk has failed.
+  public void expectToStop() {
     diskFailed = true;
   }
 
