@@ -58,6 +58,11 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
     public long digest() {
       return machine.sum;
     }
+
+    @Override
+    public boolean mayDiverge() {
+      return true;
+    }
   }
 
   private static final long SECOND = 1_000_000_000L;

@@ -9,6 +9,7 @@ import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.Position;
+import dengine.raft.SnapshotPoint;
 import dengine.testkit.simulation.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -64,8 +65,13 @@ public final class ExpectedLog extends ForwardingStorage {
   public Optional<Membership> lastMembership() {
     return present
         .lastMembership()
-        .or(() -> snapshots.latest().map(snapshot -> snapshot.point().membership()))
-        .filter(membership -> !membership.equals(membership.withoutDisks()))
+        .or(
+            () ->
+                snapshots
+                    .latest()
+                    .map(SnapshotStore.Snapshot::point)
+                    .filter(it -> it.membershipIndex() > 0 || !it.membership().namesNoDisk())
+                    .map(SnapshotPoint::membership))
         .or(() -> meta().founders());
   }
 

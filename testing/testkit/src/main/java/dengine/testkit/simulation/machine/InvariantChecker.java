@@ -1,6 +1,7 @@
 package dengine.testkit.simulation.machine;
 
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageException;
@@ -267,6 +268,18 @@ public final class InvariantChecker {
         known == null || known == hash,
         node,
         "at position " + position + " it has a state that differs from another node's");
+    checkNoAlarm(node, running);
+  }
+
+  /// The states are equal, so the nodes' own comparison must not say otherwise.
+  private void checkNoAlarm(SimulatedMachine node, SystemUnderTest.RunningNode running) {
+    ReplicaStatus replicas = running.node().replicas();
+    coverage.hitIf(replicas.agreedIndex() > 0, "digests compared");
+    if (!running.mayDiverge()
+        && (replicas.divergences() > 0
+            || replicas.members().stream().anyMatch(member -> member.state().isAlarming()))) {
+      check(false, node, "it raised an alarm although all states are equal: " + replicas);
+    }
   }
 
   /// Whatever waits in a node has a bound.

@@ -39,6 +39,11 @@ public interface SystemUnderTest {
 
     /// Digest of its state, the same on all nodes at the same position.
     long digest();
+
+    /// Whether the run makes states wrong on purpose, so that nodes may raise an alarm.
+    default boolean mayDiverge() {
+      return false;
+    }
   }
 
   /// The nodes of a run and their users.
