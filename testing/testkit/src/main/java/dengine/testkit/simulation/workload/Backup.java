@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
+import dengine.api.RangeResult;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.spi.SnapshotStore;
 import dengine.testkit.simulation.Violation;
@@ -11,6 +12,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A snapshot file as `snapshot save` copies it.
@@ -24,7 +26,7 @@ record Backup(Bytes file, long revision, List<Entry> entries) {
 
   private static final int PATIENCE_TIMEOUTS = 200;
 
-  /// Backs up the leader of a healthy cluster in which no client writes these keys any more.
+  /// Backs up the leader of a healthy cluster.
   static Backup take(SimulatedCluster cluster) {
     List<Backup> taken = new ArrayList<>();
     for (int i = 0; i < PATIENCE_TIMEOUTS && taken.isEmpty(); i++) {
@@ -39,21 +41,21 @@ record Backup(Bytes file, long revision, List<Entry> entries) {
   }
 
   private static void save(EmbeddedEngine engine, Consumer<Backup> saved) {
-    if (!engine.isLeader()) {
-      return;
+    if (engine.isLeader()) {
+      var _ = engine.node().snapshot().thenRun(() -> copy(engine).ifPresent(saved));
     }
-    var _ =
-        engine
-            .node()
-            .snapshot()
-            .thenRun(
-                () -> {
-                  List<Entry> entries = engine.store().query(RangeQuery.of(CHECKED)).entries();
-                  try (SnapshotStore.Reading reading = engine.node().openSnapshot()) {
-                    SnapshotStore.Snapshot snapshot = reading.snapshot();
-                    Bytes file = Bytes.wrap(reading.read(0, (int) snapshot.bytes()));
-                    saved.accept(new Backup(file, snapshot.point().position().index(), entries));
-                  }
-                });
+  }
+
+  /// Empty if the store has moved on since the snapshot, so that its keys are not known.
+  private static Optional<Backup> copy(EmbeddedEngine engine) {
+    RangeResult keys = engine.store().query(RangeQuery.of(CHECKED));
+    try (SnapshotStore.Reading reading = engine.node().openSnapshot()) {
+      SnapshotStore.Snapshot snapshot = reading.snapshot();
+      if (snapshot.point().position().index() != keys.revision()) {
+        return Optional.empty();
+      }
+      Bytes file = Bytes.wrap(reading.read(0, (int) snapshot.bytes()));
+      return Optional.of(new Backup(file, keys.revision(), keys.entries()));
+    }
   }
 }

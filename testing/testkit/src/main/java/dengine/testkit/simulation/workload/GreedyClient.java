@@ -39,8 +39,9 @@ final class GreedyClient implements Activity {
   private static final int BURST = 4;
 
   /// The quota is checked before a write is in the log. Writes in flight count with their encoded
-  /// size only, and not at all after their deadline or a change of leader.
-  private static final long OVERSHOOT_BYTES = 8 << 10;
+  /// size only, and not at all after their deadline or a change of leader. This allows for one
+  /// burst, and for what the other clients write while a leader cannot commit for two seconds.
+  private static final long OVERSHOOT_BYTES = 16 << 10;
 
   private final SimulatedCluster cluster;
   private final RandomGenerator random;
@@ -51,8 +52,11 @@ final class GreedyClient implements Activity {
   private long written;
   private int rejections;
 
-  /// Bursts wait for this revision, so that writes with an unknown outcome cannot pile up.
-  private long lastBurstAt = -1;
+  private long bursts;
+
+  /// The last burst that a later command has been committed after. The next one waits for this, so
+  /// that writes with an unknown outcome cannot pile up.
+  private long settled;
 
   GreedyClient(SimulatedCluster cluster, ExpectedChanges ledger, NodeLimits limits) {
     this.cluster = cluster;
@@ -96,13 +100,20 @@ final class GreedyClient implements Activity {
       free(engine);
     } else if (engine.store().lease(LEASE).isEmpty()) {
       var _ = engine.client().async().lease(new LeaseRequest.Grant(LEASE, Duration.ofDays(1)));
-    } else if (engine.store().revision() > lastBurstAt) {
-      lastBurstAt = engine.store().revision();
+    } else if (settled == bursts) {
+      bursts++;
       touch(engine);
       for (int i = 0; i < BURST; i++) {
         put(engine);
       }
     }
+    long burst = bursts;
+    var _ =
+        engine
+            .client()
+            .async()
+            .commit(Transaction.of())
+            .thenRun(() -> settled = Math.max(settled, burst));
   }
 
   private void put(EmbeddedEngine engine) {
