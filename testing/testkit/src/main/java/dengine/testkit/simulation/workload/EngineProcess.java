@@ -57,6 +57,12 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             .random(random)
             .addedByOthers()
             .start();
+    offerServices(engine, parts, random);
+    return new EngineProcess(engine);
+  }
+
+  private static void offerServices(
+      EmbeddedEngine engine, SystemUnderTest.Parts parts, RandomGenerator random) {
     ServiceOptions bounds =
         random.nextBoolean()
             ? ServiceOptions.DEFAULT
@@ -79,7 +85,6 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
                       throw new IllegalStateException("no node joins through " + address);
                     })
                 .services());
-    return new EngineProcess(engine);
   }
 
   private static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {
