@@ -13,7 +13,7 @@ final class StateVerification {
 
   private StateVerification() {}
 
-  /// @return the applied index
+  /// Verifies the current database and returns its applied index.
   static long run(Path directory) {
     Path current;
     try {

@@ -35,6 +35,8 @@ public final class Growth {
     LeaseTable leases();
   }
 
+  /// A stored record.
+  ///
   /// @param deadline see [StoredDeadline]
   public record Existing(int valueLength, long deadline) {}
 
