@@ -78,7 +78,7 @@ final class RandomCommands {
   }
 
   long lease() {
-    return 1 + random.nextInt(LEASES);
+    return 1L + random.nextInt(LEASES);
   }
 
   private byte[] truncate(byte[] command) {

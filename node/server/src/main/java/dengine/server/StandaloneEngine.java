@@ -245,7 +245,8 @@ public final class StandaloneEngine implements AutoCloseable {
     KeyValueStore store;
     try {
       Path directory = config.dataDir().resolve(STATE_DIRECTORY);
-      store = RocksStore.open(RocksOptions.of(directory).withLimits(config.limits()));
+      RocksOptions options = RocksOptions.of(directory).withLimits(config.limits());
+      store = config.autoRepair() ? RocksStore.openOrRebuild(options) : RocksStore.open(options);
     } catch (RuntimeException | Error failure) {
       transport.close();
       throw failure;
