@@ -10,12 +10,15 @@ import dengine.cli.doctor.Finding;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
+import dengine.engine.ReplicaStatus;
+import dengine.grpc.admin.ReplicaSummary;
 import dengine.server.config.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -26,7 +29,8 @@ import picocli.CommandLine.Option;
     name = "doctor",
     description = {
       "Check whether this machine is fit for a node: Java, disk, clock, port, limits, memory.",
-      "Takes a few seconds. Exit code 1: a node cannot run here."
+      "Takes a few seconds. Exit code 1: a node cannot run here, or the state of the node that runs"
+          + " here is disputed, diverged or being repaired."
     })
 final class DoctorCommand implements Callable<Integer> {
 
@@ -104,9 +108,26 @@ final class DoctorCommand implements Callable<Integer> {
         known
             .warnings()
             .forEach(text -> findings.add(new Finding("security", Finding.Verdict.WARNING, text)));
+        known.replicas().ifPresent(view -> findings.addAll(ofReplicas(answered.id(), view)));
       }
     }
     return findings;
+  }
+
+  /// An alarm about this node is a failure, and one about another member is a warning.
+  private static List<Finding> ofReplicas(int self, ReplicaStatus view) {
+    ReplicaSummary replicas = new ReplicaSummary(Map.of(self, view));
+    if (replicas.alarming().isEmpty()) {
+      return List.of(new Finding("replica", Finding.Verdict.OK, replicas.state(self)));
+    }
+    return replicas.alarming().stream()
+        .map(
+            member ->
+                new Finding(
+                    "replica",
+                    member.id() == self ? Finding.Verdict.FAILURE : Finding.Verdict.WARNING,
+                    ReplicaSummary.alarm(member)))
+        .toList();
   }
 
   private static Object json(Finding finding) {

@@ -6,6 +6,7 @@ import dengine.cli.cluster.MemberCommand;
 import dengine.cli.cluster.StatusCommand;
 import dengine.cli.cluster.TopCommand;
 import dengine.cli.cluster.TransferCommand;
+import dengine.cli.cluster.UpgradeCommand;
 import dengine.cli.etcd.ImportCommand;
 import dengine.cli.kv.CasCommand;
 import dengine.cli.kv.CompactCommand;
@@ -67,6 +68,7 @@ final class Root {
           MemberCommand.class,
           TransferCommand.class,
           DrainCommand.class,
+          UpgradeCommand.class,
           SnapshotCommand.class,
           ImportCommand.class,
           LogCommand.class,

@@ -169,7 +169,8 @@ final class ConfigAndDoctorTest {
   @Test
   void doctorSaysHowFullTheNodeIsThatRunsHere() {
     NodeReport.Details details =
-        new NodeReport.Details(1, Optional.empty(), 0, 0, 0, 850, 1000, false, List.of());
+        new NodeReport.Details(
+            1, Optional.empty(), 0, 0, 0, 850, 1000, false, List.of(), Optional.empty());
     shell.reports.add(
         new NodeReport.Answered(
             "h:1",

@@ -3,11 +3,13 @@ package dengine.embedded;
 import dengine.api.InvalidRequestException;
 import dengine.api.NewMember;
 import dengine.engine.Node;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.admin.JoinClient;
 import dengine.grpc.peer.PeerSecurity;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
@@ -86,8 +88,14 @@ final class ClusterJoin {
             join.readOnly(),
             storage.meta().incarnation(),
             join.replaces());
+    ClusterVersion newest =
+        node.replicas()
+            .member(node.id())
+            .flatMap(ReplicaStatus.Member::newestVersion)
+            .orElseThrow();
     Map<Integer, String> members =
-        JoinClient.join(join.seeds(), security, node.identity().clusterId(), self, join.timeout())
+        JoinClient.join(
+                join.seeds(), security, node.identity().clusterId(), self, newest, join.timeout())
             .members();
     return connect(members, node, transport);
   }

@@ -159,6 +159,15 @@ final class EmbeddedAdmin implements Admin {
   }
 
   @Override
+  public String upgrade() {
+    try {
+      return node.upgrade(deadline).toString();
+    } catch (NodeException failure) {
+      throw errors.toException(failure);
+    }
+  }
+
+  @Override
   public Snapshot createSnapshot() {
     CompletableFuture<SnapshotStore.Snapshot> taken = node.snapshot();
     try {

@@ -116,6 +116,7 @@ public final class EmbeddedEngine implements AutoCloseable {
               admin(),
               lifecycle(),
               node::status,
+              node::replicas,
               ServiceOptions.DEFAULT));
     }
     ReleaseMarker.writeWhenNeeded(node, store);

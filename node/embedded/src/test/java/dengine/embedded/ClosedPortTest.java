@@ -29,6 +29,7 @@ final class ClosedPortTest {
                 engine.admin(),
                 engine.lifecycle(),
                 engine::status,
+                engine.node()::replicas,
                 ServiceOptions.DEFAULT)
             .close();
       }

@@ -85,6 +85,7 @@ public final class StandaloneEngine implements AutoCloseable {
             engine.admin(),
             engine.lifecycle(),
             engine::status,
+            engine.node()::replicas,
             serviceOptions(config));
     this.etcd = EtcdServices.on(transport, engine, serviceOptions(config));
     transport.expectServices(false);

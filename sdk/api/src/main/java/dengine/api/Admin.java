@@ -13,9 +13,10 @@ import java.util.function.Consumer;
 /// happen and never will; [MembershipChangeRefusedException] says why. One that throws
 /// [OutcomeUnknownException] may or may not take effect: look at [#listMembers].
 ///
-/// **Which node answers.** Only the leader changes members and transfers leadership. `GrpcClient`'s
-/// admin finds it; an embedded engine's throws [NotLeaderException] on any other node. Every other
-/// call is answered by the node that is asked, about itself.
+/// **Which node answers.** Only the leader changes members, raises the cluster version and
+/// transfers leadership. `GrpcClient`'s admin finds it; an embedded engine's throws
+/// [NotLeaderException] on any other node. Every other call is answered by the node that is asked,
+/// about itself.
 ///
 /// **Deadlines.** Every call ends within [#deadline]; [#saveSnapshot] ends when no data arrives for
 /// that long.
@@ -111,6 +112,16 @@ public interface Admin {
   /// Whether [#drain] has taken the node out of service.
   default boolean isDraining() {
     return false;
+  }
+
+  /// Raises the cluster version to the highest one that all members support, even if a member
+  /// holds the upgrade back. Afterwards, members cannot be rolled back to a release that does not
+  /// support that version. Does nothing if the version is current, so it is safe to repeat.
+  ///
+  /// @return the cluster version now in force, such as `2.2`
+  /// @throws RejectedException if members are too old or unreachable; the message names them
+  default String upgrade() {
+    throw new UnsupportedOperationException("this admin cannot raise the cluster version");
   }
 
   /// Takes a snapshot of the node's applied state now, whatever its snapshot policy. This may take

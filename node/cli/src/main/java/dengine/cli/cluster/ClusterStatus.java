@@ -6,6 +6,8 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.NodeReport;
 import dengine.cli.output.Json;
 import dengine.cli.output.Table;
+import dengine.engine.ReplicaStatus;
+import dengine.grpc.admin.ReplicaSummary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The status of a cluster, combined from the reports of its nodes: which one leads, and how far
@@ -115,10 +118,33 @@ record ClusterStatus(
         .anyMatch(r -> r instanceof NodeReport.Answered a && a.standing() == standing);
   }
 
+  /// Versions and replica states. Removed nodes are left out, because their views are stale.
+  ReplicaSummary replicas() {
+    Map<Integer, ReplicaStatus> views = new TreeMap<>();
+    for (NodeReport report : reports) {
+      if (report instanceof NodeReport.Answered node
+          && node.standing() != NodeReport.Standing.REMOVED) {
+        view(node).ifPresent(view -> views.put(node.id(), view));
+      }
+    }
+    return new ReplicaSummary(views);
+  }
+
+  private static Optional<ReplicaStatus> view(NodeReport.Answered node) {
+    return node.details().flatMap(NodeReport.Details::replicas);
+  }
+
+  private static String release(ReplicaSummary replicas, int id) {
+    String release = replicas.member(id).release();
+    return release.isEmpty() ? "?" : release;
+  }
+
   Table table() {
+    ReplicaSummary replicas = replicas();
     Table table =
         new Table(
-            "NODE", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "LAG", "HEARD", "FULL");
+            "NODE", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "LAG", "HEARD", "FULL",
+            "RELEASE", "STATE");
     for (NodeReport report : reports) {
       switch (report) {
         case NodeReport.Answered node ->
@@ -132,7 +158,9 @@ record ClusterStatus(
                 node.appliedIndex(),
                 lag(node.id()),
                 heard(node.id()),
-                node.details().map(NodeReport.Details::full).orElse("?"));
+                node.details().map(NodeReport.Details::full).orElse("?"),
+                view(node).isEmpty() ? "<=0.2.0" : release(replicas, node.id()),
+                replicas.state(node.id()));
         case NodeReport.Unreachable node -> {
           Optional<Integer> id = Optional.ofNullable(ids.get(node.address()));
           table.row(
@@ -145,7 +173,9 @@ record ClusterStatus(
               "-",
               id.map(this::lag).orElse("?"),
               id.map(this::heard).orElse("?"),
-              "-");
+              "-",
+              id.map(known -> release(replicas, known)).orElse("?"),
+              id.map(replicas::state).orElse("?"));
         }
       }
     }
@@ -166,13 +196,21 @@ record ClusterStatus(
   }
 
   Map<String, @Nullable Object> json() {
-    return Json.object(
-        "leader",
-        leader.map(NodeReport.Answered::id).orElse(null),
-        "term",
-        leader.map(NodeReport.Answered::term).orElse(null),
-        "nodes",
-        reports.stream().map(this::json).toList());
+    ReplicaSummary replicas = replicas();
+    Map<String, @Nullable Object> object =
+        Json.object(
+            "leader",
+            leader.map(NodeReport.Answered::id).orElse(null),
+            "term",
+            leader.map(NodeReport.Answered::term).orElse(null),
+            "nodes",
+            reports.stream().map(this::json).toList());
+    object.put("cluster_version", replicas.version().map(String::valueOf).orElse(null));
+    object.put("supported_version", replicas.supported().map(String::valueOf).orElse(null));
+    object.put("upgrade", replicas.upgrade().name().toLowerCase(Locale.ROOT));
+    object.put("agreed_index", replicas.agreedIndex());
+    object.put("alarming", replicas.alarming().stream().map(ReplicaStatus.Member::id).toList());
+    return object;
   }
 
   /// How many entries a node is behind the leader, or `?`.
@@ -237,6 +275,16 @@ record ClusterStatus(
           object.put("lag", known.lag());
           object.put("last_contact_ms", known.lastContactMillis());
         });
+    if (id != null) {
+      describe(replicas().member(id), object);
+    }
     return object;
+  }
+
+  private static void describe(ReplicaStatus.Member member, Map<String, @Nullable Object> object) {
+    object.put("release", member.release().isEmpty() ? null : member.release());
+    object.put("holds_upgrade", member.holdsUpgrade());
+    object.put("replica_state", member.state().name().toLowerCase(Locale.ROOT));
+    object.put("repairs", member.repairs());
   }
 }

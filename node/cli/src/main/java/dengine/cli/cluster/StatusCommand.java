@@ -6,6 +6,7 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
+import dengine.grpc.admin.ReplicaSummary;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
@@ -14,8 +15,9 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "status",
     description = {
-      "Show role, term and log positions of every node.",
-      "Exit code 5: there is no leader, or no node answered; 3: no node lets this user in."
+      "Show role, log positions, release and replica state of every node.",
+      "Exit code 1: a replica is disputed, diverged or being repaired; 5: there is no leader, or no"
+          + " node answered; 3: no node lets this user in."
     })
 public final class StatusCommand implements Callable<Integer> {
 
@@ -38,14 +40,21 @@ public final class StatusCommand implements Callable<Integer> {
         new StatusPoller(cluster.connector(context), endpoints, cluster.timeout())) {
       status = pollUntilLeader(poller);
     }
+    ReplicaSummary replicas = status.replicas();
     switch (format.outputOr(OutputFormat.TABLE)) {
-      case TABLE -> context.out().print(status.table());
+      case TABLE -> {
+        context.out().print(status.table());
+        replicas.lines().forEach(context.out()::println);
+      }
       case JSON -> context.out().println(Json.of(status.json()));
       case VALUE -> context.out().println(status.leader().map(l -> l.address()).orElse(""));
     }
     status.warnings().forEach(warning -> context.err().println("dengine: " + warning));
+    replicas
+        .alarming()
+        .forEach(one -> context.err().println("dengine: " + ReplicaSummary.alarm(one)));
     status.requireLeader(endpoints);
-    return ExitCode.OK;
+    return replicas.alarming().isEmpty() ? ExitCode.OK : ExitCode.NEGATIVE;
   }
 
   /// Without a leader, looks again: an election takes a moment, and a node that pauses may answer

@@ -2,6 +2,7 @@ package dengine.cli.cluster;
 
 import dengine.cli.context.NodeReport;
 import dengine.cli.output.Table;
+import dengine.grpc.admin.ReplicaSummary;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// One update of `top`: the present status of a cluster, and its rates since the previous update.
@@ -25,7 +27,11 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
   ///
   /// @param width longest line, as far as cells can be shortened
   String text(int width) {
-    return head() + "\n\n" + table().within(width, "ADDRESS", "ROLE");
+    String alarms =
+        now.replicas().alarming().stream()
+            .map(member -> "\n" + ReplicaSummary.alarm(member))
+            .collect(Collectors.joining());
+    return head() + alarms + "\n\n" + table().within(width, "ADDRESS", "ROLE");
   }
 
   private String head() {

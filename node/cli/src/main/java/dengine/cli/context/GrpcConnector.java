@@ -4,6 +4,7 @@ import dengine.api.Admin;
 import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.client.GrpcClient;
+import dengine.grpc.admin.ReplicaMessages;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.DrainRequest;
@@ -226,7 +227,8 @@ public final class GrpcConnector implements Connector {
             answer.getDataBytes(),
             answer.getDataLimitBytes(),
             answer.getDraining(),
-            answer.getWarningsList()));
+            answer.getWarningsList(),
+            ReplicaMessages.decode(answer)));
   }
 
   private static NodeReport.SnapshotInfo snapshot(StatusResponse.KeptSnapshot snapshot) {

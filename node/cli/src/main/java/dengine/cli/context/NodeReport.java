@@ -1,5 +1,6 @@
 package dengine.cli.context;
 
+import dengine.engine.ReplicaStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -97,6 +98,7 @@ public sealed interface NodeReport {
   ///     is older
   /// @param draining whether the node was taken out of service
   /// @param warnings what an operator should change
+  /// @param replicas the node's view of all members; empty if it runs release 0.2.0 or earlier
   record Details(
       long firstIndex,
       Optional<SnapshotInfo> snapshot,
@@ -106,7 +108,8 @@ public sealed interface NodeReport {
       long dataBytes,
       long dataLimitBytes,
       boolean draining,
-      List<String> warnings) {
+      List<String> warnings,
+      Optional<ReplicaStatus> replicas) {
 
     public Details {
       warnings = List.copyOf(warnings);

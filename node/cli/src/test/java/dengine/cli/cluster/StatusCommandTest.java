@@ -60,10 +60,14 @@ final class StatusCommandTest {
     assertThat(shell.out)
         .isEqualTo(
             """
-            NODE  ADDRESS  ROLE                TERM  LAST  COMMIT  APPLIED  LAG  HEARD       FULL
-            1     h:1      follower            7     120   118     118      0    12 ms ago   ?
-            2     h:2      leader              7     120   120     119      0    -           ?
-            3     h:3      unreachable (down)  -     -     -       -        20   950 ms ago  -
+            NODE  ADDRESS  ROLE                TERM  LAST  COMMIT  APPLIED  LAG  HEARD       FULL  \
+            RELEASE  STATE
+            1     h:1      follower            7     120   118     118      0    12 ms ago   ?     \
+            <=0.2.0  not compared
+            2     h:2      leader              7     120   120     119      0    -           ?     \
+            <=0.2.0  not compared
+            3     h:3      unreachable (down)  -     -     -       -        20   950 ms ago  -     \
+            ?        not compared
             """);
   }
 
@@ -76,7 +80,7 @@ final class StatusCommandTest {
         .contains("\"cluster_id\":\"beef\"")
         .contains(
             "{\"address\":\"h:3\",\"id\":3,\"reachable\":false,\"reason\":\"down\","
-                + "\"lag\":20,\"last_contact_ms\":950}");
+                + "\"lag\":20,\"last_contact_ms\":950,");
 
     shell.run("status", "-o", "value");
     assertThat(shell.out).isEqualTo("h:2\n");
@@ -142,7 +146,7 @@ final class StatusCommandTest {
     shell.run("status");
 
     assertThat(shell.out)
-        .containsPattern("9 +h:9 +removed from the cluster +1 +9 +9 +9 +\\? +\\? +\\?\n");
+        .containsPattern("9 +h:9 +removed from the cluster +1 +9 +9 +9 +\\? +\\? +\\? ");
   }
 
   private static NodeReport node(int id, NodeReport.Standing standing) {

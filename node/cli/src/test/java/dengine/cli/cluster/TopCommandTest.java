@@ -44,7 +44,16 @@ final class TopCommandTest {
             List.of(),
             Optional.of(
                 new NodeReport.Details(
-                    101, Optional.empty(), 0, 2, commit / 2, 850, 1000, false, List.of()))),
+                    101,
+                    Optional.empty(),
+                    0,
+                    2,
+                    commit / 2,
+                    850,
+                    1000,
+                    false,
+                    List.of(),
+                    Optional.empty()))),
         new NodeReport.Answered(
             "h:2",
             2,
@@ -67,7 +76,8 @@ final class TopCommandTest {
                     420,
                     1000,
                     true,
-                    List.of()))),
+                    List.of(),
+                    Optional.empty()))),
         new NodeReport.Unreachable("h:3", "no connection"));
   }
 

@@ -6,6 +6,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.NewMember;
 import dengine.engine.Configuration;
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.grpc.call.ServiceActivity;
 import dengine.proto.v1.AddMember;
 import dengine.proto.v1.AdminGrpc.AdminImplBase;
@@ -23,6 +24,8 @@ import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
 import dengine.proto.v1.TransferLeadershipRequest;
 import dengine.proto.v1.TransferLeadershipResponse;
+import dengine.proto.v1.UpgradeRequest;
+import dengine.proto.v1.UpgradeResponse;
 import dengine.proto.v1.WatchMembersRequest;
 import dengine.raft.RoleChange;
 import io.grpc.stub.StreamObserver;
@@ -36,6 +39,7 @@ public final class AdminService extends AdminImplBase {
 
   private final AdminCalls calls;
   private final Supplier<NodeStatus> status;
+  private final Supplier<ReplicaStatus> replicas;
   private final Supplier<ServiceActivity> activity;
   private final Consumer<Boolean> drained;
   private final Supplier<List<String>> warnings;
@@ -46,11 +50,13 @@ public final class AdminService extends AdminImplBase {
   public AdminService(
       AdminCalls calls,
       Supplier<NodeStatus> status,
+      Supplier<ReplicaStatus> replicas,
       Supplier<ServiceActivity> activity,
       Consumer<Boolean> drained,
       Supplier<List<String>> warnings) {
     this.calls = calls;
     this.status = status;
+    this.replicas = replicas;
     this.activity = activity;
     this.drained = drained;
     this.warnings = warnings;
@@ -136,6 +142,14 @@ public final class AdminService extends AdminImplBase {
   }
 
   @Override
+  public void upgrade(UpgradeRequest request, StreamObserver<UpgradeResponse> caller) {
+    calls.change(
+        caller,
+        Admin::upgrade,
+        version -> UpgradeResponse.newBuilder().setClusterVersion(version).build());
+  }
+
+  @Override
   public void createSnapshot(CreateSnapshotRequest request, StreamObserver<SnapshotInfo> caller) {
     calls.snapshot(caller, AdminMessages::snapshot);
   }
@@ -165,6 +179,7 @@ public final class AdminService extends AdminImplBase {
             .setRequests(served.requests())
             .setDraining(calls.isDraining())
             .addAllWarnings(warnings.get())
+            .setReplicas(ReplicaMessages.encode(replicas.get()))
             .setDataBytes(node.capacity().usedBytes())
             .setDataLimitBytes(node.capacity().isLimited() ? node.capacity().limitBytes() : 0);
     node.history()

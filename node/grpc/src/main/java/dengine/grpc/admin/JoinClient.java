@@ -20,6 +20,7 @@ import dengine.proto.error.ErrorCode;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.Failure;
 import dengine.proto.v1.StatusRequest;
+import dengine.raft.ClusterVersion;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -103,6 +104,7 @@ public final class JoinClient {
   /// @param security protects the connections to them
   /// @param clusterId the expected cluster; 0 for whichever the seeds belong to
   /// @param node its incarnation must be known
+  /// @param newest the highest cluster version that the node can run
   /// @return the members, with the new one
   /// @throws InvalidRequestException if the cluster refuses the node for good
   /// @throws MembershipChangeRefusedException if the cluster refuses because it would lose its
@@ -110,7 +112,12 @@ public final class JoinClient {
   /// @throws ClusterUnavailableException if it did not succeed in time; the message says why. The
   ///     node may have become a member nevertheless, and joining again does no harm
   public static Cluster join(
-      List<String> seeds, PeerSecurity security, long clusterId, NewMember node, Duration timeout) {
+      List<String> seeds,
+      PeerSecurity security,
+      long clusterId,
+      NewMember node,
+      ClusterVersion newest,
+      Duration timeout) {
     if (node.incarnation() == 0) {
       throw new IllegalArgumentException("incarnation = 0, permitted: what the disk says");
     }
@@ -123,6 +130,7 @@ public final class JoinClient {
             .setIncarnation(node.incarnation())
             .setReplaces(node.replaces())
             .setClusterId(clusterId)
+            .setNewestClusterVersion(newest.toString())
             .build();
     return new JoinClient(seeds, security, timeout)
         .retry("joining", (channel, longest) -> ask(channel, request, longest));

@@ -14,11 +14,13 @@ import dengine.proto.cluster.JoinRequest;
 import dengine.proto.cluster.JoinResponse;
 import dengine.proto.common.NodeRole;
 import dengine.proto.common.NodeStatus;
+import dengine.raft.ClusterVersion;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Handles the requests of new nodes to join the cluster. The leader adds the node. Another member
 /// forwards the request to the leader once: two members that each take the other for the leader
@@ -28,11 +30,17 @@ import java.util.function.Function;
 public final class JoinRequests {
 
   private final MetaStore.Identity identity;
+  private final Supplier<ClusterVersion> version;
   private final Function<String, ManagedChannel> dial;
 
+  /// @param version the cluster's current version
   /// @param dial connects to another member at `host:port`
-  public JoinRequests(MetaStore.Identity identity, Function<String, ManagedChannel> dial) {
+  public JoinRequests(
+      MetaStore.Identity identity,
+      Supplier<ClusterVersion> version,
+      Function<String, ManagedChannel> dial) {
     this.identity = identity;
+    this.version = version;
     this.dial = dial;
   }
 
@@ -44,6 +52,7 @@ public final class JoinRequests {
       String address = known.member(known.leader()).map(ClusterMember::address).orElse("");
       return askLeader(admin, request, new NotLeaderException(known.leader(), address));
     }
+    checkVersion(request);
     Optional<ClusterMember> existing = known.member(request.getNodeId());
     if (existing.isPresent()) {
       rejoin(admin, request, existing.get());
@@ -77,6 +86,32 @@ public final class JoinRequests {
       NodeAddress.parse(request.getAddress());
     } catch (IllegalArgumentException e) {
       throw new InvalidRequestException("address", request.getAddress(), "host:port");
+    }
+  }
+
+  private void checkVersion(JoinRequest request) {
+    String reported = request.getNewestClusterVersion();
+    if (reported.isEmpty() && request.getIncarnation() == 0) {
+      return; // sent by an operator's tool on behalf of a node, whose version it does not know
+    }
+    ClusterVersion newest =
+        reported.isEmpty()
+            ? ClusterVersion.OLDEST
+            : ReplicaMessages.version(reported)
+                .orElseThrow(
+                    () ->
+                        new InvalidRequestException(
+                            "newest_cluster_version", reported, "two numbers, such as 2.2"));
+    ClusterVersion current = version.get();
+    if (!newest.isAtLeast(current)) {
+      throw new InvalidRequestException(
+          "node "
+              + request.getNodeId()
+              + " is too old to join: it supports cluster versions up to "
+              + newest
+              + ", but the cluster runs version "
+              + current
+              + "; start it with the release that the members run");
     }
   }
 

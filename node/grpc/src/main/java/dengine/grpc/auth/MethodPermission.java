@@ -61,6 +61,7 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getChangeMembersMethod(),
         AdminGrpc.getTransferLeadershipMethod(),
         AdminGrpc.getDrainMethod(),
+        AdminGrpc.getUpgradeMethod(),
         AdminGrpc.getCreateSnapshotMethod(),
         AdminGrpc.getSaveSnapshotMethod(),
         AuthGrpc.getListUsersMethod(),

@@ -4,6 +4,7 @@ import dengine.api.Admin;
 import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.MetaStore;
 import dengine.grpc.admin.AdminCalls;
 import dengine.grpc.admin.AdminService;
@@ -63,6 +64,7 @@ public final class ClientServices implements AutoCloseable {
   /// @param admin the engine's; its calls may block
   /// @param lifecycle the engine's
   /// @param status this node's view of itself; called on any thread
+  /// @param replicas this node's view of the members' versions and states; called on any thread
   /// @param maxRequestBytes most bytes of one request, as the server was configured; clients learn
   ///     it
   /// @param maxCallsPerConnection most concurrent calls of one connection
@@ -74,6 +76,7 @@ public final class ClientServices implements AutoCloseable {
       Admin admin,
       Lifecycle lifecycle,
       Supplier<NodeStatus> status,
+      Supplier<ReplicaStatus> replicas,
       ServiceOptions options,
       int maxRequestBytes,
       int maxCallsPerConnection,
@@ -85,6 +88,7 @@ public final class ClientServices implements AutoCloseable {
         admin,
         lifecycle,
         status,
+        replicas,
         options,
         maxRequestBytes,
         maxCallsPerConnection,
@@ -104,6 +108,7 @@ public final class ClientServices implements AutoCloseable {
       Admin admin,
       Lifecycle lifecycle,
       Supplier<NodeStatus> status,
+      Supplier<ReplicaStatus> replicas,
       ServiceOptions options,
       int maxRequestBytes,
       int maxCallsPerConnection,
@@ -140,9 +145,13 @@ public final class ClientServices implements AutoCloseable {
     List<BindableService> members = new ArrayList<>();
     members.add(
         new ClusterManagementService(
-            pipelines, responder, calls, new JoinRequests(identity, dial)));
+            pipelines,
+            responder,
+            calls,
+            new JoinRequests(identity, () -> replicas.get().version(), dial)));
     members.add(
-        new AdminService(calls, status, this::activity, lifecycleService::drained, warnings));
+        new AdminService(
+            calls, status, replicas, this::activity, lifecycleService::drained, warnings));
     members.add(lifecycleService);
     PasswordAuthenticator signIns = new PasswordAuthenticator(System::nanoTime);
     this.httpCallers =
@@ -190,8 +199,10 @@ public final class ClientServices implements AutoCloseable {
       Admin admin,
       Lifecycle lifecycle,
       Supplier<NodeStatus> status,
+      Supplier<ReplicaStatus> replicas,
       ServiceOptions options) {
-    ClientServices services = forMembers(transport, client, admin, lifecycle, status, options);
+    ClientServices services =
+        forMembers(transport, client, admin, lifecycle, status, replicas, options);
     services.forClients.forEach(transport::registerDirect);
     return services;
   }
@@ -204,6 +215,7 @@ public final class ClientServices implements AutoCloseable {
       Admin admin,
       Lifecycle lifecycle,
       Supplier<NodeStatus> status,
+      Supplier<ReplicaStatus> replicas,
       ServiceOptions options) {
     ClientServices services =
         new ClientServices(
@@ -212,6 +224,7 @@ public final class ClientServices implements AutoCloseable {
             admin,
             lifecycle,
             status,
+            replicas,
             options,
             transport.maxMessageBytes(),
             transport.maxCallsPerConnection(),

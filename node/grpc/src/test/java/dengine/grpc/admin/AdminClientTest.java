@@ -25,6 +25,7 @@ import dengine.fixtures.TestPorts;
 import dengine.fixtures.fake.FakeAdmin;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeNode;
+import io.grpc.Status;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -76,6 +77,27 @@ final class AdminClientTest {
     client.close();
     leader.close();
     follower.close();
+  }
+
+  @Test
+  void anUpgradeReachesTheLeaderAndItsRejectionIsPassedOn() {
+    assertThat(admin.upgrade()).isEqualTo("2.2");
+    assertThat(leader.admin.asked).containsExactly("upgrade");
+
+    leader.admin.failure = new InvalidRequestException("node 3 is too old");
+
+    assertThatThrownBy(admin::upgrade)
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessage("node 3 is too old");
+  }
+
+  @Test
+  void anUpgradeNamesALeaderThatDoesNotHaveTheCall() {
+    leader.admin.failure = Status.UNIMPLEMENTED.asRuntimeException();
+
+    assertThatThrownBy(admin::upgrade)
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("node 1 runs release 0.2.0 or earlier");
   }
 
   @Test

@@ -21,6 +21,7 @@ import dengine.proto.cluster.JoinRequest;
 import dengine.proto.cluster.JoinResponse;
 import dengine.proto.common.NodeRole;
 import dengine.proto.common.NodeStatus;
+import dengine.raft.ClusterVersion;
 import dengine.tls.NodeTls;
 import io.grpc.Status;
 import java.io.IOException;
@@ -43,6 +44,7 @@ final class JoinTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final PeerSecurity PLAIN = PeerSecurity.of(NodeTls.OFF);
+  private static final ClusterVersion NEWEST = new ClusterVersion(2, 2);
   private static final NewMember NODE_9 = new NewMember(9, "127.0.0.1:789", false, 77, 0);
 
   private FakeNode leader;
@@ -89,7 +91,7 @@ final class JoinTest {
                 assertThatThrownBy(
                         () ->
                             JoinClient.join(
-                                seeds(follower), PLAIN, 7, NODE_9, Duration.ofMillis(300)))
+                                seeds(follower), PLAIN, 7, NODE_9, NEWEST, Duration.ofMillis(300)))
                     .isInstanceOf(ClusterUnavailableException.class)
                     .hasMessageContaining("does not lead"));
     assertThat(leader.admin.asked).isEmpty();
@@ -103,7 +105,12 @@ final class JoinTest {
         JoinClient.find(List.of(dead, follower.transport.address()), PLAIN, LONG);
     JoinClient.Cluster joined =
         JoinClient.join(
-            List.of(dead, leader.transport.address()), PLAIN, found.clusterId(), NODE_9, LONG);
+            List.of(dead, leader.transport.address()),
+            PLAIN,
+            found.clusterId(),
+            NODE_9,
+            NEWEST,
+            LONG);
 
     assertThat(found.clusterId()).isEqualTo(7);
     assertThat(found.members()).hasSize(3);
@@ -188,7 +195,7 @@ final class JoinTest {
     assertThatThrownBy(() -> join(leader, NODE_9))
         .isInstanceOf(MembershipChangeRefusedException.class)
         .hasMessage("2 of 3 are away");
-    assertThatThrownBy(() -> JoinClient.join(seeds(follower), PLAIN, 8, NODE_9, LONG))
+    assertThatThrownBy(() -> JoinClient.join(seeds(follower), PLAIN, 8, NODE_9, NEWEST, LONG))
         .isInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("cluster_id = 8, permitted: 7");
   }
@@ -258,6 +265,36 @@ final class JoinTest {
   }
 
   @Test
+  void aNodeThatIsTooOldIsRejectedWithBothVersions() {
+    leader.replicas = FakeNode.replicas(new ClusterVersion(2, 3));
+
+    assertThatThrownBy(() -> join(follower, NODE_9))
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessageContainingAll("node 9 is too old", "up to 2.2", "runs version 2.3");
+    assertThat(leader.admin.asked).isEmpty();
+
+    leader.replicas = FakeNode.replicas(NEWEST);
+    assertThat(join(follower, NODE_9).members()).containsKey(9);
+  }
+
+  @Test
+  void aRequestWithoutAVersionComesFromAnOldNodeOnlyIfItHasAnIncarnation() {
+    var cluster = ClusterManagementServiceGrpc.newBlockingStub(leader.channel);
+    JoinRequest ofTool = JoinRequest.newBuilder().setNodeId(5).setAddress("127.0.0.1:785").build();
+    JoinRequest ofOldNode = ofTool.toBuilder().setNodeId(6).setIncarnation(66).build();
+    JoinRequest malformed = ofOldNode.toBuilder().setNewestClusterVersion("2.0").build();
+    assertThat(cluster.joinCluster(ofOldNode).getSuccess()).isTrue();
+
+    leader.replicas = FakeNode.replicas(NEWEST);
+
+    assertThat(cluster.joinCluster(ofTool).getSuccess()).isTrue();
+    assertThatThrownBy(() -> cluster.joinCluster(ofOldNode))
+        .hasMessageContainingAll("INVALID_ARGUMENT", "up to 1.1", "runs version 2.2");
+    assertThatThrownBy(() -> cluster.joinCluster(malformed))
+        .hasMessageContaining("INVALID_ARGUMENT: newest_cluster_version = 2.0");
+  }
+
+  @Test
   void unknownAddressesAreEmpty() {
     leader.admin.put(4, "", Standing.VOTER, false, 0);
 
@@ -275,7 +312,7 @@ final class JoinTest {
   }
 
   private static JoinClient.Cluster join(FakeNode at, NewMember node) {
-    return JoinClient.join(seeds(at), PLAIN, 7, node, LONG);
+    return JoinClient.join(seeds(at), PLAIN, 7, node, NEWEST, LONG);
   }
 
   private static List<String> seeds(FakeNode... nodes) {

@@ -84,6 +84,7 @@ final class MethodPermissionTest {
         .containsEntry("Admin/ChangeMembers", "administrator ")
         .containsEntry("Admin/TransferLeadership", "administrator ")
         .containsEntry("Admin/Drain", "administrator ")
+        .containsEntry("Admin/Upgrade", "administrator ")
         .containsEntry("Admin/CreateSnapshot", "administrator ")
         .containsEntry("Admin/SaveSnapshot", "administrator ")
         .containsEntry("RaftClientService/HandleClientWrite", "user administrator ")
@@ -95,7 +96,7 @@ final class MethodPermissionTest {
         .containsEntry("ClusterManagementService/UpdateClusterConf", "administrator ")
         .containsEntry("ClusterManagementService/GetClusterMetadata", "user administrator node")
         .containsEntry("ClusterManagementService/DiscoverLeader", "user administrator node")
-        .hasSize(23);
+        .hasSize(24);
   }
 
   @Test

@@ -2,6 +2,7 @@ package dengine.grpc.fake;
 
 import dengine.engine.Configuration;
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.fixtures.fake.FakeAdmin;
 import dengine.fixtures.fake.FakeLifecycle;
 import dengine.fixtures.fake.FakeStore;
@@ -9,6 +10,7 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
+import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.Raft;
@@ -31,6 +33,7 @@ public final class FakeNode implements AutoCloseable {
   public volatile Configuration known = new Configuration(0, Membership.of(1, 2, 3), true);
 
   public volatile boolean removed;
+  public volatile ReplicaStatus replicas = replicas(ClusterVersion.OLDEST);
   public final GrpcTransport transport;
   public final ClientServices services;
   public final ManagedChannel channel;
@@ -57,9 +60,15 @@ public final class FakeNode implements AutoCloseable {
             admin,
             lifecycle,
             () -> status(clusterId, known, removed),
+            () -> replicas,
             options);
     channel =
         NettyChannelBuilder.forTarget(transport.address()).directExecutor().usePlaintext().build();
+  }
+
+  /// A cluster of this version about whose members nothing is known.
+  public static ReplicaStatus replicas(ClusterVersion version) {
+    return new ReplicaStatus(version, version, 0, 0, List.of());
   }
 
   public static NodeStatus status() {

@@ -12,6 +12,7 @@ import dengine.grpc.peer.TransportOptions;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AdminGrpc.AdminBlockingStub;
 import dengine.proto.v1.ListMembersRequest;
+import dengine.raft.ClusterVersion;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -59,6 +60,7 @@ final class StartingNodeTest {
             new FakeAdmin(),
             new FakeLifecycle(1),
             FakeNode::status,
+            () -> FakeNode.replicas(ClusterVersion.OLDEST),
             ServiceOptions.DEFAULT)) {
       transport.expectServices(false);
       assertThat(server.listMembers(ListMembersRequest.getDefaultInstance()).getLeaderId())

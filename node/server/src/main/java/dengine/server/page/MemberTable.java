@@ -3,16 +3,21 @@ package dengine.server.page;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dengine.embedded.EmbeddedEngine;
+import dengine.engine.ReplicaStatus;
 import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.admin.MemberStatuses.Answered;
 import dengine.grpc.admin.MemberStatuses.Report;
 import dengine.grpc.admin.MemberStatuses.Silent;
+import dengine.grpc.admin.ReplicaMessages;
+import dengine.grpc.admin.ReplicaSummary;
 import dengine.proto.v1.StatusResponse;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// The members of the cluster, each as it sees itself and as the leader sees it.
 final class MemberTable {
@@ -47,10 +52,13 @@ final class MemberTable {
           json.addProperty("term", now.getTerm());
           json.addProperty("commitIndex", now.getCommitIndex());
         });
+    ReplicaSummary replicas = replicas(reports);
+    json.add("versionLines", array(replicas.lines()));
+    json.add("alarms", array(replicas.alarming().stream().map(ReplicaSummary::alarm).toList()));
     JsonArray members = new JsonArray();
     reports.stream()
         .sorted(Comparator.comparingInt(report -> report.member().id()))
-        .forEach(report -> members.add(json(report, leader)));
+        .forEach(report -> members.add(json(report, leader, replicas)));
     json.add("members", members);
     return json;
   }
@@ -72,11 +80,35 @@ final class MemberTable {
         .max(Comparator.comparingLong(StatusResponse::getTerm));
   }
 
-  private static JsonObject json(Report report, Optional<StatusResponse> leader) {
+  private ReplicaSummary replicas(List<Report> reports) {
+    Map<Integer, ReplicaStatus> views = new TreeMap<>();
+    for (Report report : reports) {
+      if (report instanceof Answered(var member, var status)) {
+        ReplicaMessages.decode(status).ifPresent(view -> views.put(member.id(), view));
+      }
+    }
+    // This node may be unable to reach itself at its published address.
+    views.putIfAbsent(engine.nodeId(), engine.node().replicas());
+    return new ReplicaSummary(views);
+  }
+
+  private static JsonArray array(List<String> texts) {
+    JsonArray array = new JsonArray();
+    texts.forEach(array::add);
+    return array;
+  }
+
+  private static JsonObject json(
+      Report report, Optional<StatusResponse> leader, ReplicaSummary replicas) {
     JsonObject json = new JsonObject();
     json.addProperty("id", report.member().id());
     json.addProperty("address", report.member().address());
     json.addProperty("standing", report.member().standing().name().toLowerCase(Locale.ROOT));
+    ReplicaStatus.Member replica = replicas.member(report.member().id());
+    boolean old = report instanceof Answered(var _, var status) && !status.hasReplicas();
+    json.addProperty("release", old ? "0.2.0 or earlier" : replica.release());
+    json.addProperty("state", replicas.state(replica.id()));
+    json.addProperty("alarming", replica.state().isAlarming());
     switch (report) {
       case Silent silent -> json.addProperty("silent", silent.reason());
       case Answered answered -> describe(json, answered.status());
@@ -104,8 +136,6 @@ final class MemberTable {
     json.addProperty("dataLimitBytes", status.getDataLimitBytes());
     json.addProperty("watches", status.getWatches());
     json.addProperty("draining", status.getDraining());
-    JsonArray warnings = new JsonArray();
-    status.getWarningsList().forEach(warnings::add);
-    json.add("warnings", warnings);
+    json.add("warnings", array(status.getWarningsList()));
   }
 }

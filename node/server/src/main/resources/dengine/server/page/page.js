@@ -1,6 +1,6 @@
 'use strict';
 
-// What users stored is only ever set as text, never as HTML.
+// What users stored or peers reported is only ever set as text, never as HTML.
 
 const POLL_MILLIS = 2000;
 
@@ -49,10 +49,12 @@ function duration(millis) {
 function memberRow(member, leader) {
   const number = cell(member.id, 'number');
   const address = cell(member.address);
+  const release = cell(member.release || '?');
+  const state = cell(member.state, member.alarming ? 'alarming' : 'state');
   if (member.silent) {
     const silent = cell(member.silent, 'silent');
     silent.colSpan = 5;
-    return row(number, address, silent);
+    return row(number, address, silent, release, state);
   }
   const isLeader = member.id === leader;
   const standing = {voter: '', learner: ''}[member.standing] ?? `, ${member.standing}`;
@@ -76,7 +78,9 @@ function memberRow(member, leader) {
     cell(member.lag ?? (isLeader ? '' : '?'), 'number'),
     cell(member.heardMillis === undefined ? '' : duration(member.heardMillis), 'number'),
     cell(member.watches, 'number'),
-    data);
+    data,
+    release,
+    state);
 }
 
 function showMembers(now) {
@@ -85,8 +89,9 @@ function showMembers(now) {
     (now.leader ? `; node ${now.leader} leads in term ${now.term}` : '; no leader');
   element('user').textContent = now.user ? `signed in as ${now.user}` : '';
   element('members').replaceChildren(...now.members.map(one => memberRow(one, now.leader)));
-  const warnings = now.members.flatMap(
-    one => (one.warnings ?? []).map(text => `node ${one.id}: ${text}`));
+  element('version').textContent = now.versionLines.join(' ');
+  const warnings = now.alarms.concat(now.members.flatMap(
+    one => (one.warnings ?? []).map(text => `node ${one.id}: ${text}`)));
   element('warnings').replaceChildren(...warnings.map(text => {
     const item = document.createElement('li');
     item.textContent = text;

@@ -8,6 +8,7 @@ import dengine.api.Auth;
 import dengine.api.Client;
 import dengine.api.Permission;
 import dengine.api.Role;
+import dengine.engine.ReplicaStatus;
 import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.server.StandaloneEngine;
@@ -81,6 +82,22 @@ final class ClusterPageTest {
               assertThat(member.getAsJsonObject().get("address").getAsString())
                   .isEqualTo(server.address());
             });
+  }
+
+  @Test
+  void showsTheReleaseTheClusterVersionAndTheReplicaState() throws Exception {
+    ReplicaStatus replicas = server.engine().node().replicas();
+
+    JsonObject cluster = json(get("/ui/members", ""));
+
+    JsonObject member = cluster.getAsJsonArray("members").get(0).getAsJsonObject();
+    assertThat(member.get("release").getAsString())
+        .isNotEmpty()
+        .isEqualTo(replicas.members().getFirst().release());
+    assertThat(member.get("state").getAsString()).isIn("agrees", "not compared");
+    assertThat(cluster.getAsJsonArray("versionLines").get(0).getAsString())
+        .startsWith("Cluster version " + replicas.version());
+    assertThat(cluster.getAsJsonArray("alarms")).isEmpty();
   }
 
   @Test

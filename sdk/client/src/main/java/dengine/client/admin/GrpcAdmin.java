@@ -18,9 +18,13 @@ import dengine.proto.v1.Membership;
 import dengine.proto.v1.PromoteMembers;
 import dengine.proto.v1.ReaddressMember;
 import dengine.proto.v1.RemoveMembers;
+import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.TransferLeadershipRequest;
+import dengine.proto.v1.UpgradeRequest;
 import dengine.proto.v1.WatchMembersRequest;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -122,6 +126,25 @@ public final class GrpcAdmin implements Admin {
             server ->
                 server.transferLeadership(
                     TransferLeadershipRequest.newBuilder().setTo(to).build()));
+  }
+
+  @Override
+  public String upgrade() {
+    return servers.change(deadline, GrpcAdmin::upgrade);
+  }
+
+  private static String upgrade(AdminBlockingStub server) {
+    try {
+      return server.upgrade(UpgradeRequest.getDefaultInstance()).getClusterVersion();
+    } catch (StatusRuntimeException failure) {
+      if (failure.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw failure;
+      }
+      throw new InvalidRequestException(
+          "the cluster version cannot be raised: node "
+              + server.status(StatusRequest.getDefaultInstance()).getId()
+              + " runs release 0.2.0 or earlier");
+    }
   }
 
   @Override

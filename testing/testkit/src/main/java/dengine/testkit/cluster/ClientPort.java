@@ -40,6 +40,7 @@ final class ClientPort implements AutoCloseable {
             engine.admin(),
             engine.lifecycle(),
             engine::status,
+            engine.node()::replicas,
             ServiceOptions.DEFAULT);
     etcd = EtcdServices.on(transport, engine, ServiceOptions.DEFAULT);
     transport.expectServices(false);

@@ -77,6 +77,7 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
                     engine.admin(),
                     engine.lifecycle(),
                     engine::status,
+                    engine.node()::replicas,
                     bounds,
                     MAX_REQUEST_BYTES,
                     MAX_CALLS,
