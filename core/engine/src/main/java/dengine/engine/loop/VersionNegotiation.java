@@ -98,9 +98,20 @@ final class VersionNegotiation {
     } else if (version().isAtLeast(supported) && !version().isAtLeast(versions.newest())) {
       String why = "the cluster version stays %s: %s".formatted(version(), obstacles());
       done.completeExceptionally(new NodeException.Refused(new Refusal.Invalid(why)));
+    } else if (version().isAtLeast(versions.newest()) && hasNewerPeer()) {
+      String why =
+          "the cluster version stays %s: node %d supports no higher one; upgrade all members"
+              .formatted(version(), self);
+      done.completeExceptionally(new NodeException.Refused(new Refusal.Invalid(why)));
     } else {
       upgrades.add(new Upgrade(version().max(supported), done));
     }
+  }
+
+  private boolean hasNewerPeer() {
+    return peers().stream()
+        .flatMap(peer -> reportOf(peer).stream())
+        .anyMatch(report -> !versions.newest().isAtLeast(report.newest()));
   }
 
   /// Returns whether the request is over.
