@@ -49,7 +49,7 @@ final class ChaosRun {
   /// The report says whether the run passed.
   ChaosReport run() throws InterruptedException {
     try (CoordinationWorkload coordination =
-        new CoordinationWorkload(cluster.connectForCoordination(), options.anomaly, options.seed)) {
+        CoordinationWorkload.on(cluster, options.anomaly, options.seed)) {
       coordination.start();
       return runBeside(coordination);
     }

@@ -1,6 +1,7 @@
 package dengine.chaos.cluster;
 
 import dengine.api.WatchOptions;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,9 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// A new client for every kind of call. Over the network it numbers its writes, and reads at
   /// followers too.
   TestClient.Delegating connectForCoordination();
+
+  /// Where the nodes serve etcd's protocol; empty if they have no ports.
+  List<InetSocketAddress> etcdAddresses();
 
   /// Begins a watch at one node; its stream ends with that node. One over
   /// [WatcherProfile.Protocol#ORIGINAL] begins now and does not tell at which revision.

@@ -11,6 +11,7 @@ import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.testkit.cluster.Cluster;
 import dengine.testkit.cluster.MemoryNetwork;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +52,11 @@ public final class MemoryCluster implements ClusterUnderTest {
   @Override
   public TestClient.Delegating connectForCoordination() {
     return new LeaderClient();
+  }
+
+  @Override
+  public List<InetSocketAddress> etcdAddresses() {
+    return List.of();
   }
 
   @Override

@@ -319,6 +319,11 @@ public final class ProcessCluster implements ClusterUnderTest {
   }
 
   @Override
+  public List<InetSocketAddress> etcdAddresses() {
+    return servers.values().stream().map(ServerProcess::address).toList();
+  }
+
+  @Override
   public EventStream watch(int node, WatcherProfile profile, WatchOptions options) {
     return ServerEventStream.open(endpoint(node), profile, options);
   }

@@ -3,7 +3,7 @@ package dengine.chaos.coordination;
 import dengine.api.DEngineException;
 import dengine.api.Transaction;
 import dengine.chaos.cluster.Await;
-import dengine.chaos.cluster.TestClient;
+import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
 import java.time.Duration;
@@ -16,6 +16,8 @@ import java.util.function.Consumer;
 import org.awaitility.core.ConditionFactory;
 
 /// Clients of transactions, ranges, leases and locks, slow enough to run beside other workloads.
+/// They use d-engine's protocol and etcd's on the same keys and the same lock.
+///
 /// One thread starts and ends it.
 public final class CoordinationWorkload implements AutoCloseable {
 
@@ -28,8 +30,8 @@ public final class CoordinationWorkload implements AutoCloseable {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final int CLIENTS_OF_EACH = 3;
 
-  private final TestClient.Delegating cluster;
-  private final Findings findings = new Findings();
+  private final List<Coordinator> clients;
+  private final Findings findings;
   private final TransactionWorkload transactions;
   private final LeaseWorkload leases;
   private final LockWorkload locks;
@@ -37,26 +39,41 @@ public final class CoordinationWorkload implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean running = true;
 
-  /// @param cluster is closed with this
-  /// @param anomaly what the clients pretend
-  public CoordinationWorkload(TestClient.Delegating cluster, Anomaly anomaly, long seed) {
-    this.cluster = cluster;
+  /// @param clients at least one; they are closed with this
+  CoordinationWorkload(List<Coordinator> clients, Anomaly anomaly, long seed) {
+    this.clients = List.copyOf(clients);
     this.seeds = new SplittableRandom(seed);
-    transactions = new TransactionWorkload(cluster, findings, anomaly);
-    leases = new LeaseWorkload(cluster, findings, anomaly);
-    locks = new LockWorkload(cluster, findings, anomaly);
+    findings = new Findings(clients.stream().map(Coordinator::protocol).toList());
+    transactions = new TransactionWorkload(findings, anomaly);
+    leases = new LeaseWorkload(findings, anomaly);
+    locks = new LockWorkload(findings, anomaly);
   }
 
-  /// Starts the clients. Before any fault: the first transaction of a cluster needs all members.
+  /// A workload that uses every protocol that the cluster serves.
+  ///
+  /// @param anomaly what the clients pretend
+  public static CoordinationWorkload on(ClusterUnderTest cluster, Anomaly anomaly, long seed) {
+    List<Coordinator> clients = new ArrayList<>();
+    clients.add(new NativeCoordinator(cluster.connectForCoordination()));
+    if (!cluster.etcdAddresses().isEmpty()) {
+      clients.add(new EtcdCoordinator(cluster.etcdAddresses()));
+    }
+    return new CoordinationWorkload(clients, anomaly, seed);
+  }
+
+  /// Starts the clients. Call it before any fault: in release 0.2.0, the first transaction of a
+  /// cluster needs all members.
   public void start() {
-    patiently("the first transaction")
-        .until(() -> cluster.ask(client -> client.commit(Transaction.of())).succeeded());
-    patiently("a lease").untilAsserted(transactions::begin);
-    repeat(Subject.WATCHES, _ -> transactions.watch(() -> running));
-    for (int i = 0; i < CLIENTS_OF_EACH; i++) {
-      repeat(Subject.TRANSACTIONS, transactions::step);
-      repeat(Subject.LEASES, random -> leases.step(random, () -> running));
-      repeat(Subject.LOCKS, locks::step);
+    Coordinator first = clients.getFirst();
+    patiently("the first transaction").until(() -> first.commit(Transaction.of()).succeeded());
+    patiently("a lease").untilAsserted(() -> transactions.begin(first));
+    for (Coordinator client : clients) {
+      repeat(client, Subject.WATCHES, _ -> transactions.watch(client, () -> running));
+      for (int i = 0; i < CLIENTS_OF_EACH; i++) {
+        repeat(client, Subject.TRANSACTIONS, random -> transactions.step(client, random));
+        repeat(client, Subject.LEASES, random -> leases.step(client, random, () -> running));
+        repeat(client, Subject.LOCKS, random -> locks.step(client, random));
+      }
     }
   }
 
@@ -64,7 +81,7 @@ public final class CoordinationWorkload implements AutoCloseable {
     return Await.await(what, PATIENCE).ignoreExceptionsInstanceOf(DEngineException.class);
   }
 
-  private void repeat(Subject subject, Consumer<SplittableRandom> step) {
+  private void repeat(Coordinator client, Subject subject, Consumer<SplittableRandom> step) {
     SplittableRandom random = seeds.split();
     Runnable steps =
         () -> {
@@ -72,7 +89,8 @@ public final class CoordinationWorkload implements AutoCloseable {
             try {
               step.accept(random);
             } catch (RuntimeException failure) {
-              findings.require(subject, failure instanceof DEngineException, failure::toString);
+              findings.require(
+                  client, subject, failure instanceof DEngineException, failure::toString);
             }
             LockSupport.parkNanos(PAUSE_NANOS);
           }
@@ -93,9 +111,12 @@ public final class CoordinationWorkload implements AutoCloseable {
     for (Thread thread : threads) {
       thread.join();
     }
-    transactions.judge(patiently("the receipts").until(transactions::readEverything, _ -> true));
+    Coordinator reader = clients.getFirst();
+    transactions.judge(
+        reader,
+        patiently("the receipts").until(() -> transactions.readEverything(reader), _ -> true));
     locks.judge();
-    patiently("the end of leases that nobody renews").until(leases::haveAllEnded);
+    patiently("the end of leases that nobody renews").until(() -> leases.haveAllEnded(reader));
     return findings.violations();
   }
 
@@ -107,6 +128,6 @@ public final class CoordinationWorkload implements AutoCloseable {
   @Override
   public void close() {
     running = false;
-    cluster.close();
+    clients.forEach(Coordinator::close);
   }
 }

@@ -1,7 +1,9 @@
 package dengine.chaos.coordination;
 
+import dengine.chaos.coordination.Coordinator.Protocol;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -10,7 +12,7 @@ import java.util.stream.Stream;
 /// What the checkers have judged, and what was wrong. For any number of threads, by its monitor.
 final class Findings {
 
-  /// Of each subject, so that one does not hide the others.
+  /// For each protocol and subject, so that one does not hide the others.
   private static final int MOST_VIOLATIONS = 20;
 
   /// What is judged.
@@ -24,26 +26,47 @@ final class Findings {
     LOCKS
   }
 
-  private final Map<Subject, Integer> judged = new EnumMap<>(Subject.class);
-  private final Map<Subject, Integer> wrong = new EnumMap<>(Subject.class);
-  private final List<String> violations = new ArrayList<>();
-
-  /// Counts an answer that is judged, now or at the end.
-  synchronized void count(Subject subject) {
-    judged.merge(subject, 1, Integer::sum);
-  }
-
-  synchronized void require(Subject subject, boolean holds, Supplier<String> otherwise) {
-    if (!holds && wrong.merge(subject, 1, Integer::sum) <= MOST_VIOLATIONS) {
-      violations.add(subject + ": " + otherwise.get());
+  private record Topic(Protocol protocol, Subject subject) {
+    @Override
+    public String toString() {
+      return protocol + " " + subject;
     }
   }
 
-  /// The subjects that every cluster answers, and that have fewer answers than this.
+  /// In the order of the report.
+  private final Map<Topic, Integer> judged = new LinkedHashMap<>();
+
+  private final Map<Topic, Integer> wrong = new HashMap<>();
+  private final List<String> violations = new ArrayList<>();
+
+  Findings(List<Protocol> protocols) {
+    for (Protocol protocol : protocols) {
+      Stream.of(Subject.values()).forEach(subject -> judged.put(new Topic(protocol, subject), 0));
+    }
+  }
+
+  /// Counts a response that is judged, now or at the end.
+  synchronized void count(Coordinator client, Subject subject) {
+    judged.merge(new Topic(client.protocol(), subject), 1, Integer::sum);
+  }
+
+  /// Records a violation unless the condition holds.
+  ///
+  /// @param client the one that saw it
+  synchronized void require(
+      Coordinator client, Subject subject, boolean holds, Supplier<String> otherwise) {
+    Topic topic = new Topic(client.protocol(), subject);
+    if (!holds && wrong.merge(topic, 1, Integer::sum) <= MOST_VIOLATIONS) {
+      violations.add(topic + ": " + otherwise.get());
+    }
+  }
+
+  /// The subjects that every cluster answers, and that have fewer responses than this over some
+  /// protocol.
   synchronized List<String> missing(int least) {
-    return Stream.of(Subject.values())
-        .filter(subject -> subject != Subject.PAST && judged.getOrDefault(subject, 0) < least)
-        .map(subject -> "fewer than " + least + " answers about " + subject)
+    return judged.entrySet().stream()
+        .filter(each -> each.getKey().subject() != Subject.PAST && each.getValue() < least)
+        .map(each -> "fewer than " + least + " responses about " + each.getKey())
         .toList();
   }
 

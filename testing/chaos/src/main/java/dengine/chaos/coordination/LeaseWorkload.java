@@ -6,7 +6,6 @@ import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
-import dengine.chaos.cluster.TestClient;
 import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
 import java.time.Duration;
@@ -22,95 +21,83 @@ final class LeaseWorkload {
   private static final String PREFIX = "/leased/";
   private static final Duration TTL = Duration.ofSeconds(1);
 
-  /// The cluster's time counts in whole milliseconds, and passes from leader to leader.
-  private static final long CERTAIN_NANOS = TTL.toNanos() / 10 * 9;
-
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
 
-  private final TestClient.Delegating cluster;
   private final Findings findings;
   private final Anomaly anomaly;
 
-  LeaseWorkload(TestClient.Delegating cluster, Findings findings, Anomaly anomaly) {
-    this.cluster = cluster;
+  LeaseWorkload(Findings findings, Anomaly anomaly) {
     this.findings = findings;
     this.anomaly = anomaly;
   }
 
   /// One lease from its grant to its end.
-  void step(SplittableRandom random, BooleanSupplier running) {
+  void step(Coordinator client, SplittableRandom random, BooleanSupplier running) {
     long renewed = System.nanoTime();
-    long id = cluster.ask(client -> client.leases().grant(TTL)).id();
+    Coordinator.Lease lease = client.grant(TTL);
+    long id = lease.id();
     String prefix = PREFIX + id + "/";
     Transaction both =
         Transaction.of(
             Operation.put(prefix + "a", "", TimeToLive.of(id)),
             Operation.put(prefix + "b", "", TimeToLive.of(id)));
-    var _ = cluster.ask(client -> client.commit(both));
+    var _ = client.commit(both);
     if (anomaly == Anomaly.EARLY_LEASE_END) {
-      revoke(id);
+      client.revoke(id);
     }
     int renewals = random.nextInt(30);
     boolean expires = random.nextBoolean();
     while (running.getAsBoolean() && (expires || renewals > 0)) {
-      if (hasEnded(prefix, renewed)) {
+      if (hasEnded(client, lease, prefix, renewed)) {
         return;
       }
       if (renewals-- > 0) {
-        renewed = renew(id, renewed);
+        renewed = renew(client, id, renewed);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
     }
-    revoke(id);
-    findings.require(Subject.LEASES, count(prefix) == 0, () -> prefix + " outlives its revocation");
+    client.revoke(id);
+    findings.require(
+        client,
+        Subject.LEASES,
+        count(client, prefix) == 0,
+        () -> prefix + " outlives its revocation");
   }
 
-  private boolean hasEnded(String prefix, long renewed) {
+  private boolean hasEnded(
+      Coordinator client, Coordinator.Lease lease, String prefix, long renewed) {
     long keys;
     try {
-      keys = count(prefix);
+      keys = count(client, prefix);
     } catch (DEngineException noLeader) {
       return false; // what the next one makes of the lease is what matters most
     }
     long age = System.nanoTime() - renewed;
-    findings.count(Subject.LEASES);
+    findings.count(client, Subject.LEASES);
     findings.require(
+        client,
         Subject.LEASES,
-        keys == 2 || (keys == 0 && age >= CERTAIN_NANOS),
+        keys == 2 || (keys == 0 && age >= lease.certainNanos()),
         () -> prefix + " has " + keys + " keys " + Duration.ofNanos(age) + " after its renewal");
     return keys == 0;
   }
 
   /// @return when the last renewal was sent that is known to have counted
-  private long renew(long id, long before) {
+  private static long renew(Coordinator client, long id, long before) {
     try {
-      return cluster.ask(
-          client -> {
-            long sentAt = System.nanoTime();
-            client.leases().renew(id);
-            return sentAt;
-          });
+      return client.renew(id);
     } catch (DEngineException notKnown) {
       return before;
     }
   }
 
-  private void revoke(long id) {
-    var _ =
-        cluster.ask(
-            client -> {
-              client.leases().revoke(id);
-              return id;
-            });
-  }
-
-  private long count(String prefix) {
+  private static long count(Coordinator client, String prefix) {
     RangeQuery query = RangeQuery.of(KeyRange.prefix(prefix)).countOnly();
-    return cluster.ask(client -> client.query(query)).count();
+    return client.query(query).count();
   }
 
   /// Whether the keys of all leases are gone, as they must be once nobody renews them.
-  boolean haveAllEnded() {
-    return count(PREFIX) == 0;
+  boolean haveAllEnded(Coordinator client) {
+    return count(client, PREFIX) == 0;
   }
 }

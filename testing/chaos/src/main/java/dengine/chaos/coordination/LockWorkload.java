@@ -2,11 +2,9 @@ package dengine.chaos.coordination;
 
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
-import dengine.chaos.cluster.TestClient;
+import dengine.chaos.coordination.Coordinator.Lock;
 import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
-import dengine.recipes.DistributedLock;
-import dengine.recipes.Holding;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -24,65 +22,66 @@ final class LockWorkload {
   private static final Duration WAIT = Duration.ofSeconds(1);
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-  private final TestClient.Delegating cluster;
   private final Findings findings;
   private final Anomaly anomaly;
-  private final Set<Holding> holders = ConcurrentHashMap.newKeySet();
+  private final Set<Lock> holders = ConcurrentHashMap.newKeySet();
 
-  /// The fencing token of each transaction that was accepted, by its revision.
-  private final Map<Long, Long> tokens = new ConcurrentSkipListMap<>();
+  private record Write(Coordinator client, long token) {}
 
-  LockWorkload(TestClient.Delegating cluster, Findings findings, Anomaly anomaly) {
-    this.cluster = cluster;
+  /// The transactions that were accepted, by revision.
+  private final Map<Long, Write> writes = new ConcurrentSkipListMap<>();
+
+  LockWorkload(Findings findings, Anomaly anomaly) {
     this.findings = findings;
     this.anomaly = anomaly;
   }
 
   /// One turn, if the lock is free in time.
-  void step(SplittableRandom random) {
+  void step(Coordinator client, SplittableRandom random) {
     String name = anomaly == Anomaly.DOUBLE_LOCK ? "chaos " + random.nextInt(2) : "chaos";
-    cluster
-        .ask(client -> DistributedLock.of(client, name).withTimeToLive(TTL).tryLock(WAIT))
-        .ifPresent(this::work);
+    client.tryLock(name, TTL, WAIT).ifPresent(held -> work(client, held));
   }
 
-  private void work(Holding held) {
+  private void work(Coordinator client, Lock held) {
     holders.add(held);
     try (held) {
-      for (Holding other : holders) {
+      for (Lock other : holders) {
         findings.require(
+            client,
             Subject.LOCKS,
             other.equals(held) || !other.isHeld() || !held.isHeld(),
             () -> held + " beside " + other);
       }
-      write(held);
+      write(client, held);
       LockSupport.parkNanos(WORK_NANOS);
-      write(held);
-      findings.count(Subject.LOCKS);
+      write(client, held);
+      findings.count(client, Subject.LOCKS);
     } finally {
       holders.remove(held);
     }
   }
 
-  private void write(Holding held) {
-    TransactionResult result =
-        cluster.ask(client -> client.commit(Transaction.when(held.condition())));
+  private void write(Coordinator client, Lock held) {
+    TransactionResult result = client.commit(Transaction.when(held.condition()));
     if (result.succeeded()) {
-      tokens.put(result.revision(), held.fencingToken());
+      writes.put(result.revision(), new Write(client, held.fencingToken()));
     } else {
-      findings.require(Subject.LOCKS, !held.isHeld(), () -> held + " is gone without notice");
+      findings.require(
+          client, Subject.LOCKS, !held.isHeld(), () -> held + " is gone without notice");
     }
   }
 
   /// Judges the tokens, when no step is under way any more.
   void judge() {
     long highest = 0;
-    for (Map.Entry<Long, Long> write : tokens.entrySet()) {
+    for (Map.Entry<Long, Write> each : writes.entrySet()) {
+      Write write = each.getValue();
       findings.require(
+          write.client,
           Subject.LOCKS,
-          write.getValue() >= highest,
-          () -> "token " + write.getValue() + " at " + write.getKey() + ", after a higher one");
-      highest = Math.max(highest, write.getValue());
+          write.token >= highest,
+          () -> "token " + write.token + " at " + each.getKey() + ", after a higher one");
+      highest = Math.max(highest, write.token);
     }
   }
 }

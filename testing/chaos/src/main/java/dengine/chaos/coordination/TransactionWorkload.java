@@ -17,10 +17,8 @@ import dengine.api.RangeResult;
 import dengine.api.RejectedException;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
-import dengine.api.Watch;
 import dengine.api.WatchEvent;
-import dengine.api.WatchOptions;
-import dengine.chaos.cluster.TestClient;
+import dengine.chaos.cluster.EventStream;
 import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
 import java.time.Duration;
@@ -37,7 +35,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /// [RandomTransactions], queries of the present and the past, and a watch of a range, judged by a
-/// [StoreModel].
+/// [StoreModel]. The clients of all protocols share the keys and the model.
 ///
 /// Each transaction also writes a receipt, a key of its own. So in the end the store says which
 /// took place, when and how often, those without an answer too, and no order has to be searched.
@@ -55,18 +53,18 @@ final class TransactionWorkload {
 
   /// @param floor the newest revision that anybody knew when it began
   /// @param outcome its result, or its exception
-  private record Attempt(Transaction transaction, long floor, Object outcome) {}
+  private record Attempt(Coordinator client, Transaction transaction, long floor, Object outcome) {}
 
-  private record Read(RangeQuery query, RangeResult result) {
+  private record Read(Coordinator client, RangeQuery query, RangeResult result) {
     Subject subject() {
       return query.revision() == 0 ? Subject.QUERIES : Subject.PAST;
     }
   }
 
   /// What a watch delivered after one revision, and up to another.
-  private record Stretch(long after, long upTo, List<WatchEvent.Change> changes) {}
+  private record Stretch(
+      Coordinator client, long after, long upTo, List<WatchEvent.Change> changes) {}
 
-  private final TestClient.Delegating cluster;
   private final Findings findings;
   private final Anomaly anomaly;
   private final AtomicInteger numbers = new AtomicInteger();
@@ -76,48 +74,51 @@ final class TransactionWorkload {
   private final Queue<Stretch> stretches = new ConcurrentLinkedQueue<>();
   private volatile long lease;
 
-  TransactionWorkload(TestClient.Delegating cluster, Findings findings, Anomaly anomaly) {
-    this.cluster = cluster;
+  TransactionWorkload(Findings findings, Anomaly anomaly) {
     this.findings = findings;
     this.anomaly = anomaly;
   }
 
   /// Begins the lease that some keys get. Before any step.
-  void begin() {
-    lease = cluster.ask(client -> client.leases().grant(LEASE_TIME)).id();
+  void begin(Coordinator client) {
+    lease = client.grant(LEASE_TIME).id();
   }
 
   /// Reads a range, writes something that depends on what it has read, and reads the past.
-  void step(SplittableRandom random) {
+  void step(Coordinator client, SplittableRandom random) {
     if (numbers.get() >= MOST_TRANSACTIONS) {
       return;
     }
-    List<Entry> seen = read(RandomTransactions.query(random)).entries();
+    List<Entry> seen = read(client, RandomTransactions.query(random)).entries();
     int number = numbers.incrementAndGet();
     commit(
+        client,
         Bytes.of(RECEIPTS + number),
         new RandomTransactions(random, seen, lease).transaction(String.valueOf(number)));
     long past = newest.get() - 1 - random.nextLong(1L << random.nextInt(12));
     try {
-      read(RandomTransactions.query(random).at(Math.max(1, past)));
+      read(client, RandomTransactions.query(random).at(Math.max(1, past)));
     } catch (CompactedException forgotten) {
       // The node keeps no history, or has been restarted since.
     }
   }
 
-  private RangeResult read(RangeQuery query) {
+  private RangeResult read(Coordinator client, RangeQuery query) {
     long floor = newest.get();
-    RangeResult result = cluster.ask(client -> client.query(query));
-    Read read = new Read(query, result);
+    RangeResult result = client.query(query);
+    Read read = new Read(client, query, result);
     findings.require(
-        read.subject(), result.revision() >= floor, () -> result + " after revision " + floor);
+        client,
+        read.subject(),
+        result.revision() >= floor,
+        () -> result + " after revision " + floor);
     newest.accumulateAndGet(result.revision(), Math::max);
     reads.add(read);
-    findings.count(read.subject());
+    findings.count(client, read.subject());
     return result;
   }
 
-  private void commit(Bytes receipt, Transaction transaction) {
+  private void commit(Coordinator client, Bytes receipt, Transaction transaction) {
     Transaction sent =
         new Transaction(
             transaction.conditions(),
@@ -125,19 +126,15 @@ final class TransactionWorkload {
             with(receipt, transaction.alternatives()));
     long floor = newest.get();
     try {
-      TransactionResult result =
-          cluster.ask(
-              client -> {
-                if (anomaly == Anomaly.DOUBLE_TRANSACTION) {
-                  var _ = client.commit(sent);
-                }
-                return client.commit(sent);
-              });
+      if (anomaly == Anomaly.DOUBLE_TRANSACTION) {
+        var _ = client.commit(sent);
+      }
+      TransactionResult result = client.commit(sent);
       newest.accumulateAndGet(result.revision(), Math::max);
-      attempts.put(receipt, new Attempt(transaction, floor, result));
-      findings.count(Subject.TRANSACTIONS);
+      attempts.put(receipt, new Attempt(client, transaction, floor, result));
+      findings.count(client, Subject.TRANSACTIONS);
     } catch (DEngineException failure) {
-      attempts.put(receipt, new Attempt(transaction, floor, failure));
+      attempts.put(receipt, new Attempt(client, transaction, floor, failure));
     }
   }
 
@@ -149,11 +146,10 @@ final class TransactionWorkload {
   }
 
   /// Follows a range until the watch ends, or the run.
-  void watch(BooleanSupplier running) {
-    long after = read(RangeQuery.of(WATCHED).limit(KEYS)).revision();
-    WatchOptions options = WatchOptions.DEFAULT.from(after + 1);
+  void watch(Coordinator client, BooleanSupplier running) {
+    long after = read(client, RangeQuery.of(WATCHED).limit(KEYS)).revision();
     List<WatchEvent.Change> open = new ArrayList<>();
-    try (Watch watch = cluster.ask(client -> client.watchRange(WATCHED, options))) {
+    try (EventStream watch = client.watch(WATCHED, after + 1)) {
       while (running.getAsBoolean()) {
         WatchEvent event = watch.poll(Duration.ofMillis(100)).orElse(null);
         if (event instanceof WatchEvent.Canceled) {
@@ -161,8 +157,8 @@ final class TransactionWorkload {
         }
         if (event instanceof WatchEvent.Change change) {
           if (change.revision() - 1 > after) {
-            stretches.add(new Stretch(after, change.revision() - 1, List.copyOf(open)));
-            findings.count(Subject.WATCHES);
+            stretches.add(new Stretch(client, after, change.revision() - 1, List.copyOf(open)));
+            findings.count(client, Subject.WATCHES);
             after = change.revision() - 1;
             open.clear();
           }
@@ -175,41 +171,50 @@ final class TransactionWorkload {
   }
 
   /// Reads the keys for the last time, and then the receipts in the order of their revisions.
-  List<KeyValue> readEverything() {
-    read(RangeQuery.of(KeyRange.prefix(ITEMS)).limit(KEYS));
+  List<KeyValue> readEverything(Coordinator client) {
+    read(client, RangeQuery.of(KeyRange.prefix(ITEMS)).limit(KEYS));
     RangeQuery all =
         RangeQuery.of(KeyRange.prefix(RECEIPTS)).orderBy(RangeQuery.Order.CREATE_REVISION);
-    return cluster.ask(client -> client.query(all)).entries().stream()
-        .map(Entry::keyValue)
-        .toList();
+    return client.query(all).entries().stream().map(Entry::keyValue).toList();
   }
 
   /// Judges all answers, when no step is under way any more.
-  void judge(List<KeyValue> receipts) {
+  ///
+  /// @param reader the client that read the receipts
+  void judge(Coordinator reader, List<KeyValue> receipts) {
     StoreModel model = new StoreModel(lease);
-    receipts.forEach(receipt -> replay(receipt, model));
+    receipts.forEach(receipt -> replay(reader, receipt, model));
     for (Attempt left : attempts.values()) {
       findings.require(
-          Subject.TRANSACTIONS, left.outcome instanceof DEngineException, () -> "lost: " + left);
+          left.client,
+          Subject.TRANSACTIONS,
+          left.outcome instanceof DEngineException,
+          () -> "lost: " + left);
       findings.require(
+          left.client,
           Subject.TRANSACTIONS,
           !(left.outcome instanceof InvalidRequestException),
           () -> "refused although it is valid: " + left);
     }
     for (Read read : reads) {
       RangeResult due = model.query(read.query, read.result.revision());
-      findings.require(read.subject(), due.equals(read.result), () -> read + " instead of " + due);
+      findings.require(
+          read.client, read.subject(), due.equals(read.result), () -> read + " instead of " + due);
     }
     for (Stretch seen : stretches) {
       List<WatchEvent.Change> due = model.changes(WATCHED, seen.after, seen.upTo);
       findings.require(
-          Subject.WATCHES, due.equals(seen.changes), () -> seen + " instead of " + due);
+          seen.client,
+          Subject.WATCHES,
+          due.equals(seen.changes),
+          () -> seen + " instead of " + due);
     }
   }
 
-  private void replay(KeyValue receipt, StoreModel model) {
+  private void replay(Coordinator reader, KeyValue receipt, StoreModel model) {
     Attempt attempt = attempts.remove(receipt.key());
     findings.require(
+        attempt == null ? reader : attempt.client,
         Subject.TRANSACTIONS,
         attempt != null && receipt.version() == 1,
         () -> "applied more often than sent: " + receipt);
@@ -219,6 +224,7 @@ final class TransactionWorkload {
           attempt.outcome instanceof DEngineException
               && !(attempt.outcome instanceof RejectedException);
       findings.require(
+          attempt.client,
           Subject.TRANSACTIONS,
           due.revision() > attempt.floor && (unknown || due.equals(attempt.outcome)),
           () -> attempt + " instead of " + due);

@@ -1,18 +1,26 @@
 package dengine.chaos.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dengine.chaos.cluster.MemoryCluster;
+import dengine.chaos.coordination.Coordinator.Protocol;
+import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
 import dengine.kv.VersionHistory;
 import dengine.testkit.cluster.Cluster;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// The proof that the checkers of transactions, leases and locks find anomalies.
 @Timeout(120)
@@ -22,40 +30,71 @@ class CoordinationWorkloadTest {
 
   @TempDir Path directory;
 
+  static Stream<Arguments> anomalies() {
+    return Stream.of(
+        arguments(Anomaly.DOUBLE_TRANSACTION, Subject.TRANSACTIONS),
+        arguments(Anomaly.TORN_TRANSACTION, Subject.QUERIES),
+        arguments(Anomaly.TORN_TRANSACTION, Subject.PAST),
+        arguments(Anomaly.TORN_EVENTS, Subject.WATCHES),
+        arguments(Anomaly.EARLY_LEASE_END, Subject.LEASES),
+        arguments(Anomaly.DOUBLE_LOCK, Subject.LOCKS));
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "DOUBLE_TRANSACTION, TRANSACTIONS",
-    "TORN_TRANSACTION, QUERIES",
-    "TORN_TRANSACTION, PAST",
-    "TORN_EVENTS, WATCHES",
-    "EARLY_LEASE_END, LEASES",
-    "DOUBLE_LOCK, LOCKS"
-  })
-  void anAnomalyIsFound(Anomaly anomaly, String checker) throws InterruptedException {
-    boolean found = false;
+  @MethodSource("anomalies")
+  void anAnomalyIsFound(Anomaly anomaly, Subject checker) throws InterruptedException {
+    assertThat(isFound(Protocol.NATIVE, anomaly, checker)).isTrue();
+  }
 
-    for (int seed = 1; seed <= MOST_SEEDS && !found; seed++) {
-      found = run(anomaly, seed).stream().anyMatch(violation -> violation.startsWith(checker));
-    }
-
-    assertThat(found).isTrue();
+  @Tag("slow")
+  @ParameterizedTest
+  @MethodSource("anomalies")
+  void anAnomalyIsFoundOverEtcdsProtocol(Anomaly anomaly, Subject checker)
+      throws InterruptedException {
+    assertThat(isFound(Protocol.ETCD, anomaly, checker)).isTrue();
   }
 
   @Test
-  void withoutOneNothingIsFound() throws InterruptedException {
-    assertThat(run(Anomaly.NONE, 1)).isEmpty();
+  void withoutOneBothProtocolsAgreeWithOneModel() throws InterruptedException {
+    assertThat(run(List.of(Protocol.values()), Anomaly.NONE, 1)).isEmpty();
   }
 
-  private List<String> run(Anomaly anomaly, int seed) throws InterruptedException {
-    Cluster engine =
-        Cluster.of(1)
-            .config(config -> config.withHistory(VersionHistory.Bounds.DEFAULT))
-            .start(directory.resolve("seed-" + seed));
-    try (MemoryCluster cluster = new MemoryCluster(engine, Cluster.PATIENCE);
-        var workload = new CoordinationWorkload(cluster.connectForCoordination(), anomaly, seed)) {
+  private boolean isFound(Protocol protocol, Anomaly anomaly, Subject checker)
+      throws InterruptedException {
+    for (int seed = 1; seed <= MOST_SEEDS; seed++) {
+      List<String> violations = run(List.of(protocol), anomaly, seed);
+      if (violations.stream().anyMatch(each -> each.startsWith(protocol + " " + checker))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private List<String> run(List<Protocol> protocols, Anomaly anomaly, int seed)
+      throws InterruptedException {
+    Cluster.Setup setup =
+        Cluster.of(1).config(config -> config.withHistory(VersionHistory.Bounds.DEFAULT));
+    try (Cluster cluster =
+            (protocols.contains(Protocol.ETCD) ? setup.withPorts() : setup)
+                .start(directory.resolve("seed-" + seed));
+        var workload =
+            new CoordinationWorkload(
+                protocols.stream().map(each -> connect(cluster, each)).toList(), anomaly, seed)) {
       workload.start();
-      Cluster.await("answers of each kind", () -> workload.missing(8).isEmpty());
+      Cluster.await("responses of each kind", () -> workload.missing(8).isEmpty());
       return workload.end();
     }
+  }
+
+  private static Coordinator connect(Cluster cluster, Protocol protocol) {
+    return switch (protocol) {
+      case NATIVE ->
+          new NativeCoordinator(
+              new MemoryCluster(cluster, Cluster.PATIENCE).connectForCoordination());
+      case ETCD -> {
+        URI node = cluster.etcdEndpoints().getFirst();
+        yield new EtcdCoordinator(List.of(new InetSocketAddress(node.getHost(), node.getPort())));
+      }
+    };
   }
 }
