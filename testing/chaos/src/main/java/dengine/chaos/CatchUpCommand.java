@@ -170,7 +170,7 @@ final class CatchUpCommand implements Callable<Integer> {
         interruptTransfers(follower, load);
       }
       compareWithBaseline(transfer, directory);
-      failures.addAll(cluster.deaths());
+      failures.addAll(cluster.failures());
       failures.forEach(failure -> System.out.println("FAILURE " + failure));
       System.out.printf(
           "RESULT catch-up passed=%s seed=%d%n", failures.isEmpty() ? "yes" : "no", seed);

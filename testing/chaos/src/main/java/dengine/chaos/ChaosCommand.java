@@ -8,6 +8,7 @@ import dengine.chaos.workload.Anomaly;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -18,6 +19,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// Three server processes, clients, and faults of every kind at the same time; then the checkers.
+///
+/// The seed chooses the node that keeps its state in memory. The other two are on RocksDB.
 @Command(
     name = "chaos",
     description = "Faults of every kind at the same time, then the checkers of all histories.")
@@ -65,10 +68,13 @@ final class ChaosCommand implements Callable<Integer> {
       return ChaosMain.SKIPPED;
     }
     ChaosReport report;
-    try (ProcessCluster cluster = ProcessCluster.start(setup.withSettings(settings + watch))) {
+    try (ProcessCluster cluster = ProcessCluster.create(setup.withSettings(settings + watch))) {
+      List<Integer> onRocksDb = cluster.nodes().stream().filter(each -> each != node).toList();
+      onRocksDb.forEach(cluster::storeOnRocksDb);
+      cluster.nodes().forEach(cluster::start);
       cluster.awaitServing(START_PATIENCE);
-      report =
-          new ChaosRun(cluster, options, disk.map(own -> new FullDisk(cluster, node, own))).run();
+      Optional<FullDisk> full = disk.map(own -> new FullDisk(cluster, node, own));
+      report = new ChaosRun(cluster, options, full).run();
     } finally {
       disk.ifPresent(Mount::close);
     }

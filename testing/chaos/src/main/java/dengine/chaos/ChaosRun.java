@@ -86,7 +86,7 @@ final class ChaosRun {
       greedy.ifPresent(GreedyClient::close);
       connections.forEach(TestClient::close);
     }
-    List<String> failures = new ArrayList<>(cluster.deaths());
+    List<String> failures = new ArrayList<>(cluster.failures());
     difference.ifPresent(failures::add);
     failures.addAll(coordination.missing(options.minKills));
     greedy.flatMap(GreedyClient::failure).ifPresent(failures::add);
@@ -155,6 +155,9 @@ final class ChaosRun {
       waitedFor = missing;
       if (faults.processesKilled() >= options.minKills) {
         nemesis.killRarely();
+      }
+      if (minimum().missing(faults, Long.MAX_VALUE).isEmpty()) {
+        nemesis.disturbRarely();
       }
       if (missingRefusals(workload).isEmpty()) {
         nemesis.leaveRoom();

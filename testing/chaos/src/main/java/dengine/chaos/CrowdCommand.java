@@ -87,7 +87,7 @@ final class CrowdCommand implements Callable<Integer> {
         fillAndFree(polite.withDeadline(Duration.ofSeconds(30)), failures);
       } catch (DEngineException failed) {
         failures.add(failed.toString());
-        failures.addAll(cluster.deaths());
+        failures.addAll(cluster.failures());
         return report(alone, alone, 0, 0, failures);
       }
       long term = term(polite);
@@ -102,7 +102,7 @@ final class CrowdCommand implements Callable<Integer> {
         beside = measure(polite, seconds, failures);
         stored = stored(crowd) - before;
       }
-      failures.addAll(cluster.deaths());
+      failures.addAll(cluster.failures());
       failures.addAll(withoutMemory(setup));
       long elections = term(polite) - term;
       failures.addAll(0, excesses(slowdown(alone, beside), elections));

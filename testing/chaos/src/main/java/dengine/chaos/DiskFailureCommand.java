@@ -36,6 +36,7 @@ final class DiskFailureCommand implements Callable<Integer> {
       try {
         run.failDisk(true);
         run.failDisk(false);
+        cluster.requireNoFailures();
       } catch (RuntimeException failure) {
         System.out.println(cluster.diagnostics());
         throw failure;

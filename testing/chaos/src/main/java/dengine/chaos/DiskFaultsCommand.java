@@ -124,6 +124,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
       try (Run run = new Run(ProcessCluster.start(setup), random)) {
         run.fillDisk(true, disks, lie);
         run.fillDisk(false, disks, lie);
+        run.cluster.requireNoFailures();
       }
     } finally {
       disks.forEach(Mount::close);
@@ -142,6 +143,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
           run.slowDown(round, ofLeader);
         }
       }
+      run.cluster.requireNoFailures();
     }
   }
 

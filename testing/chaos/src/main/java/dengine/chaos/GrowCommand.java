@@ -1,11 +1,9 @@
 package dengine.chaos;
 
 import dengine.chaos.cluster.ProcessCluster;
-import dengine.chaos.cluster.TestClient;
 import dengine.chaos.nemesis.BoundedNemesis;
 import dengine.chaos.nemesis.FaultCounts;
 import dengine.chaos.nemesis.FaultCounts.Fault;
-import dengine.chaos.workload.Anomaly;
 import dengine.chaos.workload.RegisterWorkload;
 import dengine.chaos.workload.SetWorkload;
 import java.io.IOException;
@@ -13,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
@@ -32,9 +29,6 @@ import picocli.CommandLine.Option;
 final class GrowCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final int SET_CLIENTS = 4;
-  private static final int MAX_CONNECTIONS = 3;
-  private static final Duration PAUSE = Duration.ofMillis(2);
   private static final long MAX_LAG = 200;
   private static final int WRITES_BEFORE_FIRST_STEP = 100;
   private static final int MIN_ANSWERS = 1_000;
@@ -89,46 +83,30 @@ final class GrowCommand implements Callable<Integer> {
   private final class Run {
     private final ProcessCluster cluster;
     private final FaultCounts faultCounts = new FaultCounts();
-    private final SetWorkload writes = new SetWorkload();
-    private final RegisterWorkload workload;
     private final List<String> failures = new ArrayList<>();
 
     Run(ProcessCluster cluster) {
       this.cluster = cluster;
-      this.workload =
-          new RegisterWorkload(
-              new RegisterWorkload.Settings(
-                  clients,
-                  RegisterWorkload.DEFAULT_KEYS,
-                  RegisterWorkload.DEFAULT_EPOCH,
-                  PAUSE,
-                  seed,
-                  Anomaly.NONE),
-              ChaosOptions.parse("--seconds=" + seconds).budget());
     }
 
     boolean run() throws IOException, InterruptedException {
-      List<TestClient> connections =
-          Stream.generate(cluster::connect).limit(Math.min(MAX_CONNECTIONS, clients)).toList();
-      workload.start(connections);
+      CheckedLoad load = new CheckedLoad(cluster, clients, seconds, seed);
       MembershipSteps steps;
-      try (SetWorkload.Clients _ = writes.startClients(cluster, SET_CLIENTS);
+      try (load;
           BoundedNemesis nemesis =
               new BoundedNemesis(cluster, this::hasCaughtUp, faultCounts, seed)) {
-        writes.awaitAcknowledged(WRITES_BEFORE_FIRST_STEP, PATIENCE);
-        steps = new MembershipSteps(cluster, nemesis, writes, seed, faults.isYes());
+        load.writes.awaitAcknowledged(WRITES_BEFORE_FIRST_STEP, PATIENCE);
+        steps = new MembershipSteps(cluster, nemesis, load.writes, seed, faults.isYes());
         runRounds(steps);
         nemesis.rest();
         failures.addAll(nemesis.troubles());
       }
-      workload.stop();
       if (failures.isEmpty()) {
-        checkContents();
+        failures.addAll(load.checkContents(PATIENCE));
       }
-      connections.forEach(TestClient::close);
-      failures.addAll(cluster.deaths());
+      failures.addAll(cluster.failures());
       failures.addAll(steps.failures());
-      return report(steps);
+      return report(steps, load.registers, load.writes);
     }
 
     private void runRounds(MembershipSteps steps) throws IOException, InterruptedException {
@@ -143,18 +121,8 @@ final class GrowCommand implements Callable<Integer> {
       }
     }
 
-    private void checkContents() throws InterruptedException {
-      try (TestClient client = cluster.connect()) {
-        List<String> prefixes = workload.readEverything(client, PATIENCE);
-        ChaosRun.differenceOfNodes(cluster, prefixes).ifPresent(failures::add);
-        SetWorkload.Comparison found = writes.compare(client, PATIENCE);
-        if (!found.isClean()) {
-          failures.add("set workload: " + found);
-        }
-      }
-    }
-
-    private boolean report(MembershipSteps steps) throws IOException {
+    private boolean report(MembershipSteps steps, RegisterWorkload workload, SetWorkload writes)
+        throws IOException {
       ChaosReport report =
           ChaosReport.of(
               seed, new ChaosReport.Minimum(0, MIN_ANSWERS), faultCounts, workload, failures);

@@ -92,7 +92,7 @@ final class LogBoundCommand implements Callable<Integer> {
       lastFailure = load.lastFailure();
     }
     sample(cluster, seconds / 2.0);
-    failures.addAll(cluster.deaths());
+    failures.addAll(cluster.failures());
     long bound = RETAINED + 2 * SNAPSHOT_INTERVAL + EXTRA_FILES * largestFile;
     if (largestLog > bound) {
       failures.add("a log had %d bytes, permitted are %d".formatted(largestLog, bound));

@@ -142,7 +142,7 @@ final class PowerCutCommand implements Callable<Integer> {
         }
       }
       // If a majority has lost committed entries, a node that still has them stops.
-      List<String> deaths = expectLoss.isYes() ? List.of() : cluster.deaths();
+      List<String> failures = expectLoss.isYes() ? List.of() : cluster.failures();
       for (int node : expectLoss.isYes() ? List.<Integer>of() : cluster.nodes()) {
         try (TestClient client = cluster.connect(node)) {
           writes.awaitEverythingOn(client, PATIENCE);
@@ -152,8 +152,8 @@ final class PowerCutCommand implements Callable<Integer> {
           "%d power cuts of the whole cluster, %d of them during a start; %d writes tried, %d"
               + " acknowledged and there, %d acknowledged and lost (in %d checks)%n",
           done, duringStarts, writes.attempted(), writes.acknowledged(), lost, checksWithLoss);
-      if (!deaths.isEmpty()) {
-        throw new IllegalStateException("not by a power cut: " + deaths);
+      if (!failures.isEmpty()) {
+        throw new IllegalStateException("not by a power cut: " + failures);
       }
       if (expectLoss.isYes() && lost == 0) {
         throw new IllegalStateException("nothing was lost although nothing was synced");

@@ -38,7 +38,6 @@ final class RollingCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final long STEADY_MILLIS = 1_000;
-  private static final int EXIT_SIGTERM = 128 + 15;
 
   @Option(names = "--rounds", paramLabel = "N", description = "How often each server is restarted.")
   int rounds = 3;
@@ -148,7 +147,7 @@ final class RollingCommand implements Callable<Integer> {
 
     private boolean report() {
       List<String> failures = new ArrayList<>(failedCalls);
-      failures.addAll(cluster.deaths());
+      failures.addAll(cluster.failures());
       failures.stream().limit(20).forEach(failure -> System.out.println("FAILURE " + failure));
       boolean quick = millis(gaps, 99) <= maxGap.orElse(Integer.MAX_VALUE);
       boolean passed = failures.isEmpty() && quick;
@@ -178,19 +177,8 @@ final class RollingCommand implements Callable<Integer> {
     private void restart(int node) throws InterruptedException {
       cluster.awaitAllFollowing(PATIENCE);
       TimeUnit.MILLISECONDS.sleep(STEADY_MILLIS);
-      boolean leads = cluster.leader().filter(leader -> leader == node).isPresent();
       acknowledgements.takeLongest();
-      if (leads) {
-        try (GrpcClient operator = cluster.client(cluster.endpoints()).connect()) {
-          operator.admin().transferLeadership(0);
-        } catch (DEngineException failed) {
-          failedCalls.add("transfer of leadership from node " + node + ": " + failed);
-        }
-      }
-      int code = cluster.stop(node);
-      if (code != 0 && code != EXIT_SIGTERM) {
-        failedCalls.add("node " + node + " stopped with " + code);
-      }
+      boolean leads = new RollingRestart(cluster, failedCalls::add).stop(node);
       cluster.start(node);
       cluster.awaitAllFollowing(PATIENCE);
       Duration gap = acknowledgements.takeLongest();

@@ -103,7 +103,7 @@ final class SoakCommand implements Callable<Integer> {
         observe(end);
         load.join();
       }
-      List<String> failures = new ArrayList<>(cluster.deaths());
+      List<String> failures = new ArrayList<>(cluster.failures());
       cluster.awaitAllFollowing(PATIENCE);
       failures.addAll(bursts.lost(client.withDeadline(Duration.ofMinutes(1))));
       return report(term() - term, failures);

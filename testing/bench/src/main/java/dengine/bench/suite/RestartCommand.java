@@ -77,9 +77,9 @@ public final class RestartCommand implements Callable<Integer> {
                 .withJvmOptions("-Xmx" + heapMib + "m"))) {
       cluster.awaitServing(PATIENCE);
       measure(cluster);
-      List<String> deaths = cluster.deaths();
-      deaths.forEach(death -> System.out.println("FAILURE " + death));
-      return deaths.isEmpty() && longestSeconds <= maxSeconds ? 0 : 1;
+      List<String> failures = cluster.failures();
+      failures.forEach(failure -> System.out.println("FAILURE " + failure));
+      return failures.isEmpty() && longestSeconds <= maxSeconds ? 0 : 1;
     }
   }
 

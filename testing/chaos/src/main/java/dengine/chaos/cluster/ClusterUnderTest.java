@@ -67,8 +67,9 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// @param cut whether messages that were held back are lost instead of late
   void heal(boolean cut);
 
-  /// The nodes that ended although no fault ended them. Each is a failure of the run.
-  List<String> deaths();
+  /// The nodes that ended or reported diverged replicas although no fault explains it. Each is a
+  /// failure of the run.
+  List<String> failures();
 
   @Override
   void close();

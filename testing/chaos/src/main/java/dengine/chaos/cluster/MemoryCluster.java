@@ -9,10 +9,12 @@ import dengine.api.QuotaExceededException;
 import dengine.api.RejectedException;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
+import dengine.engine.ReplicaStatus;
 import dengine.testkit.cluster.Cluster;
 import dengine.testkit.cluster.MemoryNetwork;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -132,12 +134,19 @@ public final class MemoryCluster implements ClusterUnderTest {
   }
 
   @Override
-  public List<String> deaths() {
-    return nodes().stream()
-        .filter(cluster::isRunning)
-        .filter(node -> cluster.engine(node).terminated().isDone())
-        .map(node -> "node " + node + " stopped itself")
-        .toList();
+  public List<String> failures() {
+    List<String> failures = new ArrayList<>();
+    for (int node : nodes().stream().filter(cluster::isRunning).toList()) {
+      if (cluster.engine(node).terminated().isDone()) {
+        failures.add("node " + node + " stopped itself");
+      }
+      ReplicaStatus replicas = cluster.engine(node).node().replicas();
+      if (replicas.divergences() > 0
+          || replicas.members().stream().anyMatch(member -> member.state().isAlarming())) {
+        failures.add("node " + node + " reports diverged replicas: " + replicas);
+      }
+    }
+    return failures;
   }
 
   @Override

@@ -15,10 +15,12 @@ import dengine.fixtures.network.LinkMode;
 import dengine.fixtures.process.Launcher;
 import dengine.tls.TlsFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -29,6 +31,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -62,6 +65,9 @@ public final class ProcessCluster implements ClusterUnderTest {
   private volatile IntFunction<String> settingsOf;
   private volatile Optional<TlsFiles> security = Optional.empty();
   private final Queue<String> deaths = new ConcurrentLinkedQueue<>();
+  private final Divergences divergences = new Divergences();
+  private final Map<Integer, Path> launchers = new ConcurrentHashMap<>();
+  private final Set<Integer> onRocksDb = ConcurrentHashMap.newKeySet();
   private final AtomicInteger clients = new AtomicInteger();
   private final Setup setup;
   private final Path directory;
@@ -130,6 +136,13 @@ public final class ProcessCluster implements ClusterUnderTest {
 
   /// Writes the configuration and starts all nodes. [#awaitServing] waits until they have a leader.
   public static ProcessCluster start(Setup setup) throws IOException {
+    ProcessCluster cluster = create(setup);
+    cluster.nodes().forEach(cluster::start);
+    return cluster;
+  }
+
+  /// Writes the configuration, but starts no node.
+  public static ProcessCluster create(Setup setup) throws IOException {
     Files.createDirectories(setup.directory());
     NodeNames.useHosts(setup.directory().resolve("hosts"));
     ProcessCluster cluster = new ProcessCluster(setup);
@@ -141,7 +154,6 @@ public final class ProcessCluster implements ClusterUnderTest {
     String members = founders.stream().map(cluster::member).collect(Collectors.joining(", "));
     for (int node : founders) {
       cluster.configure(node, "initial_cluster = [" + members + "]");
-      cluster.start(node);
     }
     return cluster;
   }
@@ -174,15 +186,50 @@ public final class ProcessCluster implements ClusterUnderTest {
       NodeNames.writeHosts(hosts, node);
     }
     String options = setup.jvmOptions() + " " + NodeNames.jvmOption(hosts);
-    servers.put(
-        node,
-        new ServerProcess(
-            node,
-            address,
-            Launcher.program(
-                    setup.launcher().toString(), "server", "--config", config(node).toString())
-                .environment("DENGINE_OPTS", options),
-            log(node)));
+    servers.put(node, new ServerProcess(node, address, () -> launcher(node, options), log(node)));
+  }
+
+  private Launcher launcher(int node, String jvmOptions) {
+    String script = launchers.getOrDefault(node, setup.launcher()).toString();
+    Launcher launcher =
+        Launcher.program(script, "server", "--config", config(node).toString())
+            .environment("DENGINE_OPTS", jvmOptions);
+    // As a variable, the store cannot clash with a table of the given settings.
+    return onRocksDb.contains(node)
+        ? launcher
+            .environment("DENGINE__STORAGE__STATE_MACHINE", "rocksdb")
+            .environment("ROCKSDB_SHAREDLIB_DIR", libraries(node).toString())
+        : launcher;
+  }
+
+  /// Where RocksDB unpacks its native library. Otherwise each kill would leave a copy behind.
+  private Path libraries(int node) {
+    try {
+      return Files.createDirectories(directory.resolve("node-" + node + ".lib"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Makes a node keep its state on RocksDB, from its next start on.
+  public void storeOnRocksDb(int node) {
+    onRocksDb.add(node);
+  }
+
+  /// Makes a node run another release, from its next start on.
+  ///
+  /// @param launcher the `bin/dengine` of that release
+  public void launchWith(int node, Path launcher) {
+    launchers.put(node, launcher.toAbsolutePath());
+  }
+
+  /// Describes a run of the command `dengine` against this cluster.
+  public Launcher command(String... arguments) {
+    List<String> command = new ArrayList<>(List.of(setup.launcher().toString()));
+    command.addAll(List.of(arguments));
+    command.addAll(List.of("--endpoints", endpoints()));
+    return Launcher.program(command)
+        .environment("DENGINE_OPTS", NodeNames.jvmOption(directory.resolve("hosts")));
   }
 
   private void addProxy(int from, int to, InetSocketAddress listening) throws IOException {
@@ -486,11 +533,29 @@ public final class ProcessCluster implements ClusterUnderTest {
     return server;
   }
 
-  /// With exit codes; the nodes' logs say more.
+  /// Exit codes and log lines; the nodes' logs say more.
   @Override
-  public List<String> deaths() {
+  public List<String> failures() {
     servers.forEach((node, server) -> noteDeath(node));
-    return List.copyOf(deaths);
+    List<String> failures = new ArrayList<>(deaths);
+    for (int node : memberships.keySet()) {
+      divergences.unexplainedIn(log(node)).forEach(line -> failures.add("logged: " + line));
+    }
+    return failures;
+  }
+
+  /// Throws if there are [#failures].
+  public void requireNoFailures() {
+    List<String> failures = failures();
+    if (!failures.isEmpty()) {
+      throw new IllegalStateException(String.join("\n", failures));
+    }
+  }
+
+  /// Announces that a node's state is about to be corrupted. From now on, log lines that report it
+  /// as diverged are not [#failures].
+  public void expectDivergence(int node) {
+    divergences.expect(node, Instant.now());
   }
 
   private void noteDeath(int node) {

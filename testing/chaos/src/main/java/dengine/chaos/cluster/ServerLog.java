@@ -1,6 +1,7 @@
 package dengine.chaos.cluster;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -18,23 +19,26 @@ public record ServerLog(Path file, int skipped) {
 
   /// The lines from now on.
   public static ServerLog fromNow(Path file) throws IOException {
-    return new ServerLog(file, lines(file).size());
+    return new ServerLog(file, read(file).size());
   }
 
   /// All lines with `event=` and this name, in order.
   public List<String> events(String event) throws IOException {
-    return lines(file).stream()
-        .skip(skipped)
-        .filter(line -> line.contains(" event=" + event + " "))
-        .toList();
+    return lines().stream().filter(line -> (line + " ").contains(" event=" + event + " ")).toList();
+  }
+
+  /// All lines, in order.
+  public List<String> lines() throws IOException {
+    return read(file).stream().skip(skipped).toList();
   }
 
   /// Without a last line that is still being written.
-  private static List<String> lines(Path file) throws IOException {
+  private static List<String> read(Path file) throws IOException {
     if (!Files.exists(file)) {
       return List.of();
     }
-    String text = Files.readString(file);
+    // Not readString, which rejects a character that a kill has cut in two.
+    String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     return text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
   }
 

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,21 +20,22 @@ import org.jspecify.annotations.Nullable;
 /// threads.
 final class ServerProcess {
 
-  private static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
+  private static final Duration STOP_PATIENCE = Duration.ofMinutes(1);
   private static final int LAST_LINES = 15;
 
   private final int id;
   private final InetSocketAddress address;
-  private final Launcher launcher;
+  private final Supplier<Launcher> launcher;
   private final Path log;
   private volatile @Nullable ChildProcess process;
   private boolean endedByUs;
 
+  /// @param launcher is asked at each start
   /// @param log the file that gets the output of all its starts
-  ServerProcess(int id, InetSocketAddress address, Launcher launcher, Path log) {
+  ServerProcess(int id, InetSocketAddress address, Supplier<Launcher> launcher, Path log) {
     this.id = id;
     this.address = address;
-    this.launcher = launcher.logTo(log);
+    this.launcher = launcher;
     this.log = log;
   }
 
@@ -57,7 +59,7 @@ final class ServerProcess {
       return;
     }
     endedByUs = false;
-    process = launcher.start();
+    process = launcher.get().logTo(log).start();
   }
 
   /// Kills it with SIGKILL, if it runs, and waits until it has ended.

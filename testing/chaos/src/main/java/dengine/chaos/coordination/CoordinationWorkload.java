@@ -28,7 +28,9 @@ public final class CoordinationWorkload implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final int CLIENTS_OF_EACH = 3;
+
+  /// Clients of each workload, for each protocol.
+  private static final int CLIENTS_OF_EACH = 2;
 
   private final List<Coordinator> clients;
   private final Findings findings;

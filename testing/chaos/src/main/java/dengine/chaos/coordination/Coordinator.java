@@ -19,7 +19,7 @@ interface Coordinator extends AutoCloseable {
     ETCD
   }
 
-  /// @param ttl as granted, which may be longer than requested
+  /// A lease with the TTL that was granted, which may be longer than requested.
   record Lease(long id, Duration ttl) {
 
     /// How long it is certain to last after a renewal was sent. The cluster's time counts in whole

@@ -28,8 +28,8 @@ public final class Nemesis {
   /// other.
   private static final Duration MAX_WAIT = Duration.ofSeconds(15);
 
-  /// Rare kills wait for that many answers so many times more.
-  private static final int RARE_KILL_WAITS = 10;
+  /// Rare faults wait for that many answers so many times more.
+  private static final int RARE_WAITS = 10;
 
   /// Nodes that were killed last have yet to start, on a machine that may be busy.
   private static final Duration ROOM_PATIENCE = Duration.ofMinutes(2);
@@ -49,6 +49,7 @@ public final class Nemesis {
 
   private final CountDownLatch stopped = new CountDownLatch(1);
   private volatile boolean killsRarely;
+  private volatile boolean disturbsRarely;
   private volatile boolean leavesRoom;
 
   private enum NetworkFault {
@@ -105,6 +106,12 @@ public final class Nemesis {
     killsRarely = true;
   }
 
+  /// Makes pauses and network faults rare from now on. On a busy machine they leave so little time
+  /// for writes that a slow watch would never overflow.
+  public void disturbRarely() {
+    disturbsRarely = true;
+  }
+
   /// Fills the quota no more: a slow watch overflows only while writes go on.
   public void leaveRoom() {
     leavesRoom = true;
@@ -139,6 +146,12 @@ public final class Nemesis {
     waitUntil(() -> answers.getAsLong() >= enough);
   }
 
+  private void holdBack(boolean rare) throws InterruptedException {
+    for (int i = 0; rare && i < RARE_WAITS; i++) {
+      awaitAnswers();
+    }
+  }
+
   /// Gives up silently after [#MAX_WAIT], and when the nemesis is stopped.
   private void waitUntil(BooleanSupplier condition) throws InterruptedException {
     long end = System.nanoTime() + MAX_WAIT.toNanos();
@@ -148,15 +161,13 @@ public final class Nemesis {
   }
 
   private void kill(RandomGenerator random) throws InterruptedException {
-    for (int i = 0; killsRarely && i < RARE_KILL_WAITS; i++) {
-      awaitAnswers();
-    }
     // In this thread, since no other may start the node. First, while the log's files are small.
     if (disk.isPresent() && !diskWasFilled) {
       diskWasFilled = true;
       fillDisk(disk.get());
       return;
     }
+    holdBack(killsRarely);
     sleep(random, 800, 2_200);
     if (!isRunning()) {
       return;
@@ -206,6 +217,7 @@ public final class Nemesis {
   }
 
   private void pause(RandomGenerator random) throws InterruptedException {
+    holdBack(disturbsRarely);
     sleep(random, 2_000, 5_000);
     if (!isRunning()) {
       return;
@@ -223,6 +235,7 @@ public final class Nemesis {
   }
 
   private void hurtNetwork(RandomGenerator random) throws InterruptedException {
+    holdBack(disturbsRarely);
     sleep(random, 1_500, 4_000);
     if (!isRunning()) {
       return;

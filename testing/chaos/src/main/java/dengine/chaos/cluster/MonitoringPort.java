@@ -1,0 +1,52 @@
+package dengine.chaos.cluster;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A server's HTTP port for probes and metrics.
+///
+/// @param address `host:port`, the value of `monitoring.http_address`
+public record MonitoringPort(String address) {
+
+  private static final int TIMEOUT_MILLIS = 10_000;
+
+  /// Whether the readiness probe succeeds.
+  public boolean isReady() {
+    return get("/readyz").isPresent();
+  }
+
+  /// The value of a metric, truncated to a whole number; empty if the server does not report it.
+  ///
+  /// @param labels such as `part="engine"`
+  public Optional<Long> metric(String name, String... labels) {
+    return get("/metrics").stream()
+        .flatMap(String::lines)
+        .filter(line -> line.startsWith(name + "{") && Stream.of(labels).allMatch(line::contains))
+        .map(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .findFirst();
+  }
+
+  /// The body of a successful response.
+  private Optional<String> get(String path) {
+    try {
+      var connection =
+          (HttpURLConnection)
+              URI.create("http://" + address + path).toURL().openConnection(Proxy.NO_PROXY);
+      connection.setConnectTimeout(TIMEOUT_MILLIS);
+      connection.setReadTimeout(TIMEOUT_MILLIS);
+      try (InputStream body = connection.getInputStream()) {
+        return Optional.of(new String(body.readAllBytes(), StandardCharsets.UTF_8));
+      } finally {
+        connection.disconnect();
+      }
+    } catch (IOException downOrErrorStatus) {
+      return Optional.empty();
+    }
+  }
+}
