@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The members of the cluster, their addresses and the leader, as this node knows them: from the
@@ -106,7 +107,14 @@ final class ClusterView {
 
   /// The configuration for operators. On the leader it has the lag and the silence of each member.
   ClusterMembership view() {
-    return view(node.membership(), contacts());
+    return view(node.membership(), node.isLeading() ? contacts(node.status()) : Map.of());
+  }
+
+  /// Like [#view()], without blocking.
+  CompletableFuture<ClusterMembership> viewSoon() {
+    return node.statusSoon()
+        .thenApply(
+            status -> view(node.membership(), node.isLeading() ? contacts(status) : Map.of()));
   }
 
   /// A configuration for listeners, without lags.
@@ -117,15 +125,12 @@ final class ClusterView {
   /// The leader's view of a member, itself included.
   private record Contact(long lag, long silentMillis) {}
 
-  private Map<Integer, Contact> contacts() {
+  private Map<Integer, Contact> contacts(NodeStatus status) {
     Map<Integer, Contact> contacts = new HashMap<>();
-    if (node.isLeading()) {
-      NodeStatus status = node.status();
-      contacts.put(node.id(), new Contact(0, 0));
-      for (NodeStatus.Peer peer : status.peers()) {
-        long lag = Math.max(0, status.lastIndex() - peer.matchIndex());
-        contacts.put(peer.id(), new Contact(lag, silence(peer)));
-      }
+    contacts.put(node.id(), new Contact(0, 0));
+    for (NodeStatus.Peer peer : status.peers()) {
+      long lag = Math.max(0, status.lastIndex() - peer.matchIndex());
+      contacts.put(peer.id(), new Contact(lag, silence(peer)));
     }
     return contacts;
   }

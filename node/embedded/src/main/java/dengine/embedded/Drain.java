@@ -1,11 +1,12 @@
 package dengine.embedded;
 
 import dengine.api.ClusterMember;
+import dengine.api.ClusterMembership;
 import dengine.engine.Node;
-import dengine.engine.NodeException;
+import dengine.engine.spi.Execution;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Takes a node out of service for maintenance and back into it. While it is out, it hands
@@ -19,70 +20,76 @@ import org.jspecify.annotations.Nullable;
 final class Drain {
 
   private static final Duration PAUSE = Duration.ofMillis(500);
-  private static final Duration LONGEST_TRANSFER = Duration.ofSeconds(5);
 
   private final Node node;
   private final ClusterView cluster;
+  private final Execution execution;
 
-  /// Null while the node is in service. Each drain has a worker of its own, which ends with it.
-  private volatile @Nullable Thread worker;
+  /// Started by the first drain, and closed with the node.
+  private Execution.@Nullable Worker worker;
 
-  Drain(Node node, ClusterView cluster) {
+  /// Null while the node is in service. Each drain starts with a new one.
+  private volatile @Nullable TriedSuccessors tried;
+
+  /// The last attempt to hand over. Only the worker uses it.
+  private CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null);
+
+  Drain(Node node, ClusterView cluster, Execution execution) {
     this.node = node;
     this.cluster = cluster;
+    this.execution = execution;
   }
 
   boolean isOn() {
-    return worker != null;
+    return tried != null;
   }
 
   synchronized void begin() {
+    if (tried != null) {
+      return;
+    }
+    tried = new TriedSuccessors();
     if (worker == null) {
-      Thread fresh = Thread.ofVirtual().name("dengine-drain").unstarted(this::handOver);
-      worker = fresh;
-      fresh.start();
+      Execution.Worker started = execution.worker("dengine-drain", node.clock(), this::round);
+      worker = started;
+      started.start();
+      var _ = node.terminated().whenComplete((_, _) -> started.close());
+    } else {
+      worker.wake();
     }
   }
 
   synchronized void end() {
-    worker = null;
+    tried = null;
   }
 
-  private void handOver() {
-    TriedSuccessors tried = new TriedSuccessors();
-    try {
-      while (Thread.currentThread().equals(worker) && !node.condition().isEnding()) {
-        tried.observe(node.role().leader(), System.nanoTime());
-        if (node.condition().isLeading()) {
-          successor(tried).ifPresent(id -> tried.offered(id, transfer(id), System.nanoTime()));
-        }
-        Thread.sleep(PAUSE);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private long round() {
+    TriedSuccessors current = tried;
+    if (current == null || node.condition().isEnding()) {
+      return Long.MAX_VALUE;
     }
+    long now = node.clock().nanoTime();
+    current.observe(node.role().leader(), now);
+    if (node.condition().isLeading() && attempt.isDone()) {
+      attempt = cluster.viewSoon().thenCompose(view -> handOver(view, current));
+    }
+    return now + PAUSE.toNanos();
   }
 
-  /// Of the voters that answer and are not passed over, the one with the most of the log.
-  private Optional<Integer> successor(TriedSuccessors tried) {
-    try {
-      return cluster.view().members().stream()
-          .filter(member -> member.standing() == ClusterMember.Standing.VOTER)
-          .filter(member -> member.id() != node.id() && !tried.contains(member.id()))
-          .filter(member -> member.silentMillis().orElse(1) == 0)
-          .min(Comparator.comparingLong(member -> member.lag().orElse(Long.MAX_VALUE)))
-          .map(ClusterMember::id);
-    } catch (NodeException stoppingOrBusy) {
-      return Optional.empty();
-    }
+  /// Chooses the voter with the most of the log, of those that respond and are not passed over.
+  private CompletableFuture<Void> handOver(ClusterMembership view, TriedSuccessors current) {
+    return view.members().stream()
+        .filter(member -> member.standing() == ClusterMember.Standing.VOTER)
+        .filter(member -> member.id() != node.id() && !current.contains(member.id()))
+        .filter(member -> member.silentMillis().orElse(1) == 0)
+        .min(Comparator.comparingLong(member -> member.lag().orElse(Long.MAX_VALUE)))
+        .map(member -> transfer(member.id(), current))
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
-  private boolean transfer(int to) {
-    try {
-      node.transferLeadership(to, LONGEST_TRANSFER);
-      return true;
-    } catch (NodeException refused) {
-      return false;
-    }
+  private CompletableFuture<Void> transfer(int to, TriedSuccessors current) {
+    return node.transferLeadership(to)
+        .whenComplete(
+            (_, failure) -> current.offered(to, failure == null, node.clock().nanoTime()));
   }
 }

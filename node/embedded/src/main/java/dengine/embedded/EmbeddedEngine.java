@@ -91,6 +91,7 @@ public final class EmbeddedEngine implements AutoCloseable {
       AccessGate gate,
       Watches watches,
       Optional<NodeCertificates> certificates,
+      Execution execution,
       @Nullable GrpcTransport own) {
     this.config = config;
     this.files = files;
@@ -103,7 +104,7 @@ public final class EmbeddedEngine implements AutoCloseable {
     this.certificates = certificates;
     this.cluster = new ClusterView(node, config.members(), config.raft().electionTimeout());
     this.shutdown = new EngineShutdown(node);
-    this.drain = new Drain(node, cluster);
+    this.drain = new Drain(node, cluster, execution);
     // The client refers to this engine, so an application may keep the client alone.
     this.client = client(this::close);
     // However the node ends, watches get what was applied, and then their last event.
@@ -462,7 +463,15 @@ public final class EmbeddedEngine implements AutoCloseable {
             storage == null ? Optional.of(storageOptions) : Optional.empty();
         EmbeddedEngine started =
             new EmbeddedEngine(
-                located, files, node, guarded, gate, watches, certificates(network), own);
+                located,
+                files,
+                node,
+                guarded,
+                gate,
+                watches,
+                certificates(network),
+                execution,
+                own);
         LeaderLog.follow(started, network);
         if (asks) {
           started.cluster.joined(ClusterJoin.join(located, node, engine, network));

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /// The voters that a drained node passes over when it chooses a successor. One that takes the role
 /// and gives it up at once is probably drained too; one that keeps it is not. Times are in
-/// nanoseconds. For the worker of one [Drain].
+/// nanoseconds. For one [Drain]; thread-safe.
 final class TriedSuccessors {
 
   private static final long AFTER_SUCCESS = Duration.ofMinutes(1).toNanos();
@@ -20,12 +20,12 @@ final class TriedSuccessors {
   private long leadsSince;
 
   /// Notes that a voter was offered the role.
-  void offered(int voter, boolean tookIt, long now) {
+  synchronized void offered(int voter, boolean tookIt, long now) {
     passedOverUntil.put(voter, now + (tookIt ? AFTER_SUCCESS : AFTER_FAILURE));
   }
 
   /// Notes who leads at present, 0 for nobody.
-  void observe(int present, long now) {
+  synchronized void observe(int present, long now) {
     passedOverUntil.values().removeIf(end -> now - end >= 0);
     if (present != leader) {
       leader = present;
@@ -35,7 +35,7 @@ final class TriedSuccessors {
     }
   }
 
-  boolean contains(int voter) {
+  synchronized boolean contains(int voter) {
     return passedOverUntil.containsKey(voter);
   }
 }

@@ -29,6 +29,7 @@ final class BatchStatistics {
           "KEEP of a leased key through a follower",
           "KEEP of a leased key while a member is down",
           "largest command replicated",
+          "leader drained",
           "leader gave away its own vote",
           "leader told that its term is over",
           "leadership announced",

@@ -79,6 +79,7 @@ public final class FaultInjector {
       case RESTART_ALL -> crashAll(random);
       case STOP_GRACEFULLY -> machine.stop();
       case HAND_OVER -> handOver(machine, random.nextInt(4) == 0 ? 0 : anyone(random).id());
+      case DRAIN -> workload.drain(machine, random.nextLong(20 * timeout));
       case PAUSE -> machine.pause(random.nextLong(3 * timeout));
       case SUSPEND -> machine.suspend(random.nextLong(6 * timeout));
       case MOVE_MACHINE -> {

@@ -69,6 +69,9 @@ public interface SystemUnderTest {
     /// For a while nothing gets through between remote users and a machine.
     default void cut(SimulatedMachine machine, long duration) {}
 
+    /// An operator takes the node of a machine out of service for a while.
+    default void drain(SimulatedMachine machine, long duration) {}
+
     /// The connections of remote users to a machine break.
     default void reset(SimulatedMachine machine) {}
 

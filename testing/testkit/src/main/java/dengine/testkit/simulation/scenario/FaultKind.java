@@ -7,6 +7,7 @@ public enum FaultKind {
   RESTART_ALL,
   STOP_GRACEFULLY,
   HAND_OVER,
+  DRAIN,
   PAUSE,
   SUSPEND,
   MOVE_MACHINE,

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
-/// Restarts the voters of a healthy cluster one by one, as an orchestrator does: it stops the next
-/// node as soon as the last one reports that it is ready. The cluster must serve throughout, and a
-/// node that is ready must have everything that was written while it was down.
+/// Drains and restarts the voters of a healthy cluster one by one, as an orchestrator does: it
+/// stops the next node as soon as the last one reports that it is ready. The cluster must serve
+/// throughout, and a node that is ready must have everything that was written while it was down.
 final class RollingRestart {
 
   /// For a node to catch up, which may take a snapshot in chunks of one byte. In election timeouts.
@@ -60,6 +60,7 @@ final class RollingRestart {
   }
 
   private void restart(SimulatedMachine machine) {
+    drain(machine);
     machine.crash();
     await(isServed, FAILOVER_TIMEOUTS, "no quorum without node " + machine.id());
     long written = ledger.last();
@@ -77,6 +78,18 @@ final class RollingRestart {
           .checker()
           .check(applied >= written, machine, "ready at revision " + applied + " of " + written);
     }
+  }
+
+  private void drain(SimulatedMachine machine) {
+    cluster.coverage().hitIf(machine.leads(), "leader drained");
+    await(
+        () -> {
+          // Repeated, because a drain from the time of the faults may end meanwhile.
+          LeaderVisits.on(machine, engine -> engine.admin().drain(true));
+          return !machine.leads();
+        },
+        FAILOVER_TIMEOUTS,
+        "node " + machine.id() + " still leads although it is drained");
   }
 
   private boolean isReady(SimulatedMachine machine) {

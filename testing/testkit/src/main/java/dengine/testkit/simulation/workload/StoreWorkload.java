@@ -137,6 +137,12 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
   }
 
   @Override
+  public void drain(SimulatedMachine machine, long duration) {
+    LeaderVisits.on(machine, engine -> engine.admin().drain(true));
+    scheduler.in(duration, () -> LeaderVisits.on(machine, engine -> engine.admin().drain(false)));
+  }
+
+  @Override
   public void reset(SimulatedMachine machine) {
     remote.reset(machine);
   }
