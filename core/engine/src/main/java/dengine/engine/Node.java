@@ -481,7 +481,8 @@ public final class Node implements AutoCloseable {
 
   /// Raises the cluster's version to the highest that all members can run, even if members hold the
   /// upgrade back, and waits until that is committed. Afterwards no member can be rolled back to a
-  /// release with a lower version. Does nothing if the cluster has this node's newest version.
+  /// release with a lower version. Does nothing if the cluster already has every member's newest
+  /// version.
   ///
   /// @return the cluster's version
   /// @throws NodeException.Refused if this node does not lead, or if a member is too old or

@@ -2,7 +2,6 @@ package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dengine.api.Auth;
 import dengine.api.Bytes;
@@ -91,9 +90,7 @@ final class LargeCommandsTest {
   void rulesStopGrowingWhileTheyCanStillBeChanged() {
     StableCluster.start(folder, engines, config -> config.withDeadline(LONG));
     Auth auth = engines.getFirst().admin().auth();
-    await()
-        .ignoreException(InvalidRequestException.class) // until all members have reported
-        .untilAsserted(() -> auth.addUser("leaver", Optional.empty()));
+    auth.addUser("leaver", Optional.empty());
     auth.putRole(role("first", 1_900_000));
 
     assertThatThrownBy(() -> auth.putRole(role("second", 250_000)))

@@ -303,13 +303,14 @@ public final class Applier {
 
   /// Pauses until a snapshot is restored that is newer than both the state and `index`.
   ///
-  /// @param answer receives the higher of the two indexes and a view of the state, on the thread
+  /// @param answer receives that limit and a view of the state, on the thread
   ///     that applies
   public void quarantine(long index, BiConsumer<Long, ViewResult> answer) {
     pause();
     Runnable task =
         () -> {
-          untrustedUpTo = Math.max(index, applied);
+          // A machine with its own storage may have applied a part of a batch that failed.
+          untrustedUpTo = Math.max(Math.max(index, applied), stateMachine.appliedIndex());
           answer.accept(untrustedUpTo, view());
         };
     executor.submit(new Task(task), false);

@@ -26,6 +26,8 @@ public final class DigestComparison {
     UNDECIDED
   }
 
+  /// The comparison at one index.
+  ///
   /// @param matching the peers with this node's digest
   /// @param differing the peers with another one
   public record Result(

@@ -2,7 +2,6 @@ package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.proto.etcd.AuthEnableRequest;
@@ -31,7 +30,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -96,16 +94,14 @@ final class EtcdEndpointsTest {
   }
 
   @Test
-  void theFirstLeaseSaysThatItNeedsAllMembers() {
+  void theFirstLeaseNeedsOnlyAQuorum() {
     int leader = cluster.awaitLeader();
     cluster.stop(leader % 3 + 1);
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> !cluster.engine(leader).node().areMembersCurrent());
 
     var leases = LeaseGrpc.newBlockingStub(channels.get(leader - 1));
-    assertThatThrownBy(() -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(9).build()))
-        .hasMessageContainingAll("UNAVAILABLE", "start and update all of them");
+
+    assertThat(leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(9).build()).getID())
+        .isNotZero();
   }
 
   @Test

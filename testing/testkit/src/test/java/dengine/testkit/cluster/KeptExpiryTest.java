@@ -2,11 +2,9 @@ package dengine.testkit.cluster;
 
 import static dengine.testkit.cluster.IdempotentCalls.retrying;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
-import dengine.api.ClusterUnavailableException;
 import dengine.api.TimeToLive;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +38,6 @@ final class KeptExpiryTest {
     }
   }
 
-  /// The member that is down may run release 0.1.0, and this works with it too.
   @Test
   void aClusterThatHasNeverHadALeaseKeepsATimeToLiveWhileAMemberIsDown() {
     try (Cluster cluster = Cluster.of(3).start(directory)) {
@@ -64,11 +61,6 @@ final class KeptExpiryTest {
               .filter(id -> id != leader && cluster.isRunning(id))
               .findFirst()
               .orElseThrow();
-      // Followers do not talk to each other, so only a restart makes this one miss a member.
-      cluster.crash(lagging);
-      cluster.start(lagging);
-      Cluster.await("the follower to catch up", cluster.engine(lagging).node()::hasCaughtUp);
-      assertThat(cluster.engine(lagging).node().areMembersCurrent()).isFalse();
       Client stale = cluster.engine(lagging).client().viaLeader().withDeadline(Cluster.PATIENCE);
       Duration delay = Duration.ofMillis(100);
       cluster
@@ -80,9 +72,7 @@ final class KeptExpiryTest {
 
       cluster.engine(lagging).node().awaitApplied(revision, Cluster.PATIENCE);
       assertThat(cluster.engine(lagging).store().timeLeft(Bytes.of("k"))).isPositive();
-      assertThatThrownBy(keepAsynchronously(cluster, lagging)::join)
-          .hasCauseInstanceOf(ClusterUnavailableException.class)
-          .hasMessageContaining("or use the blocking client");
+      assertThat(keepAsynchronously(cluster, lagging).join()).isPositive();
     }
   }
 
@@ -92,7 +82,6 @@ final class KeptExpiryTest {
       cluster.awaitLeader();
 
       for (int node : cluster.nodes()) {
-        assertThat(cluster.engine(node).node().areMembersCurrent()).isTrue();
         assertThat(keepAsynchronously(cluster, node).join()).isPositive();
       }
     }
@@ -105,8 +94,5 @@ final class KeptExpiryTest {
 
   private static void crashAFollower(Cluster cluster) {
     cluster.crash(cluster.awaitLeader() % 3 + 1);
-    Cluster.await(
-        "the leader to miss it",
-        () -> !cluster.engine(cluster.awaitLeader()).node().areMembersCurrent());
   }
 }

@@ -11,7 +11,6 @@ import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.Operation;
 import dengine.api.OutcomeUnknownException;
-import dengine.api.RejectedException;
 import dengine.api.Scan;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
@@ -94,32 +93,13 @@ final class TransactionsTest {
     }
   }
 
-  /// One that is away may run an earlier release, which would take a transaction for damage.
   @Test
-  void onlyTheFirstOneNeedsAllMembers() {
+  void theFirstOneNeedsOnlyAQuorum() {
     Transaction transaction = Transaction.of(Operation.put("a", "1"));
     try (Cluster cluster = Cluster.of(3).start(directory)) {
-      int away = cluster.awaitLeader() % 3 + 1;
-      cluster.crash(away);
-      Cluster.await(
-          "the leader to miss it",
-          () -> !cluster.engine(cluster.awaitLeader()).node().areMembersCurrent());
+      cluster.crash(cluster.awaitLeader() % 3 + 1);
 
-      Cluster.await(
-          "a refusal that says why",
-          () -> refusal(cluster, transaction).contains("not all members"));
-      cluster.start(away);
       assertThat(cluster.call(client -> client.commit(transaction)).succeeded()).isTrue();
-      cluster.crash(away);
-      assertThat(cluster.call(client -> client.commit(transaction)).succeeded()).isTrue();
-    }
-  }
-
-  private static String refusal(Cluster cluster, Transaction transaction) {
-    try {
-      return "none: " + cluster.engine(cluster.awaitLeader()).client().commit(transaction);
-    } catch (RejectedException refused) {
-      return String.valueOf(refused.getMessage()); // another node may have begun to lead
     }
   }
 
