@@ -69,6 +69,37 @@ final class RepairTest extends SumsFixture {
 
   @Test
   @Tag("slow")
+  void aRecountThatFailsEverywhereDoesNotKeepLogsFromBeingCompacted() {
+    startWith(5);
+
+    sums.values().forEach(machine -> machine.failsRecount = true);
+
+    until(
+        () ->
+            nodes.values().stream()
+                    .filter(node -> node.snapshot().handle((taken, _) -> taken != null).join())
+                    .count()
+                >= 2);
+    assertThat(write("1")).isEqualTo(6);
+  }
+
+  @Test
+  @Tag("slow")
+  void aSuspectLeaderHandsOverEvenIfItCannotLeaveService() {
+    startWith(5);
+    nodes.remove(follower()).close();
+    int rotten = onLeader(Node::id);
+    sums.get(rotten).failsRecount = true;
+
+    assertThatThrownBy(() -> nodes.get(rotten).snapshot().join())
+        .hasCauseInstanceOf(DigestMismatchException.class);
+
+    until(() -> onLeader(Node::id) != rotten);
+    assertThat(stateOf(rotten, rotten)).isEqualTo(State.DIVERGED);
+  }
+
+  @Test
+  @Tag("slow")
   void aQuarantineOutlastsARestartAndTheNodeServesNothingMeanwhile() {
     startWith(5);
     int wrong = follower();

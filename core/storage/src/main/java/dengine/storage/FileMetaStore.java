@@ -20,6 +20,9 @@ final class FileMetaStore implements MetaStore {
   private volatile Optional<IdentityFile> stored;
   private @Nullable SegmentedLogStore log;
 
+  /// Whether the node has recorded a cluster version since its start, as it does if it finds one.
+  private boolean hasVersion;
+
   /// @param stored the identity on disk; empty for a new directory
   /// @param log gets its first file when the identity is established
   FileMetaStore(
@@ -103,8 +106,13 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public void recordVersion(ClusterVersion version) {
-    if (!version.equals(ClusterVersion.OLDEST) && !present().versioned()) {
-      replace(present().asVersioned());
+    hasVersion |= !version.equals(ClusterVersion.OLDEST);
+    setVersioned(hasVersion || present().versioned());
+  }
+
+  private void setVersioned(boolean versioned) {
+    if (versioned != present().versioned()) {
+      write(present().withVersioned(versioned));
     }
   }
 
@@ -113,11 +121,16 @@ final class FileMetaStore implements MetaStore {
     return QuarantineFile.read(disk, directory);
   }
 
+  /// Releases up to 0.2.0 ignore a quarantine, so they are kept out for as long as it lasts.
   @Override
   public void setQuarantine(Optional<Quarantine> quarantine) {
-    quarantine.ifPresentOrElse(
-        found -> QuarantineFile.write(disk, directory, found),
-        () -> QuarantineFile.delete(disk, directory));
+    if (quarantine.isPresent()) {
+      setVersioned(true);
+      QuarantineFile.write(disk, directory, quarantine.get());
+    } else if (quarantine().isPresent()) {
+      QuarantineFile.delete(disk, directory);
+      setVersioned(hasVersion);
+    }
   }
 
   private IdentityFile present() {
@@ -125,7 +138,10 @@ final class FileMetaStore implements MetaStore {
   }
 
   private void replace(IdentityFile changed) {
-    IdentityFile after = present().versioned() ? changed.asVersioned() : changed;
+    write(changed.withVersioned(changed.versioned() || present().versioned()));
+  }
+
+  private void write(IdentityFile after) {
     after.write(disk, directory);
     stored = Optional.of(after);
   }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// @param founders the members the cluster was founded with
 /// @param restored the members for which a backup was restored, until they have founded their
 ///     cluster
-/// @param versioned whether the directory may hold data of a recorded cluster version
+/// @param versioned whether the directory may hold a cluster version or a quarantine
 record IdentityFile(
     Identity owner,
     long incarnation,
@@ -79,8 +79,8 @@ record IdentityFile(
             .isPresent());
   }
 
-  IdentityFile asVersioned() {
-    return new IdentityFile(owner, incarnation, founders, restored, true);
+  IdentityFile withVersioned(boolean now) {
+    return new IdentityFile(owner, incarnation, founders, restored, now);
   }
 
   /// Reads the identity of a directory; the file must exist.

@@ -211,6 +211,7 @@ public final class NewDirectory {
       // Before anything is copied, which may take long: without a fence both directories could be
       // started.
       source.requireFenceable();
+      source.requireTrusted();
       if (source.inspect().owner().clusterId() == founding.owner().clusterId()) {
         throw new IllegalArgumentException("the new cluster needs another id than the old one");
       }

@@ -184,6 +184,18 @@ public final class OfflineDirectory implements AutoCloseable {
     }
   }
 
+  /// Refuses a directory whose node has found its own data wrong.
+  void requireTrusted() {
+    QuarantineFile.read(disk, directory)
+        .ifPresent(
+            quarantine -> {
+              throw new StorageException.Inconsistent(
+                  ("the node of %s is out of service because %s. Use another node or a backup. To"
+                          + " use this data all the same, delete the file %s in it")
+                      .formatted(directory, quarantine.reason(), QuarantineFile.NAME));
+            });
+  }
+
   /// Checks that this directory can be fenced.
   ///
   /// @throws StorageException.CannotBeFenced if it cannot

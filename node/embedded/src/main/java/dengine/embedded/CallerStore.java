@@ -20,6 +20,7 @@ import dengine.api.WatchOptions;
 import dengine.api.WriteNumber;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
+import dengine.engine.ReplicaStatus.State;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.RangeCollector;
@@ -98,24 +99,36 @@ record CallerStore(
   /// @throws ClusterUnavailableException for a remote caller, which is better served by another
   ///     node than by waiting
   boolean mayReadLocally() {
-    if (caller != null) {
+    if (caller != null || isRepairing()) {
       requireRegainedState();
     }
     return node.hasRegainedState();
   }
 
+  private boolean isRepairing() {
+    return !node.hasRegainedState()
+        && node.replicas()
+            .member(node.id())
+            .filter(it -> it.state() == State.REPAIRING)
+            .isPresent();
+  }
+
   private void requireRegainedState() {
+    if (isRepairing()) {
+      throw new ClusterUnavailableException(
+          "node " + node.id() + " is repairing its state; use another node");
+    }
     if (!node.hasRegainedState()) {
-      String reason = "it is " + node.notReadyReason().orElse("catching up");
       throw NodeErrors.notCaughtUp(
-          node.id(), node.role().leader() == 0 ? "no leader is known" : reason);
+          node.id(), node.role().leader() == 0 ? "no leader is known" : "it is catching up");
     }
   }
 
   /// On a restarted node, a watch without a start revision would report the replayed log as new
   /// changes. An application may open its watches before its node has a leader, and gets them.
+  /// A node that is being repaired starts no watch at all, because its history may be wrong.
   private void checkStart(WatchOptions options) {
-    if (caller != null && options.fromRevision() == 0) {
+    if (isRepairing() || (caller != null && options.fromRevision() == 0)) {
       requireRegainedState();
     }
   }

@@ -17,8 +17,8 @@ final class ReleaseMarker {
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
   /// A member without a report may also be one that was upgraded from 0.1.0 a moment ago. The
-  /// marker would end a rollback to that release, so a hold waits this many seconds for the report.
-  private static final int CHECKS_UNDER_HOLD = 5;
+  /// marker would end a rollback to that release, so it waits this many seconds for the report.
+  private static final int CHECKS = 4;
 
   private final Node node;
   private final GuardedStore store;
@@ -45,8 +45,7 @@ final class ReleaseMarker {
             && node.areMembersCurrent()
             && status.members().stream().anyMatch(member -> member.newestVersion().isEmpty());
     checks = needed ? checks + 1 : 0;
-    boolean held = status.members().stream().anyMatch(ReplicaStatus.Member::holdsUpgrade);
-    if (checks >= (held ? CHECKS_UNDER_HOLD : 1) && writing.compareAndSet(false, true)) {
+    if (checks >= CHECKS && writing.compareAndSet(false, true)) {
       node.proposeViaLeader(GuardedStore.marker(), DEADLINE, (_, _) -> writing.set(false));
     }
   }

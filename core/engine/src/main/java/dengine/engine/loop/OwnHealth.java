@@ -52,6 +52,11 @@ final class OwnHealth {
   /// Whether the state comes from a repair, and has not matched a peer's yet.
   private boolean unverified;
 
+  /// The peer whose snapshot this node installed while that peer's state was in doubt; 0 for none.
+  private int copiedFrom;
+
+  private long copiedIndex;
+
   OwnHealth(int self, PeerReports reports) {
     this.self = self;
     this.reports = reports;
@@ -82,8 +87,44 @@ final class OwnHealth {
     return outvoted.containsKey(peer);
   }
 
+  /// This node has received a snapshot from a peer.
+  void copied(int peer, long index) {
+    boolean inDoubt =
+        reports
+            .last(peer)
+            .filter(it -> it.health() == Health.DISPUTED || it.health() == Health.SUSPECT)
+            .isPresent();
+    copiedFrom = inDoubt ? peer : 0;
+    copiedIndex = index;
+  }
+
+  /// Whether this node's digests are evidence. A copy of a doubtful state is not: with it, a wrong
+  /// leader would outvote the only node that is right.
+  boolean isWitness() {
+    return copiedFrom == 0;
+  }
+
+  /// Whether most voters find their own state wrong, which says more about the digest than about
+  /// the states.
+  boolean isDigestFaulty(Membership membership) {
+    return membership.voters().size() > 1
+        && DigestComparison.isMajority(
+            membership,
+            voter ->
+                voter == self
+                    ? health == Health.SUSPECT
+                    : reports
+                        .current(voter)
+                        .filter(it -> it.health() == Health.SUSPECT)
+                        .isPresent());
+  }
+
   void compared(Result result, long now) {
-    if (health == Health.QUARANTINED || result.index() < agreedIndex) {
+    if (result.index() >= copiedIndex
+        && result.matching().stream().anyMatch(peer -> peer != copiedFrom)) {
+      copiedFrom = 0;
+    }
+    if (health == Health.QUARANTINED || result.index() < agreedIndex || !isWitness()) {
       return;
     }
     result.matching().forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
@@ -184,6 +225,11 @@ final class OwnHealth {
   /// Lets disputes and agreements age.
   void tick(long now, Membership membership) {
     outvoted.keySet().removeIf(peer -> !membership.isMember(peer));
+    if (!membership.isMember(copiedFrom)
+        || membership.voters().stream().allMatch(voter -> voter == self || voter == copiedFrom)
+        || reports.current(copiedFrom).filter(it -> it.health() == Health.AGREES).isPresent()) {
+      copiedFrom = 0;
+    }
     Result open = dispute;
     if (open != null && open.differing().stream().noneMatch(this::isSound)) {
       dispute = null;

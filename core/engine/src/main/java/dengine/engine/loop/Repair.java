@@ -1,7 +1,9 @@
 package dengine.engine.loop;
 
 import dengine.engine.apply.Applier;
+import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.PeerReports;
 import dengine.engine.snapshot.NodeSnapshots;
 import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.StorageException;
@@ -13,6 +15,7 @@ import dengine.raft.RoleChange;
 import dengine.raft.SnapshotPoint;
 import java.lang.System.Logger;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +38,9 @@ final class Repair {
   /// How often the leader tries to take a snapshot for a peer.
   private static final Duration RETRY = Duration.ofSeconds(5);
 
+  private static final int HANDOVER_SECONDS = 4;
+  private static final int WARNING_SECONDS = 30;
+
   private final int self;
   private final Raft raft;
   private final EventLoop loop;
@@ -46,6 +52,7 @@ final class Repair {
   private long repairedAt;
   private boolean inProgress;
   private boolean stopping;
+  private long unsoundSeconds;
 
   /// On the leader, the snapshot that it is taking for a peer.
   private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
@@ -107,17 +114,18 @@ final class Repair {
     String reason = own.reason();
     Optional<String> obstacle = obstacle(now);
     leaveService(reason);
-    boolean permanent = enabled && obstacle.isPresent();
     loop.components()
         .applier()
         .quarantine(
             0,
             (index, view) -> {
-              String why = obstacle.or(() -> lacksSnapshots(view)).map(it -> "; " + it).orElse("");
-              Quarantine quarantine = new Quarantine(index, permanent, reason + why);
-              loop.components()
-                  .writer()
-                  .changeMeta(meta -> meta.setQuarantine(Optional.of(quarantine)));
+              Optional<String> why = obstacle.or(() -> lacksSnapshots(view));
+              Quarantine quarantine =
+                  new Quarantine(
+                      index,
+                      enabled && why.isPresent(),
+                      why.map(it -> reason + "; " + it).orElse(reason));
+              store(Optional.of(quarantine));
               saveEvidence(
                   view, why.isEmpty() ? () -> request(index) : () -> stop(quarantine.reason()));
             });
@@ -147,6 +155,10 @@ final class Repair {
                         ? () -> request(index)
                         : () -> loop.fail(cause)));
     started(true);
+  }
+
+  private void store(Optional<Quarantine> quarantine) {
+    loop.components().writer().changeMeta(meta -> meta.setQuarantine(quarantine));
   }
 
   private void started(boolean repairing) {
@@ -192,7 +204,7 @@ final class Repair {
   void abandon(String reason) {
     if (!stopping) {
       Quarantine quarantine = new Quarantine(raft.last().index(), true, reason);
-      loop.components().writer().changeMeta(meta -> meta.setQuarantine(Optional.of(quarantine)));
+      store(Optional.of(quarantine));
       stop(reason);
     }
   }
@@ -243,15 +255,61 @@ final class Repair {
   void finishIfVerified() {
     if (inProgress && own.mayServe()) {
       inProgress = false;
-      loop.components().writer().changeMeta(meta -> meta.setQuarantine(Optional.empty()));
+      store(Optional.empty());
       LOG.log(Logger.Level.INFO, "node=" + self + " event=repair-finished index=" + raft.applied());
     }
+  }
+
+  /// Keeps a repair from waiting silently or for the wrong leader. Called once a second.
+  void tick(PeerReports reports, long now) {
+    loop.components().snapshots().taker().tolerateMismatch(own.isDigestFaulty(raft.membership()));
+    unsoundSeconds = own.health().isSound() ? 0 : unsoundSeconds + 1;
+    if (unsoundSeconds % HANDOVER_SECONDS == HANDOVER_SECONDS - 1) {
+      handOver(reports, now);
+    }
+    if (unsoundSeconds % WARNING_SECONDS == WARNING_SECONDS - 1) {
+      LOG.log(
+          Logger.Level.WARNING,
+          "node=%d event=repair-waiting detail=\"%s\"".formatted(self, waitsFor(reports)));
+    }
+  }
+
+  /// A leader that cannot leave service, or is not verified yet, still lets a sound voter lead.
+  private void handOver(PeerReports reports, long now) {
+    raft.peers().stream()
+        .filter(peer -> raft.membership().voters().contains(peer.id()))
+        .filter(peer -> now - peer.lastContact() < RETRY.toNanos())
+        .filter(peer -> reports.last(peer.id()).map(it -> it.health().isSound()).orElse(true))
+        .max(Comparator.comparingLong(Raft.PeerProgress::match))
+        .ifPresent(
+            peer -> {
+              LeadershipTransfer transfer = new LeadershipTransfer(new CompletableFuture<>());
+              loop.post(new Event.TransferAsked(transfer, peer.id()), false);
+            });
+  }
+
+  private String waitsFor(PeerReports reports) {
+    int leader = raft.roleChange().leader();
+    if (own.health() == Health.SUSPECT) {
+      return "the node keeps serving until a majority of the voters is healthy without it";
+    }
+    if (own.health() == Health.VERIFYING) {
+      return "no healthy member has confirmed the new state yet";
+    }
+    if (leader == 0 || leader == self) {
+      return "no healthy node leads";
+    }
+    return reports.current(leader).isEmpty()
+        ? "the leader, node %d, runs release 0.2.0 or earlier; transfer leadership"
+            .formatted(leader)
+        : "waiting for a snapshot from node " + leader;
   }
 
   /// A peer asks for a snapshot with at least this index. It asks again every second, so each call
   /// takes only the next step.
   void help(int peer, long index, long now) {
-    if (!raft.leadsAndHasCaughtUp() || !own.health().isSound() || own.health() == Health.DISPUTED) {
+    boolean trusted = own.health().isSound() && own.health() != Health.DISPUTED;
+    if (!raft.leadsAndHasCaughtUp() || !(trusted || own.isDigestFaulty(raft.membership()))) {
       return;
     }
     NodeSnapshots snapshots = loop.components().snapshots();

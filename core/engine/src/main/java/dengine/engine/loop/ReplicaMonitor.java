@@ -201,7 +201,10 @@ public final class ReplicaMonitor {
         repair.offered(from, offer);
         return true;
       }
-      case Event.SnapshotFetched(SnapshotPoint point) -> repair.fetched(point);
+      case Event.SnapshotFetched(SnapshotPoint point) -> {
+        own.copied(raft.roleChange().leader(), point.position().index());
+        repair.fetched(point);
+      }
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
         reports.expire(peer);
         updateVersions();
@@ -259,6 +262,7 @@ public final class ReplicaMonitor {
       reportDue = now + REPORT_NANOS;
       reports.expire(now, raft.membership());
       own.tick(now, raft.membership());
+      repair.tick(reports, now);
       loop.components().applier().requestCheckpoint();
     }
     if (own.mustLeaveService(raft.membership())) {
@@ -309,8 +313,10 @@ public final class ReplicaMonitor {
             acknowledgedBy(to),
             !policy.syncsBeforeAcknowledging
                 && its.map(PeerReport::acknowledged).filter(this::hasLost).isPresent(),
-            digests.latest(),
-            digests.at(its.map(PeerReport::latest).orElse(List.of())));
+            own.isWitness() ? digests.latest() : List.of(),
+            own.isWitness()
+                ? digests.at(its.map(PeerReport::latest).orElse(List.of()))
+                : List.of());
     loop.components().transport().send(to, report.toMessage());
   }
 

@@ -65,6 +65,7 @@ public final class SnapshotTaker implements Applier.Progress {
   /// Whether snapshots other than the newest may hold a state that was found to be wrong.
   private volatile boolean olderAreWrong;
 
+  private volatile boolean mismatchTolerated;
   private volatile boolean cleanupDue;
   private volatile boolean closing;
 
@@ -147,6 +148,12 @@ public final class SnapshotTaker implements Applier.Progress {
     onMismatch = report;
   }
 
+  /// Sets whether to keep a snapshot that does not match its digest. If the digest itself is
+  /// faulty, no node could compact its log otherwise.
+  public void tolerateMismatch(boolean tolerated) {
+    mismatchTolerated = tolerated;
+  }
+
   /// Deletes all but the newest snapshot, so that neither a peer nor a restart gets a wrong state.
   public void keepOnlyNewest() {
     olderAreWrong = true;
@@ -186,22 +193,12 @@ public final class SnapshotTaker implements Applier.Progress {
       return;
     }
     try (SnapshotStore.Writing writing = file.get()) {
-      try {
-        taken
-            .view()
-            .orElseThrow()
-            .writeTo(
-                new ThrottledOutputStream(
-                    writing.stream(),
-                    options.writeBytesPerSecond(),
-                    clock,
-                    () ->
-                        closing
-                            ? ThrottledOutputStream.Pace.ABORTED
-                            : ThrottledOutputStream.Pace.FULL_SPEED));
-      } catch (DigestMismatchException expected) {
-        // The copy is complete, and shows what the state machine found.
-      }
+      copy(
+          taken.view().orElseThrow(),
+          writing,
+          () ->
+              closing ? ThrottledOutputStream.Pace.ABORTED : ThrottledOutputStream.Pace.FULL_SPEED,
+          true);
       writing.finish();
     }
   }
@@ -392,12 +389,7 @@ public final class SnapshotTaker implements Applier.Progress {
     long start = clock.nanoTime();
     Snapshot written;
     try (SnapshotStore.Writing writing = store.create(point)) {
-      view.writeTo(
-          new ThrottledOutputStream(
-              writing.stream(),
-              options.writeBytesPerSecond(),
-              clock,
-              () -> pace(point.position().index(), bytes)));
+      copy(view, writing, () -> pace(point.position().index(), bytes), mismatchTolerated);
       written = writing.finish();
     }
     long millis = (clock.nanoTime() - start) / 1_000_000;
@@ -410,6 +402,23 @@ public final class SnapshotTaker implements Applier.Progress {
             "node=%d event=snapshot-taken index=%d bytes=%d millis=%d"
                 .formatted(id, point.position().index(), written.bytes(), millis));
     return written;
+  }
+
+  /// @param anyState whether a state that does not match its digest is accepted too
+  private void copy(
+      StateMachine.View view,
+      SnapshotStore.Writing writing,
+      ThrottledOutputStream.PaceSource pace,
+      boolean anyState)
+      throws IOException {
+    try {
+      view.writeTo(
+          new ThrottledOutputStream(writing.stream(), options.writeBytesPerSecond(), clock, pace));
+    } catch (DigestMismatchException mismatch) {
+      if (!anyState) {
+        throw mismatch;
+      }
+    }
   }
 
   /// How fast to write. When the next snapshot is due already, at full speed: throttling must not

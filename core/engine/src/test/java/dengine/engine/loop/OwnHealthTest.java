@@ -93,6 +93,24 @@ final class OwnHealthTest {
   }
 
   @Test
+  void aCopyOfADisputedStateIsNoEvidenceUntilAnotherNodeMatchesIt() {
+    checkpoint(5, 1);
+    hear(2, Health.DISPUTED, 0);
+    own.copied(2, 10);
+    checkpoint(10, 666);
+
+    hear(2, Health.DISPUTED, 0, new Checkpoint(10, 666));
+    hear(3, Health.DISPUTED, 0, new Checkpoint(5, 1), new Checkpoint(10, 7));
+    own.tick(SECOND, THREE);
+    assertThat(own.isWitness()).isFalse();
+    assertThat(own.isOutvoted(3)).isFalse();
+    checkpoint(11, 8);
+    hear(3, Health.DISPUTED, 0, new Checkpoint(11, 8));
+
+    assertThat(own.isWitness()).isTrue();
+  }
+
+  @Test
   void learnersCannotOutvoteAVoter() {
     Membership withLearners = new Membership(List.of(1), List.of(), List.of(2, 3));
     digests.add(new Checkpoint(10, 7), withLearners);

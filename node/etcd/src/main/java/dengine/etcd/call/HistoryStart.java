@@ -40,6 +40,11 @@ public final class HistoryStart {
     return begun;
   }
 
+  /// Completes when this node has applied a new entry, and fails while it is being repaired.
+  private CompletableFuture<Long> catchUp() {
+    return beginOnce().thenCompose(_ -> node.hasRegainedState() ? BEGUN : newestRevision());
+  }
+
   /// Begins the histories of nodes that have restarted since: a watch that loses this node goes on
   /// there.
   public void spread() {
@@ -57,7 +62,7 @@ public final class HistoryStart {
   /// without a start revision would get the replayed changes as new ones. Until then they wait.
   public StreamObserver<WatchRequest> after(
       StreamObserver<WatchRequest> stream, StreamObserver<WatchResponse> caller) {
-    CompletableFuture<Long> first = node.hasRegainedState() ? begin() : beginOnce();
+    CompletableFuture<Long> first = node.hasRegainedState() ? begin() : catchUp();
     if (first.isDone() && !first.isCompletedExceptionally()) {
       return stream;
     }

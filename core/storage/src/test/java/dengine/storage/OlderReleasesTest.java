@@ -1,0 +1,87 @@
+package dengine.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.engine.spi.MetaStore.Identity;
+import dengine.engine.spi.MetaStore.Quarantine;
+import dengine.raft.ClusterVersion;
+import dengine.raft.Membership;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Releases up to 0.2.0 refuse a directory unless its identity says format 2.
+final class OlderReleasesTest {
+
+  private static final Identity OWNER = new Identity(7, 1);
+  private static final Quarantine QUARANTINE = new Quarantine(42, false, "its state differs");
+
+  @TempDir Path folder;
+
+  @Test
+  void aRecordedVersionKeepsThemOutForGood() throws IOException {
+    try (FileStorageEngine storage = established()) {
+      storage.meta().recordVersion(ClusterVersion.OLDEST);
+      assertThat(identity()).contains("format 2");
+
+      storage.meta().recordVersion(new ClusterVersion(2, 1));
+      storage.meta().found(Membership.of(1));
+      storage.meta().setQuarantine(Optional.of(QUARANTINE));
+      storage.meta().setQuarantine(Optional.empty());
+    }
+
+    assertThat(identity()).contains("format 3");
+    try (FileStorageEngine reopened = open()) {
+      assertThat(reopened.meta().founders()).contains(Membership.of(1));
+    }
+  }
+
+  @Test
+  void aQuarantineKeepsThemOutWhileItLasts() throws IOException {
+    try (FileStorageEngine storage = established()) {
+      storage.meta().setQuarantine(Optional.of(QUARANTINE));
+    }
+    assertThat(identity()).contains("format 3");
+
+    try (FileStorageEngine reopened = open()) {
+      assertThat(reopened.meta().quarantine()).contains(QUARANTINE);
+      reopened.meta().setQuarantine(Optional.empty());
+      assertThat(reopened.meta().quarantine()).isEmpty();
+    }
+
+    assertThat(identity()).contains("format 2");
+  }
+
+  @Test
+  void noClusterIsRecoveredFromAQuarantinedNode() {
+    try (FileStorageEngine storage = established()) {
+      storage.meta().setQuarantine(Optional.of(QUARANTINE));
+    }
+    NewDirectory.Founding founding =
+        new NewDirectory.Founding(new Identity(8, 1), 9, Membership.of(1));
+
+    assertThatThrownBy(
+            () ->
+                NewDirectory.recover(
+                    StorageOptions.DEFAULT, folder.resolve("old"), folder.resolve("new"), founding))
+        .hasMessageContainingAll("its state differs", "QUARANTINE");
+  }
+
+  private FileStorageEngine open() {
+    return FileStorageEngine.open(folder.resolve("old"), OWNER, StorageOptions.DEFAULT);
+  }
+
+  private FileStorageEngine established() {
+    FileStorageEngine storage = open();
+    storage.meta().establish(OWNER, 5);
+    return storage;
+  }
+
+  private String identity() throws IOException {
+    return Files.readString(folder.resolve("old").resolve(IdentityFile.NAME));
+  }
+}
