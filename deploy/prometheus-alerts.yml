@@ -53,7 +53,7 @@ groups:
           severity: critical
         annotations:
           summary: "The state of node {{ $labels.member }} of {{ $labels.job }} is corrupt or differs from the majority's."
-          description: "The node does not serve. It repairs itself, unless cluster.auto_repair is false or it has diverged twice within an hour. See 'dengine status' and event=replica-diverged in its log."
+          description: "The node keeps serving, possibly wrong data, until a majority of the voters is healthy. Then it stops serving and repairs itself, unless cluster.auto_repair is false or it has diverged twice within an hour. See 'dengine status' and event=replica-diverged in its log."
 
       - alert: DEngineReplicaDisputed
         expr: max by (job, member) (dengine_replica_state{state="disputed"}) > 0

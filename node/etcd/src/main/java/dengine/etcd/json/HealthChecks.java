@@ -2,6 +2,7 @@ package dengine.etcd.json;
 
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.Node;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
 import java.util.Locale;
 import java.util.Optional;
@@ -23,7 +24,7 @@ public record HealthChecks(EmbeddedEngine engine) {
       return Optional.empty(); // the liveness probe from before etcd had /livez
     }
     Node node = engine.node();
-    if (isCorrupt(node)) {
+    if (isRepairing(node.replicas(), node.id())) {
       return Optional.of("ALARM CORRUPT");
     }
     if (node.role().leader() == 0) {
@@ -36,11 +37,9 @@ public record HealthChecks(EmbeddedEngine engine) {
   }
 
   /// etcd fails every member's check for any member's alarm. Here only a node that has stopped
-  /// serving fails, so that load balancers keep using the others. A disputed node still serves.
-  private static boolean isCorrupt(Node node) {
-    return node.replicas()
-        .member(node.id())
-        .filter(self -> self.state() == State.DIVERGED || self.state() == State.REPAIRING)
-        .isPresent();
+  /// serving fails, so that load balancers keep using the others. A disputed node still serves, and
+  /// so does a diverged one until a majority is healthy enough to repair it.
+  static boolean isRepairing(ReplicaStatus replicas, int id) {
+    return replicas.member(id).filter(self -> self.state() == State.REPAIRING).isPresent();
   }
 }
