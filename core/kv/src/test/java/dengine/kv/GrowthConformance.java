@@ -2,6 +2,7 @@ package dengine.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.LeaseRequest;
@@ -9,11 +10,14 @@ import dengine.api.Operation;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerCommand;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.NumberedCommand;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +77,42 @@ public abstract class GrowthConformance extends WatchConformance {
     assertThat(guarded.growth(farAhead)).isGreaterThan(30_000);
     run(farAhead);
     assertThat(guarded.growth(new NumberedCommand(LEASE, 4095, 0, put).encode())).isZero();
+  }
+
+  @Test
+  void aSmallerValueMakesUpForItsSessionUnlessLeasesAreTheLimit() {
+    run(grant(), put(SIZE, Expiry.NEVER));
+    byte[] shrinking = new NumberedCommand(LEASE, 1, 0, put(1, Expiry.NEVER)).encode();
+
+    assertThat(guarded.growth(shrinking)).isNegative();
+
+    MemoryBudget budget = MemoryBudget.ofBytes(64 << 20);
+    store.setMemoryBudget(budget);
+    byte[] delete = new Command.Delete(Bytes.of("absent")).encode();
+    for (long id = 100; id < 600; id++) {
+      run(
+          new LeaseCommand(new LeaseRequest.Grant(id, Duration.ofHours(1))).encode(),
+          new NumberedCommand(id, 4096, 0, delete).encode());
+    }
+    boolean limitedByLeases =
+        store.capacity().limitBytes() == MemoryShare.ROCKSDB_LEASES.of(budget);
+    assertThat(limitedByLeases).isEqualTo(!(store instanceof KvStore));
+    assertThat(guarded.growth(shrinking) > 0).isEqualTo(limitedByLeases);
+  }
+
+  @Test
+  void aWrappedPutIsMeasuredWithoutCopyingIt() {
+    byte[] put = put(1 << 20, Expiry.NEVER);
+    long expected = guarded.bytesWritten(put);
+    List<byte[]> wrapped = wrappings(put);
+    assertThat(wrapped).allMatch(command -> guarded.bytesWritten(command) == expected);
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    long written = guarded.bytesWritten(wrapped.getLast());
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(10_000);
+    assertThat(written).isGreaterThan(1 << 20);
   }
 
   @Test

@@ -33,11 +33,14 @@ final class RocksErrors {
     }
     String code = status == null ? "" : status.getCode() + ": ";
     String message = code + failure.getMessage() + ADVICE;
-    IOException cause =
-        (status != null && status.getCode() == Status.Code.Corruption)
-                || UNREADABLE.matcher(message).find()
-            ? new CorruptionException(message, failure)
-            : new IOException(message, failure);
+    IOException cause;
+    if (status != null && status.getCode() == Status.Code.Corruption) {
+      cause = new CorruptionException(message, failure);
+    } else if (UNREADABLE.matcher(message).find()) {
+      cause = new UnreadableException(message, failure);
+    } else {
+      cause = new IOException(message, failure);
+    }
     return new StorageException.IoFailure(what, where, cause);
   }
 
@@ -54,12 +57,25 @@ final class RocksErrors {
   /// Whether the stored bytes are wrong, or the disk cannot read them. Other failures may be
   /// temporary, such as a lack of file handles.
   static boolean isCorruption(StorageException failure) {
+    return hasWrongBytes(failure) || failure.getCause() instanceof UnreadableException;
+  }
+
+  /// Whether the stored bytes were read and are wrong. After `EIO`, they may still be intact.
+  static boolean hasWrongBytes(StorageException failure) {
     return failure.getCause() instanceof CorruptionException;
   }
 
   /// The message of a failure, for a store that recovers without the operator.
   static String withoutAdvice(StorageException failure) {
     return String.valueOf(failure.getMessage()).replace(ADVICE, "");
+  }
+
+  private static final class UnreadableException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    UnreadableException(String message, Throwable cause) {
+      super(message, cause);
+    }
   }
 
   private static final class CorruptionException extends IOException {

@@ -126,7 +126,8 @@ public final class RocksStore implements KeyValueStore {
   /// the node then rebuilds from its own snapshot and log. Logs a warning, and keeps the old
   /// database in the subdirectory `corrupt`.
   ///
-  /// @throws StorageException if the directory cannot be used for another reason
+  /// @throws StorageException if the directory cannot be used for another reason, such as an I/O
+  ///     error
   public static RocksStore openOrRebuild(RocksOptions options) {
     return open(options, ExpiryBudget.DEFAULT, true);
   }
@@ -145,7 +146,7 @@ public final class RocksStore implements KeyValueStore {
       try {
         return load(options, budget, directory, Database.open(current, options));
       } catch (StorageException failure) {
-        if (!rebuild || !RocksErrors.isCorruption(failure)) {
+        if (!rebuild || !RocksErrors.hasWrongBytes(failure)) {
           throw failure;
         }
         return rebuild(options, budget, directory, current, failure);
@@ -172,7 +173,9 @@ public final class RocksStore implements KeyValueStore {
             ("event=state-corrupt database=%s detail=\"moving it to 'corrupt' and rebuilding the"
                     + " state from the snapshot and the log; check the disk\" cause=\"%s\"")
                 .formatted(corrupt, RocksErrors.withoutAdvice(cause)));
-    // In this order, so that STATE names an existing database after a crash at any point.
+    // In this order, so that STATE names an existing database after a crash at any point, and the
+    // next start does not delete the old one, which may be the only copy of the data.
+    StateDirectory.markToKeep(corrupt);
     RocksStore empty = create(options, budget, directory);
     try {
       StateDirectory.keepAsCorrupt(corrupt);
@@ -309,15 +312,21 @@ public final class RocksStore implements KeyValueStore {
   /// more.
   @Override
   public Capacity capacity() {
-    long leasesBytes = current().leasesBytes;
-    long maxLeasesBytes = MemoryShare.ROCKSDB_LEASES.of(memory);
-    if (leasesBytes >= maxLeasesBytes) {
-      return new Capacity(leasesBytes, maxLeasesBytes);
+    Capacity full = fullOfLeases();
+    if (full != null) {
+      return full;
     }
     Capacity recent = quota.recent();
     return recent != null
         ? recent
         : reading(snapshot -> quota.capacity(snapshot.applied::liveBytes));
+  }
+
+  /// The memory for leases if it is used up; null otherwise.
+  private @Nullable Capacity fullOfLeases() {
+    long used = current().leasesBytes;
+    long limit = MemoryShare.ROCKSDB_LEASES.of(memory);
+    return used >= limit ? new Capacity(used, limit) : null;
   }
 
   /// While a view is open, replaced records stay on disk, so they count if the disk sets the limit.
@@ -687,6 +696,11 @@ public final class RocksStore implements KeyValueStore {
     @Override
     public LeaseTable leases() {
       return leases;
+    }
+
+    @Override
+    public boolean isLimitedByLeases() {
+      return fullOfLeases() != null;
     }
   }
 }

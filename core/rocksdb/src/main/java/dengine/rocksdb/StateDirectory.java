@@ -22,13 +22,15 @@ import org.jspecify.annotations.Nullable;
 /// The directory of a store: numbered databases, `state-1` and so on, and a file `STATE` with the
 /// name of the current one. A restored snapshot becomes a new database; an atomic replacement of
 /// `STATE` makes it the current one. Databases that are not current are deleted when the directory
-/// is opened. The latest database that was found corrupt is kept as `corrupt`.
+/// is opened, unless they are marked to be kept. The latest database that was found corrupt is kept
+/// as `corrupt`.
 ///
 /// Locked while it is open. For the writer thread.
 final class StateDirectory implements AutoCloseable {
 
   private static final String FORMAT = "dengine-rocksdb 1";
   private static final String POINTER = "STATE";
+  private static final String KEEP = "KEEP";
   private static final Pattern DATABASE = Pattern.compile("state-([1-9][0-9]{0,17})");
 
   private final Path directory;
@@ -114,6 +116,13 @@ final class StateDirectory implements AutoCloseable {
     sync(directory);
   }
 
+  /// Durably marks a database, so that [#open] keeps it as `corrupt` once it is no longer current.
+  static void markToKeep(Path database) throws IOException {
+    Files.write(database.resolve(KEEP), new byte[0]);
+    sync(database.resolve(KEEP));
+    sync(database);
+  }
+
   /// Renames a closed database to `corrupt`, replacing any earlier one.
   static void keepAsCorrupt(Path database) throws IOException {
     Path kept = database.resolveSibling("corrupt");
@@ -160,8 +169,13 @@ final class StateDirectory implements AutoCloseable {
   private void deleteLeftovers() throws IOException {
     Path current = current();
     for (Path database : databases()) {
-      if (!database.equals(current)) {
+      if (database.equals(current)) {
+        continue;
+      }
+      if (Files.notExists(database.resolve(KEEP))) {
         delete(database);
+      } else {
+        keepAsCorrupt(database);
       }
     }
     Files.deleteIfExists(directory.resolve("STATE.tmp"));
@@ -192,8 +206,8 @@ final class StateDirectory implements AutoCloseable {
     }
   }
 
-  private static void sync(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+  private static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
     }
   }

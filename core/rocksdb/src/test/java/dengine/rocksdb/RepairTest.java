@@ -28,6 +28,7 @@ import dengine.kv.watch.Watches;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -172,6 +173,20 @@ class RepairTest {
     try (RocksStore store = RocksStore.openOrRebuild(options())) {
       assertThat(store.digest()).isEqualTo(healthy.digest());
     }
+  }
+
+  @Test
+  void anInterruptedRebuildDoesNotLoseTheOldDatabase() throws IOException {
+    flipBit(0.001);
+    Path kept = directory.resolve("corrupt");
+    Files.createSymbolicLink(kept, directory.resolve("missing")); // makes the rename fail
+    assertThatThrownBy(() -> RocksStore.openOrRebuild(options()))
+        .hasCauseInstanceOf(FileAlreadyExistsException.class);
+    Files.delete(kept);
+
+    open().close();
+
+    assertThat(kept).isDirectoryContaining("glob:**.sst");
   }
 
   @Test

@@ -22,5 +22,7 @@ final class RocksErrorsTest {
 
     assertThat(RocksErrors.isCorruption(RocksErrors.of("reading", Path.of("state"), failure)))
         .isEqualTo(expected);
+    assertThat(RocksErrors.hasWrongBytes(RocksErrors.of("opening", Path.of("state"), failure)))
+        .isEqualTo(code == Status.Code.Corruption);
   }
 }

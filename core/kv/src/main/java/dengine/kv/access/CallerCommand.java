@@ -1,6 +1,9 @@
 package dengine.kv.access;
 
+import static dengine.kv.encoding.CallerHeader.USER_AT;
+
 import dengine.kv.encoding.BigEndian;
+import dengine.kv.encoding.CallerHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -18,17 +21,14 @@ import java.util.Arrays;
 /// @param command the encoded command
 public record CallerCommand(Caller caller, byte[] command) {
 
-  private static final byte VERSION = 1;
-  private static final byte KIND = 5;
-  private static final int USER_AT = 4;
   private static final int BEGINNING_BYTES = 32;
 
   /// The command with its caller.
   public byte[] encode() {
     byte[] user = caller.user().getBytes(StandardCharsets.UTF_8);
     byte[] encoded = new byte[USER_AT + user.length + Long.BYTES + command.length];
-    encoded[0] = VERSION;
-    encoded[1] = KIND;
+    encoded[0] = CallerHeader.VERSION;
+    encoded[1] = CallerHeader.KIND;
     BigEndian.SHORT.set(encoded, 2, (short) user.length);
     System.arraycopy(user, 0, encoded, USER_AT, user.length);
     BigEndian.LONG.set(encoded, USER_AT + user.length, caller.generation());
@@ -38,7 +38,7 @@ public record CallerCommand(Caller caller, byte[] command) {
 
   /// Whether these bytes are a command with a caller.
   static boolean is(byte[] encoded) {
-    return encoded.length >= USER_AT + Long.BYTES && encoded[0] == VERSION && encoded[1] == KIND;
+    return CallerHeader.isIn(encoded);
   }
 
   /// Reads a command for which [#is] is true. If its lengths are wrong, what it holds is no
@@ -63,9 +63,7 @@ public record CallerCommand(Caller caller, byte[] command) {
 
   /// The first bytes of the command itself: enough to tell its kind, without a copy of its values.
   static byte[] beginning(byte[] encoded) {
-    int at =
-        is(encoded) ? USER_AT + ((short) BigEndian.SHORT.get(encoded, 2) & 0xffff) + Long.BYTES : 0;
-    int from = Math.min(at, encoded.length);
+    int from = CallerHeader.skip(encoded);
     return Arrays.copyOfRange(encoded, from, Math.min(from + BEGINNING_BYTES, encoded.length));
   }
 

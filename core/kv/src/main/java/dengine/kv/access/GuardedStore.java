@@ -375,9 +375,10 @@ public final class GuardedStore implements KeyValueStore {
     return inner.growth(CallerCommand.plain(command));
   }
 
+  /// Passes the command on with its caller, because removing that would copy every write.
   @Override
   public long bytesWritten(byte[] command) {
-    return inner.bytesWritten(CallerCommand.plain(command));
+    return inner.bytesWritten(command);
   }
 
   @Override

@@ -81,6 +81,11 @@ public final class EncodedCommand {
   ///
   /// @return what is wrong with the bytes, or null; after a fault the fields mean nothing
   public @Nullable String parse(byte[] encoded) {
+    return parse(encoded, 0);
+  }
+
+  /// Reads a command that fills the array from this offset on.
+  public @Nullable String parse(byte[] encoded, int from) {
     bytes = encoded;
     expectedAt = 0;
     expectedLength = 0;
@@ -88,24 +93,24 @@ public final class EncodedCommand {
     valueLength = 0;
     expiry = Expiry.NEVER;
     deadline = 0;
-    int length = encoded.length;
+    int length = encoded.length - from;
     if (length < HEADER_BYTES) {
       return "a command has at least 5 bytes, this one " + length;
     }
-    if (encoded[0] != VERSION) {
-      return "format version " + (encoded[0] & 0xff) + " at byte 0, known: " + VERSION;
+    if (encoded[from] != VERSION) {
+      return "format version " + (encoded[from] & 0xff) + " at byte 0, known: " + VERSION;
     }
-    boolean hasTtl = (encoded[1] & WITH_TTL) != 0;
-    kind = (byte) (encoded[1] & ~WITH_TTL);
+    boolean hasTtl = (encoded[from + 1] & WITH_TTL) != 0;
+    kind = (byte) (encoded[from + 1] & ~WITH_TTL);
     if (kind < PUT || kind > SWAP_IF_EQUAL || (hasTtl && kind == DELETE)) {
-      return "unknown kind of command " + (encoded[1] & 0xff) + " at byte 1";
+      return "unknown kind of command " + (encoded[from + 1] & 0xff) + " at byte 1";
     }
-    keyLength = (short) BigEndian.SHORT.get(encoded, 2) & 0xffff;
-    keyAt = HEADER_BYTES;
+    keyLength = (short) BigEndian.SHORT.get(encoded, from + 2) & 0xffff;
+    keyAt = from + HEADER_BYTES;
     if (keyLength == 0 && (hasTtl || kind == DELETE)) {
       return "empty key at byte 2";
     }
-    if (keyLength > length - keyAt) {
+    if (keyLength > encoded.length - keyAt) {
       return beyondTheEnd("key", keyLength, 2);
     }
     return hasTtl ? parseTtl(keyAt + keyLength) : parseValues(keyAt + keyLength);

@@ -7,8 +7,10 @@ import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
 import dengine.kv.MalformedCommandException;
 import dengine.kv.TransactionCommand;
+import dengine.kv.encoding.CallerHeader;
 import dengine.kv.encoding.EncodedCommand;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,12 @@ public final class Growth {
 
     /// The store's leases and sessions.
     LeaseTable leases();
+
+    /// Whether the limit is currently the memory for leases and sessions, to which a smaller record
+    /// gives nothing back.
+    default boolean isLimitedByLeases() {
+      return false;
+    }
   }
 
   /// A stored record.
@@ -67,35 +75,52 @@ public final class Growth {
     return of(command, Credit.NONE);
   }
 
+  /// Reads the caller's header and the number in place, because this runs for every write.
   private long of(byte[] encoded, Credit credit) {
-    if (NumberedCommand.is(encoded)) {
-      return of(NumberedCommand.decode(encoded), credit);
+    int numberAt = CallerHeader.skip(encoded);
+    int at = NumberedCommand.skip(encoded, numberAt);
+    boolean numbered = at != numberAt;
+    long own = ofUnwrapped(encoded, at, numbered, credit);
+    if (!numbered) {
+      return own;
     }
-    if (TransactionCommand.is(encoded)) {
+    long session =
+        records
+            .leases()
+            .growthOfSession(
+                NumberedCommand.sessionAt(encoded, numberAt),
+                NumberedCommand.unansweredAt(encoded, numberAt));
+    if (session == 0) {
+      return own;
+    }
+    long written = credit == Credit.NONE ? own : ofUnwrapped(encoded, at, true, Credit.NONE);
+    if (written == 0) {
+      return own;
+    }
+    return (own < 0 && records.isLimitedByLeases() ? 0 : own) + session;
+  }
+
+  /// @param numbered whether the command has a number, which the store rejects for leases and rules
+  private long ofUnwrapped(byte[] encoded, int at, boolean numbered, Credit credit) {
+    if (encoded.length - at > 1 && EncodedCommand.isOfOneKey(encoded[at + 1])) {
+      EncodedCommand put = new EncodedCommand();
+      if (put.parse(encoded, at) != null
+          || put.kind == EncodedCommand.DELETE
+          || (numbered && put.keyLength == 0)) {
+        return 0;
+      }
+      Existing old = credit == Credit.NONE ? null : records.find(put.key());
+      return ofPut(put.keyLength, put.valueLength, put.expiry, old, credit);
+    }
+    byte[] command = at == 0 ? encoded : Arrays.copyOfRange(encoded, at, encoded.length);
+    if (TransactionCommand.is(command)) {
       try {
-        return of(TransactionCommand.decode(encoded).transaction(), credit);
+        return of(TransactionCommand.decode(command).transaction(), credit);
       } catch (MalformedCommandException malformed) {
         return 0;
       }
     }
-    if (LeaseCommand.is(encoded)) {
-      return LeaseCommand.growth(encoded);
-    }
-    EncodedCommand put = new EncodedCommand();
-    if (put.parse(encoded) != null || put.kind == EncodedCommand.DELETE) {
-      return 0;
-    }
-    Existing old = credit == Credit.NONE ? null : records.find(put.key());
-    return ofPut(put.keyLength, put.valueLength, put.expiry, old, credit);
-  }
-
-  private long of(NumberedCommand write, Credit credit) {
-    if (!write.isWrite()) {
-      return 0;
-    }
-    long own = of(write.command(), credit);
-    long session = records.leases().growthOfSession(write);
-    return session == 0 || written(write.command()) == 0 ? own : Math.max(0, own) + session;
+    return !numbered && LeaseCommand.is(command) ? LeaseCommand.growth(command) : 0;
   }
 
   private long of(Transaction transaction, Credit credit) {

@@ -353,11 +353,9 @@ public final class LeaseTable {
   }
 
   /// The most bytes by which a write enlarges its session. Any thread.
-  long growthOfSession(NumberedCommand write) {
-    Lease session = leases.get(write.session());
-    return session == null
-        ? 0
-        : Math.max(0, Answers.bytesFor(write.number() - write.answered()) - session.answerBytes());
+  long growthOfSession(long id, long unanswered) {
+    Lease session = leases.get(id);
+    return session == null ? 0 : Math.max(0, Answers.bytesFor(unanswered) - session.answerBytes());
   }
 
   private Object grant(long id, long ttl, long time, Keys store) {

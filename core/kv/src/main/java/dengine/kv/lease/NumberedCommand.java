@@ -74,16 +74,35 @@ public record NumberedCommand(
 
   /// Whether these bytes are a numbered write.
   public static boolean is(byte[] encoded) {
-    return encoded.length > HEAD_BYTES
-        && encoded[0] == VERSION
-        && (encoded[1] == KIND || encoded[1] == KIND_WITH_OWNER)
-        && encoded.length > headBytes(encoded[1]);
+    return skip(encoded, 0) != 0;
+  }
+
+  /// The offset of the write itself in a command that begins at `at`; `at` if it has no number.
+  static int skip(byte[] encoded, int at) {
+    int length = encoded.length - at;
+    boolean numbered =
+        length > HEAD_BYTES
+            && encoded[at] == VERSION
+            && (encoded[at + 1] == KIND || encoded[at + 1] == KIND_WITH_OWNER)
+            && length > headBytes(encoded[at + 1]);
+    return numbered ? at + headBytes(encoded[at + 1]) : at;
+  }
+
+  /// The session of the numbered write that begins at `at`.
+  static long sessionAt(byte[] encoded, int at) {
+    return (long) BigEndian.LONG.get(encoded, at + 2);
+  }
+
+  /// Its `number` less its `answered`.
+  static long unansweredAt(byte[] encoded, int at) {
+    return (long) BigEndian.LONG.get(encoded, at + 2 + Long.BYTES)
+        - (long) BigEndian.LONG.get(encoded, at + 2 + 2 * Long.BYTES);
   }
 
   /// Reads a command for which [#is] is true.
   public static NumberedCommand decode(byte[] encoded) {
     return new NumberedCommand(
-        (long) BigEndian.LONG.get(encoded, 2),
+        sessionAt(encoded, 0),
         (long) BigEndian.LONG.get(encoded, 2 + Long.BYTES),
         (long) BigEndian.LONG.get(encoded, 2 + 2 * Long.BYTES),
         encoded[1] == KIND ? 0 : (long) BigEndian.LONG.get(encoded, HEAD_BYTES),
