@@ -308,6 +308,7 @@ public final class NewDirectory {
     establishRecovered(
         engine,
         members,
+        data.lastVersion(),
         log -> {
           log.append(List.of(beginning(point, data.term())));
           data.entries(entries -> log.append(List.of(withMembers(entries))));
@@ -358,7 +359,11 @@ public final class NewDirectory {
       throw DiskErrors.of("applying the survivor's log", directory, 0, e);
     }
     Persist start = beginning(Optional.of(point), data.term());
-    establishRecovered(engine, point.membership(), log -> log.append(List.of(start)));
+    establishRecovered(
+        engine,
+        point.membership(),
+        point.membership().version(),
+        log -> log.append(List.of(start)));
   }
 
   private static IllegalArgumentException noSnapshots() {
@@ -410,11 +415,16 @@ public final class NewDirectory {
     return new Persist(1, Optional.of(term), 0, List.of(), point);
   }
 
+  /// @param highest the highest cluster version in the snapshot and the log
   private void establishRecovered(
-      FileStorageEngine engine, Membership members, Consumer<LogStore> content) {
+      FileStorageEngine engine,
+      Membership members,
+      ClusterVersion highest,
+      Consumer<LogStore> content) {
     IdentityFile identity =
         new IdentityFile(
-            founding.owner(), founding.incarnation(), Optional.of(members), Optional.empty());
+                founding.owner(), founding.incarnation(), Optional.of(members), Optional.empty())
+            .withVersioned(!highest.equals(ClusterVersion.OLDEST));
     engine.identityFile().establish(identity, content);
   }
 

@@ -190,8 +190,8 @@ public final class OfflineDirectory implements AutoCloseable {
         .ifPresent(
             quarantine -> {
               throw new StorageException.Inconsistent(
-                  ("the node of %s is out of service because %s. Use another node or a backup. To"
-                          + " use this data all the same, delete the file %s in it")
+                  ("the node in %s is out of service because %s. Use another node or a backup. To"
+                          + " use this data anyway, delete the file %s in it")
                       .formatted(directory, quarantine.reason(), QuarantineFile.NAME));
             });
   }

@@ -31,7 +31,7 @@ final class QuarantineFile {
     }
     Matcher form = FORM.matcher(new String(SmallFiles.read(disk, path, MAX_BYTES), UTF_8));
     if (!form.matches()) {
-      throw new StorageException.Corrupt(path, 0, "this is not a quarantine that a node wrote");
+      throw new StorageException.Corrupt(path, 0, "invalid quarantine file");
     }
     return Optional.of(
         new Quarantine(

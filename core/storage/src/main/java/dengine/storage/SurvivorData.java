@@ -46,6 +46,13 @@ final class SurvivorData implements AutoCloseable {
         .orElse(ClusterVersion.OLDEST);
   }
 
+  /// The cluster version after the last of the [#entries]. Reads all of them.
+  ClusterVersion lastVersion() {
+    ClusterVersion[] highest = {firstVersion()};
+    entries(batch -> highest[0] = highest[0].max(SupportedVersions.versionIn(batch)));
+    return highest[0];
+  }
+
   /// The highest term that the node has seen.
   long term() {
     long ofSnapshot = point().map(it -> it.position().term()).orElse(0L);

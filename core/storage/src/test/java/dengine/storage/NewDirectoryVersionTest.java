@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,15 @@ final class NewDirectoryVersionTest {
       assertThat(Membership.decode(engine.log().read(3, 3, 0).getFirst().payload()))
           .isEqualTo(FOUNDING.members().withVersion(AFTER));
     }
+  }
+
+  @Test
+  void aCopiedEntryThatRecordsTheFirstVersionKeepsOlderReleasesOut() throws IOException {
+    Files.delete(old.resolve(SnapshotNames.finished(COVERED)));
+
+    NewDirectory.recover(OPTIONS, old, made, FOUNDING);
+
+    assertThat(made.resolve(IdentityFile.NAME)).content().contains("format 3");
   }
 
   @Test

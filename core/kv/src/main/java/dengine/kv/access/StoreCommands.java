@@ -1,6 +1,7 @@
 package dengine.kv.access;
 
 import dengine.kv.CompactCommand;
+import dengine.kv.MalformedCommandException;
 import dengine.kv.TransactionCommand;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseCommand;
@@ -11,12 +12,22 @@ public final class StoreCommands {
 
   private StoreCommands() {}
 
-  /// Whether a [GuardedStore] knows this command.
+  /// Whether a [GuardedStore] knows this command. The header is not enough to tell, because an
+  /// application's commands may begin with the same bytes.
   public static boolean contains(byte[] command) {
     byte[] plain = NumberedCommand.plain(CallerCommand.plain(command));
-    return TransactionCommand.is(plain)
-        || LeaseCommand.is(plain)
-        || CompactCommand.is(plain)
-        || new EncodedCommand().parse(plain) == null;
+    try {
+      if (TransactionCommand.is(plain)) {
+        var _ = TransactionCommand.decode(plain);
+        return true;
+      }
+      if (LeaseCommand.is(plain)) {
+        var _ = LeaseCommand.decode(plain);
+        return true;
+      }
+    } catch (MalformedCommandException foreign) {
+      return false;
+    }
+    return CompactCommand.is(plain) || new EncodedCommand().parse(plain) == null;
   }
 }

@@ -13,9 +13,11 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -48,6 +50,9 @@ final class EtcdSnapshot implements AutoCloseable {
   /// The newest version of each key.
   private final Map<ByteString, Version> newest = new HashMap<>();
 
+  private final Map<Long, Long> leases = new TreeMap<>();
+  private final Map<Long, Long> replacedLeaseIds = new TreeMap<>();
+
   private long revision = 1;
 
   private EtcdSnapshot(BoltFile file) {
@@ -64,6 +69,7 @@ final class EtcdSnapshot implements AutoCloseable {
       verify(file.content());
       EtcdSnapshot snapshot = new EtcdSnapshot(file);
       snapshot.find(wanted);
+      snapshot.readLeases();
       return snapshot;
     } catch (RuntimeException failure) {
       file.close();
@@ -98,6 +104,9 @@ final class EtcdSnapshot implements AutoCloseable {
         (version, value) -> {
           count[0]++;
           reach(version);
+          if (value.byteSize() == 0) {
+            return; // 'etcdutl snapshot restore --bump-revision' records its revision this way
+          }
           ByteString key = keyValue(value).getKey();
           if (version.byteSize() > REVISION_BYTES) {
             newest.remove(key);
@@ -151,12 +160,26 @@ final class EtcdSnapshot implements AutoCloseable {
       Comparator<Map.Entry<ByteString, Version>> order, Consumer<KeyValue> reader) {
     newest.entrySet().stream()
         .sorted(order)
-        .forEachOrdered(key -> reader.accept(keyValue(key.getValue().encoded())));
+        .forEachOrdered(key -> reader.accept(withValidLease(keyValue(key.getValue().encoded()))));
+  }
+
+  private KeyValue withValidLease(KeyValue found) {
+    Long id = replacedLeaseIds.get(found.getLease());
+    return id == null ? found : found.toBuilder().setLease(id).build();
   }
 
   /// The leases, with the seconds that each lives after a renewal.
   Map<Long, Long> leases() {
-    Map<Long, Long> leases = new TreeMap<>();
+    return Collections.unmodifiableMap(leases);
+  }
+
+  /// The new id of each lease whose id is negative, which only etcd allows. [#leases] and the keys
+  /// have the new ids, which depend only on the file.
+  Map<Long, Long> replacedLeaseIds() {
+    return Collections.unmodifiableMap(replacedLeaseIds);
+  }
+
+  private void readLeases() {
     file.forEach(
         "lease",
         (_, value) -> {
@@ -168,11 +191,18 @@ final class EtcdSnapshot implements AutoCloseable {
           }
           long id = number(lease, LEASE_ID);
           long seconds = number(lease, LEASE_SECONDS);
-          if (id > 0 && seconds > 0) {
+          if (id != 0 && seconds > 0) {
             leases.put(id, seconds);
           }
         });
-    return leases;
+    for (long negative : leases.keySet().stream().filter(id -> id < 0).toList()) {
+      long free = negative & Long.MAX_VALUE;
+      while (free == 0 || leases.containsKey(free)) {
+        free = (free + 1) & Long.MAX_VALUE;
+      }
+      leases.put(free, Objects.requireNonNull(leases.remove(negative)));
+      replacedLeaseIds.put(negative, free);
+    }
   }
 
   private static long number(UnknownFieldSet message, int field) {

@@ -46,10 +46,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Import the keys of an etcd from a file that 'etcdctl snapshot save' wrote.",
+      "Import the keys of an etcd cluster from a file that 'etcdctl snapshot save' wrote.",
       "With --dir, create the data directory of a node for a new cluster, as 'snapshot restore'"
           + " does. Keys keep their revisions, and new revisions and fencing tokens continue above"
-          + " etcd's. Use this to replace an etcd.",
+          + " etcd's. Use this to replace an etcd cluster.",
       "Without --dir, copy the keys into a running cluster, where they get new revisions. Either"
           + " way, locks keep their order and leases get their full time.",
       "Exit code 1: not all keys were copied; the message says how many."
@@ -102,6 +102,7 @@ public final class ImportCommand implements Callable<Integer> {
     ByteString start = ByteString.copyFromUtf8(prefix);
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, key -> key.startsWith(start))) {
       output.print(context, member == null ? copy(snapshot) : create(member, snapshot));
+      snapshot.replacedLeaseIds().forEach(this::warnOfNewLeaseId);
       return ExitCode.OK;
     } catch (BoltFile.DamagedException damaged) {
       throw new CommandException(
@@ -117,11 +118,29 @@ public final class ImportCommand implements Callable<Integer> {
     }
   }
 
+  private void warnOfNewLeaseId(long old, long id) {
+    context
+        .err()
+        .println(
+            ("dengine: warning: lease %x has a negative id and becomes lease %x. Its keys"
+                    + " expire unless a client renews the new id")
+                .formatted(old, id));
+  }
+
   private Map<String, @Nullable Object> create(NewMemberOptions options, EtcdSnapshot snapshot) {
     ImportedState state = new ImportedState(snapshot, gap.revisions());
     Map<String, @Nullable Object> facts =
         Json.object("keys", snapshot.size(), "leases", state.leases());
-    facts.putAll(options.create(context, state::create));
+    List<String> limits = state.raisedLimits();
+    facts.putAll(options.create(context, limits, state::create));
+    if (!limits.isEmpty()) {
+      context
+          .err()
+          .println(
+              "dengine: warning: some keys or values exceed the default limits. Start every"
+                  + " node with at least "
+                  + String.join(", ", limits));
+    }
     return facts;
   }
 

@@ -27,10 +27,15 @@ import java.util.zip.CRC32C;
 /// leases, so a lock keeps its holder and its fencing token.
 final class ImportedState {
 
+  /// Room for the rest of a request that writes one key.
+  private static final int REQUEST_OVERHEAD = 1 << 10;
+
   private final EtcdSnapshot snapshot;
   private final Map<Long, Long> leases;
   private final long revision;
   private final long time;
+  private int longestKey;
+  private int longestValue;
 
   /// @param skipped the number of revisions between etcd's last and this state
   ImportedState(EtcdSnapshot snapshot, long skipped) {
@@ -40,7 +45,12 @@ final class ImportedState {
     // Cluster time can start anywhere, and the initial members compare it. Deriving it from the
     // data keeps members that have imported different data from forming a cluster.
     CRC32C checksum = new CRC32C();
-    snapshot.forEach(found -> checksum.update(found.toByteArray()));
+    snapshot.forEach(
+        found -> {
+          checksum.update(found.toByteArray());
+          longestKey = Math.max(longestKey, found.getKey().size());
+          longestValue = Math.max(longestValue, found.getValue().size());
+        });
     leases.forEach(
         (id, seconds) ->
             checksum.update((id + " " + seconds + " ").getBytes(StandardCharsets.UTF_8)));
@@ -49,6 +59,26 @@ final class ImportedState {
 
   int leases() {
     return leases.size();
+  }
+
+  /// The limits that a server must raise to read and rewrite every key, each as `name=value`.
+  List<String> raisedLimits() {
+    Limits defaults = Limits.DEFAULT;
+    List<String> settings = new ArrayList<>();
+    // A server requires that a request can hold the largest key together with the largest value.
+    int key = Math.max(longestKey, defaults.maxKeyBytes());
+    int room = Limits.LARGEST_REQUEST - key - REQUEST_OVERHEAD;
+    int value = Math.min(Math.max(longestValue, defaults.maxValueBytes()), room);
+    raise(settings, "max_key_size", key, defaults.maxKeyBytes());
+    raise(settings, "max_value_size", value, defaults.maxValueBytes());
+    raise(settings, "max_request_size", key + value + REQUEST_OVERHEAD, defaults.maxRequestBytes());
+    return settings;
+  }
+
+  private static void raise(List<String> settings, String limit, int needed, int byDefault) {
+    if (needed > byDefault) {
+      settings.add("limits." + limit + "=" + needed + "B");
+    }
   }
 
   /// Creates the data directory of one member.

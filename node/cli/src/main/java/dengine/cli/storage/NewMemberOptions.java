@@ -48,9 +48,12 @@ public final class NewMemberOptions {
 
   /// Checks the options, and has `writer` create the directory.
   ///
+  /// @param settings what the node needs beyond the defaults, each as `name=value`
   /// @return what to print, including the command that starts the node
   public Map<String, @Nullable Object> create(
-      CommandContext context, BiConsumer<Path, NewDirectory.Founding> writer) {
+      CommandContext context,
+      List<String> settings,
+      BiConsumer<Path, NewDirectory.Founding> writer) {
     List<ClusterMember> all = parseMembers();
     if (clusterId == null && all.size() > 1) {
       throw new CommandException(
@@ -79,7 +82,13 @@ public final class NewMemberOptions {
         Long.toHexString(cluster),
         "start_with",
         NewCluster.startCommand(
-            context, directory, nodeId, cluster, members, membership.member(nodeId).address()));
+            context,
+            directory,
+            nodeId,
+            cluster,
+            members,
+            membership.member(nodeId).address(),
+            settings));
   }
 
   /// The members of the new cluster, all of them voters.

@@ -15,6 +15,7 @@ import dengine.storage.NewDirectory;
 import dengine.storage.OfflineDirectory;
 import dengine.storage.StorageOptions;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -113,7 +114,8 @@ public final class RecoverCommand implements Callable<Integer> {
     facts.put("new_cluster_id", Long.toHexString(cluster));
     facts.put(
         "start_with",
-        NewCluster.startCommand(context, target, nodeId, cluster, nodeId + "=" + where, where));
+        NewCluster.startCommand(
+            context, target, nodeId, cluster, nodeId + "=" + where, where, List.of()));
     output.print(context, facts);
     return unfenced.map(this::notFenced).orElse(ExitCode.OK);
   }

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -200,7 +201,7 @@ public final class SnapshotCommand {
 
     @Override
     public Integer call() {
-      output.print(context, member.create(context, this::restore));
+      output.print(context, member.create(context, List.of(), this::restore));
       return ExitCode.OK;
     }
 

@@ -1,0 +1,126 @@
+package dengine.cli.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import dengine.api.Bytes;
+import dengine.api.Client;
+import dengine.cli.Shell;
+import dengine.etcd.bolt.BoltWriter;
+import dengine.fixtures.TestPorts;
+import dengine.proto.etcd.KeyValue;
+import dengine.server.StandaloneEngine;
+import dengine.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Imports content that etcd allows and a default server would not write.
+final class UnusualSnapshotsTest {
+
+  private final String members = "1=" + TestPorts.address();
+  private final Shell shell = new Shell();
+  @TempDir Path folder;
+
+  @Test
+  void theStartCommandRaisesTheLimitsThatTheDataExceeds() throws IOException {
+    String key = "k".repeat(5000);
+
+    try (StandaloneEngine server = importAndStart(List.of(record(key, 2 << 20, 0)))) {
+      assertThat(shell.err).contains("warning", "limits.max_key_size=5000B");
+      Client client = server.engine().client();
+      assertThat(client.put(Bytes.of(key), client.get(key).orElseThrow().value())).isPositive();
+    }
+  }
+
+  @Test
+  void theEmptyRecordOfABumpedRevisionCountsButIsNoKey() throws IOException {
+    try (StandaloneEngine server = importAndStart(List.of(record("a", 1, 0), new byte[0]))) {
+      assertThat(shell.out).contains("\"keys\":1,").doesNotContain("limits.");
+      assertThat(server.engine().client().put("b", "1")).isGreaterThan(1_000_000_002_000L);
+    }
+  }
+
+  @Test
+  void aNegativeLeaseIdIsReplacedByAFreeOne() throws IOException {
+    long negative = Long.MIN_VALUE + 5;
+    List<byte[]> records = List.of(record("a", 1, 5), record("b", 1, negative));
+
+    try (StandaloneEngine server = importAndStart(records, 5, negative)) {
+      assertThat(shell.err).contains("lease 8000000000000005", "becomes lease 6");
+      Client client = server.engine().client();
+      assertThat(client.leases().status(5).orElseThrow().keys()).containsExactly(Bytes.of("a"));
+      assertThat(client.leases().status(6).orElseThrow().keys()).containsExactly(Bytes.of("b"));
+    }
+  }
+
+  /// Starts the server with the settings of the printed command.
+  private StandaloneEngine importAndStart(List<byte[]> records, long... leases) throws IOException {
+    Path file = Files.createFile(folder.resolve("etcd.db"));
+    try (BoltWriter writer = new BoltWriter(file, 4 << 20)) {
+      fill(writer.bucket("key"), records);
+      fill(
+          writer.bucket("lease"),
+          LongStream.of(leases).mapToObj(UnusualSnapshotsTest::lease).toList());
+      fill(writer.bucket("meta"), List.of());
+      writer.finish();
+    }
+    String made = folder.resolve("made").toString();
+    assertThat(
+            shell.run("import", file.toString(), "--dir", made, "--members", members, "-o", "json"))
+        .as(shell.err)
+        .isZero();
+    var config =
+        ServerConfig.builder()
+            .set("cluster.db_root_dir", made)
+            .set("cluster.listen_address", members.substring(2))
+            .set("cluster.initial_cluster", members);
+    Pattern.compile("--set ([\\w.]+)=(\\w+)")
+        .matcher(shell.out)
+        .results()
+        .forEach(setting -> config.set(setting.group(1), setting.group(2)));
+    StandaloneEngine server = StandaloneEngine.start(config.build());
+    server.engine().waitReady(Duration.ofSeconds(30));
+    return server;
+  }
+
+  /// Stores the values under the revisions 1000, 2000 and so on.
+  private static void fill(BoltWriter.Tree bucket, List<byte[]> values) {
+    for (int i = 0; i < values.size(); i++) {
+      byte[] revision = ByteBuffer.allocate(17).putLong(1000L * (i + 1)).put((byte) '_').array();
+      var _ = bucket.add(revision, values.get(i).length);
+    }
+    bucket.end();
+    for (int i = 0; i < values.size(); i++) {
+      bucket.set(i, values.get(i));
+    }
+  }
+
+  private static byte[] record(String key, int valueBytes, long lease) {
+    return KeyValue.newBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFrom(new byte[valueBytes]))
+        .setCreateRevision(2)
+        .setModRevision(2)
+        .setVersion(1)
+        .setLease(lease)
+        .build()
+        .toByteArray();
+  }
+
+  private static byte[] lease(long id) {
+    return UnknownFieldSet.newBuilder()
+        .addField(1, UnknownFieldSet.Field.newBuilder().addVarint(id).build())
+        .addField(2, UnknownFieldSet.Field.newBuilder().addVarint(600).build())
+        .build()
+        .toByteArray();
+  }
+}
