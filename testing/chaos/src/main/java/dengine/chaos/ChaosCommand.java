@@ -2,6 +2,7 @@ package dengine.chaos;
 
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.machine.Mount;
+import dengine.chaos.nemesis.BitFlips;
 import dengine.chaos.nemesis.FullDisk;
 import dengine.chaos.watch.WatcherFleet;
 import dengine.chaos.workload.Anomaly;
@@ -50,6 +51,14 @@ final class ChaosCommand implements Callable<Integer> {
               + "That node's data is gone after the run.")
   ChaosMain.YesNo fullDisk = ChaosMain.YesNo.YES;
 
+  @Option(
+      names = "--flip-bits",
+      paramLabel = "yes|no",
+      description =
+          "Corrupt the table files of the two nodes on RocksDB, one after the other, and require "
+              + "that they are repaired.")
+  ChaosMain.YesNo flipBits = ChaosMain.YesNo.YES;
+
   @Mixin ChaosOptions options = new ChaosOptions();
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -73,8 +82,12 @@ final class ChaosCommand implements Callable<Integer> {
       onRocksDb.forEach(cluster::storeOnRocksDb);
       cluster.nodes().forEach(cluster::start);
       cluster.awaitServing(START_PATIENCE);
+      Optional<BitFlips> flips =
+          flipBits.isYes()
+              ? Optional.of(new BitFlips(cluster, onRocksDb.get(0), onRocksDb.get(1), options.seed))
+              : Optional.empty();
       Optional<FullDisk> full = disk.map(own -> new FullDisk(cluster, node, own));
-      report = new ChaosRun(cluster, options, full).run();
+      report = new ChaosRun(cluster, options, full, flips).run();
     } finally {
       disk.ifPresent(Mount::close);
     }

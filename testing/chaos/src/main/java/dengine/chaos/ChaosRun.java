@@ -6,6 +6,7 @@ import dengine.api.Scan;
 import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.cluster.TestClient;
 import dengine.chaos.coordination.CoordinationWorkload;
+import dengine.chaos.nemesis.BitFlips;
 import dengine.chaos.nemesis.FaultCounts;
 import dengine.chaos.nemesis.FullDisk;
 import dengine.chaos.nemesis.GreedyClient;
@@ -36,11 +37,18 @@ final class ChaosRun {
   private final ClusterUnderTest cluster;
   private final ChaosOptions options;
   private final Optional<FullDisk> disk;
+  private final Optional<BitFlips> flips;
   private final FaultCounts faults = new FaultCounts();
 
   /// @param cluster its nodes have the quota of [ChaosOptions#quotaBytes]
   /// @param disk of one of them, if it can be filled
-  ChaosRun(ClusterUnderTest cluster, ChaosOptions options, Optional<FullDisk> disk) {
+  /// @param flips if there are nodes whose state can be corrupted
+  ChaosRun(
+      ClusterUnderTest cluster,
+      ChaosOptions options,
+      Optional<FullDisk> disk,
+      Optional<BitFlips> flips) {
+    this.flips = flips;
     this.disk = disk;
     this.cluster = cluster;
     this.options = options;
@@ -65,7 +73,8 @@ final class ChaosRun {
     watchers.start();
     workload.start(connections, () -> disk.filter(FullDisk::isFull).isPresent());
     Optional<GreedyClient> greedy = greedyBeside(workload);
-    Nemesis nemesis = new Nemesis(cluster, faults, workload::answers, greedy, disk, options.seed);
+    Nemesis nemesis =
+        new Nemesis(cluster, faults, workload::answers, greedy, disk, flips, options.seed);
     nemesis.start();
     String lasted = letRun(nemesis, workload, watchers, coordination);
     nemesis.stop();
@@ -92,6 +101,7 @@ final class ChaosRun {
     greedy.flatMap(GreedyClient::failure).ifPresent(failures::add);
     failures.addAll(missingRefusals(workload));
     disk.flatMap(ChaosRun::failureOn).ifPresent(failures::add);
+    flips.map(BitFlips::failures).ifPresent(failures::addAll);
     String refused = "writes refused by the quota " + workload.quotaRefusals();
     return ChaosReport.of(options.seed, minimum(), faults, workload, failures)
         .plus(List.of(refused, coordination.summary(), lasted), uncoordinated)
@@ -148,6 +158,9 @@ final class ChaosRun {
       missing.addAll(missingRefusals(workload));
       if (disk.isPresent() && faults.of(FaultCounts.Fault.DISK_FULL) == 0) {
         missing.add("the end of a node whose disk is full");
+      }
+      if (flips.isPresent() && !flips.get().isDone()) {
+        missing.add("the repair of nodes with flipped bits");
       }
       if (missing.isEmpty()) {
         break;

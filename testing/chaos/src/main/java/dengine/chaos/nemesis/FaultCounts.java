@@ -34,7 +34,13 @@ public final class FaultCounts {
     QUOTA_FULL,
 
     /// A node ended because its disk was full.
-    DISK_FULL
+    DISK_FULL,
+
+    /// A bit was flipped in the state of a running node, and the node was repaired.
+    BIT_FLIPPED_RUNNING,
+
+    /// Bits were flipped in the state of a stopped node, and the node rebuilt its state.
+    BIT_FLIPPED_STOPPED
   }
 
   private final Map<Fault, Integer> counts = new EnumMap<>(Fault.class);

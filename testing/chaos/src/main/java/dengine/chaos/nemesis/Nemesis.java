@@ -39,6 +39,7 @@ public final class Nemesis {
   private final LongSupplier answers;
   private final Optional<GreedyClient> greedy;
   private final Optional<FullDisk> disk;
+  private final Optional<BitFlips> flips;
   private final List<Thread> threads = new ArrayList<>();
 
   /// Still to come in this round; only the thread `network` uses it.
@@ -75,18 +76,21 @@ public final class Nemesis {
   ///     before it strikes again, so that a slow machine gets faults in proportion to its answers
   /// @param greedy fills the data quota again and again
   /// @param disk is filled once
+  /// @param flips are injected once
   public Nemesis(
       ClusterUnderTest cluster,
       FaultCounts counts,
       LongSupplier answers,
       Optional<GreedyClient> greedy,
       Optional<FullDisk> disk,
+      Optional<BitFlips> flips,
       long seed) {
     this.cluster = cluster;
     this.counts = counts;
     this.answers = answers;
     this.greedy = greedy;
     this.disk = disk;
+    this.flips = flips;
     addThread("kill", this::kill, seed);
     addThread("pause", this::pause, ~seed);
     addThread("network", this::hurtNetwork, seed * 31);
@@ -165,6 +169,10 @@ public final class Nemesis {
     if (disk.isPresent() && !diskWasFilled) {
       diskWasFilled = true;
       fillDisk(disk.get());
+      return;
+    }
+    if (flips.isPresent() && !flips.get().isDone() && isRunning()) {
+      flips.get().inject(counts);
       return;
     }
     holdBack(killsRarely);
