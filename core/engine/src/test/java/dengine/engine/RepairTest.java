@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.spi.DigestMismatchException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -149,6 +150,23 @@ final class RepairTest extends SumsFixture {
     until(() -> nodes.keySet().stream().allMatch(id -> stateOf(id, id) == State.DISPUTED));
     assertThat(write("1")).isEqualTo(6);
     assertThat(nodes.values()).allMatch(node -> node.replicas().agreedIndex() < index);
+  }
+
+  @Test
+  @Tag("slow")
+  void aDisputeEndsWhenTheOperatorReplacesTheWrongNodes() {
+    runAll(1, 1);
+    List<Integer> wrong = List.of(2, 3);
+    wrong.forEach(id -> sums.get(id).misreads = id);
+    write("5");
+    until(() -> nodes.keySet().stream().allMatch(id -> stateOf(id, id) == State.DISPUTED));
+
+    nodes.remove(wrong.getFirst()).close();
+    disks.remove(wrong.getFirst());
+    run(wrong.getFirst(), 1, 1);
+
+    untilRepaired(wrong.getLast());
+    untilAllHave(5);
   }
 
   @Test

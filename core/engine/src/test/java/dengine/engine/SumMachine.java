@@ -23,6 +23,10 @@ final class SumMachine implements StateMachine {
 
   volatile long sum;
   volatile long digestOffset;
+
+  /// Added to each number.
+  volatile long misreads;
+
   volatile boolean failsRecount;
   volatile boolean unreadable;
 
@@ -67,7 +71,7 @@ final class SumMachine implements StateMachine {
     for (int i = 0; i < batch.size(); i++) {
       if (batch.isCommand(i)) {
         String command = new String(batch.command(i), UTF_8);
-        long number = command.equals("double") ? next : Long.parseLong(command);
+        long number = command.equals("double") ? next : Long.parseLong(command) + misreads;
         next += version >= 2 ? Math.max(0, number) : number;
         batch.complete(i, next);
       }

@@ -106,8 +106,9 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public void recordVersion(ClusterVersion version) {
-    hasVersion |= !version.equals(ClusterVersion.OLDEST);
-    setVersioned(hasVersion || present().versioned());
+    hasVersion |=
+        !version.equals(ClusterVersion.OLDEST) || present().withFormatOfMembers().versioned();
+    setVersioned(hasVersion || quarantine().isPresent());
   }
 
   private void setVersioned(boolean versioned) {

@@ -79,6 +79,10 @@ record IdentityFile(
             .isPresent());
   }
 
+  IdentityFile withFormatOfMembers() {
+    return new IdentityFile(owner, incarnation, founders, restored);
+  }
+
   IdentityFile withVersioned(boolean now) {
     return new IdentityFile(owner, incarnation, founders, restored, now);
   }

@@ -57,6 +57,20 @@ final class OlderReleasesTest {
   }
 
   @Test
+  void aStartLetsThemInAgainAfterAnOperatorHasDeletedTheQuarantine() throws IOException {
+    try (FileStorageEngine storage = established()) {
+      storage.meta().setQuarantine(Optional.of(QUARANTINE));
+    }
+    Files.delete(folder.resolve("old").resolve(QuarantineFile.NAME));
+
+    try (FileStorageEngine reopened = open()) {
+      reopened.meta().recordVersion(ClusterVersion.OLDEST);
+    }
+
+    assertThat(identity()).contains("format 2");
+  }
+
+  @Test
   void noClusterIsRecoveredFromAQuarantinedNode() {
     try (FileStorageEngine storage = established()) {
       storage.meta().setQuarantine(Optional.of(QUARANTINE));

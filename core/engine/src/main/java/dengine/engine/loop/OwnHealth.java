@@ -25,6 +25,10 @@ final class OwnHealth {
   /// How long a difference waits for the digests of the other voters before it is a dispute.
   private static final long DISPUTE_NANOS = 5_000_000_000L;
 
+  /// How long the source of a copy must be undisputed before the copy counts. A source that has
+  /// only restarted is disputed again by then.
+  private static final long CALM_NANOS = 3 * DISPUTE_NANOS;
+
   /// How long an agreement counts without a newer one.
   private static final long AGREEMENT_NANOS = 30_000_000_000L;
 
@@ -56,6 +60,7 @@ final class OwnHealth {
   private int copiedFrom;
 
   private long copiedIndex;
+  private long doubtedAt;
 
   OwnHealth(int self, PeerReports reports) {
     this.self = self;
@@ -88,14 +93,17 @@ final class OwnHealth {
   }
 
   /// This node has received a snapshot from a peer.
-  void copied(int peer, long index) {
-    boolean inDoubt =
-        reports
-            .last(peer)
-            .filter(it -> it.health() == Health.DISPUTED || it.health() == Health.SUSPECT)
-            .isPresent();
-    copiedFrom = inDoubt ? peer : 0;
+  void copied(int peer, long index, long now) {
+    copiedFrom = isInDoubt(peer) ? peer : 0;
     copiedIndex = index;
+    doubtedAt = now;
+  }
+
+  private boolean isInDoubt(int peer) {
+    return reports
+        .last(peer)
+        .filter(it -> it.health() == Health.DISPUTED || it.health() == Health.SUSPECT)
+        .isPresent();
   }
 
   /// Whether this node's digests are evidence. A copy of a doubtful state is not: with it, a wrong
@@ -104,19 +112,29 @@ final class OwnHealth {
     return copiedFrom == 0;
   }
 
-  /// Whether most voters find their own state wrong, which says more about the digest than about
+  /// What this node tells others. A copy of a doubtful state is part of the dispute, and passes the
+  /// doubt on to those that copy it in turn.
+  Health reported() {
+    return health.isSound() && !isWitness() ? Health.DISPUTED : health;
+  }
+
+  /// Whether every voter has found its own state wrong, which says more about the digest than about
   /// the states.
   boolean isDigestFaulty(Membership membership) {
     return membership.voters().size() > 1
-        && DigestComparison.isMajority(
-            membership,
-            voter ->
-                voter == self
-                    ? health == Health.SUSPECT
-                    : reports
-                        .current(voter)
-                        .filter(it -> it.health() == Health.SUSPECT)
-                        .isPresent());
+        && failedRecount
+        && membership.voters().stream()
+            .filter(voter -> voter != self)
+            .allMatch(
+                voter -> reports.current(voter).filter(it -> !it.health().isSound()).isPresent());
+  }
+
+  /// A peer has left or has a new disk, so what was known about its state no longer counts.
+  void forget(int peer) {
+    outvoted.remove(peer);
+    if (dispute != null && dispute.differing().contains(peer)) {
+      dispute = null;
+    }
   }
 
   void compared(Result result, long now) {
@@ -223,11 +241,10 @@ final class OwnHealth {
   }
 
   /// Lets disputes and agreements age.
-  void tick(long now, Membership membership) {
-    outvoted.keySet().removeIf(peer -> !membership.isMember(peer));
-    if (!membership.isMember(copiedFrom)
-        || membership.voters().stream().allMatch(voter -> voter == self || voter == copiedFrom)
-        || reports.current(copiedFrom).filter(it -> it.health() == Health.AGREES).isPresent()) {
+  void tick(long now) {
+    if (isInDoubt(copiedFrom)) {
+      doubtedAt = now;
+    } else if (now - doubtedAt > CALM_NANOS) {
       copiedFrom = 0;
     }
     Result open = dispute;

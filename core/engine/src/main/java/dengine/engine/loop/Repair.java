@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Replaces a wrong state with the leader's, on both sides. Owned by the event loop.
 ///
@@ -40,6 +41,7 @@ final class Repair {
 
   private static final int HANDOVER_SECONDS = 4;
   private static final int WARNING_SECONDS = 30;
+  private static final int HELPLESS_SECONDS = 60;
 
   private final int self;
   private final Raft raft;
@@ -53,6 +55,10 @@ final class Repair {
   private boolean inProgress;
   private boolean stopping;
   private long unsoundSeconds;
+  private long helplessSeconds;
+
+  /// Why the state cannot be read, until it is replaced.
+  private @Nullable Throwable corruption;
 
   /// On the leader, the snapshot that it is taking for a peer.
   private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
@@ -73,7 +79,7 @@ final class Repair {
     return new StorageException.Inconsistent(
         reason
             + ". Keep a copy of its data directory, and start it with an empty one, so that it"
-            + " rejoins the cluster. To start it on this data all the same, delete the file"
+            + " rejoins the cluster. To start it on this data anyway, delete the file"
             + " QUARANTINE");
   }
 
@@ -143,6 +149,7 @@ final class Repair {
       loop.fail(cause);
       return;
     }
+    corruption = cause;
     leaveService("its state is corrupt: " + cause.getMessage());
     loop.components()
         .applier()
@@ -243,6 +250,7 @@ final class Repair {
   /// its log may be the only one that can win an election.
   void restored(boolean hasDigest, long now) {
     neededIndex = 0;
+    corruption = null;
     repairs++;
     repairedAt = now;
     own.restored(hasDigest);
@@ -264,6 +272,13 @@ final class Repair {
   void tick(PeerReports reports, long now) {
     loop.components().snapshots().taker().tolerateMismatch(own.isDigestFaulty(raft.membership()));
     unsoundSeconds = own.health().isSound() ? 0 : unsoundSeconds + 1;
+    boolean hasHelp =
+        reports.current(raft.roleChange().leader()).filter(it -> canHelp(it.health())).isPresent();
+    helplessSeconds = corruption == null || hasHelp ? 0 : helplessSeconds + 1;
+    if (corruption != null && helplessSeconds == HELPLESS_SECONDS) {
+      // Shared storage may have failed for all nodes at once, and a restart may cure that.
+      loop.fail(corruption);
+    }
     if (unsoundSeconds % HANDOVER_SECONDS == HANDOVER_SECONDS - 1) {
       handOver(reports, now);
     }
@@ -305,11 +320,14 @@ final class Repair {
         : "waiting for a snapshot from node " + leader;
   }
 
+  private static boolean canHelp(Health leader) {
+    return leader.isSound() && leader != Health.DISPUTED;
+  }
+
   /// A peer asks for a snapshot with at least this index. It asks again every second, so each call
   /// takes only the next step.
   void help(int peer, long index, long now) {
-    boolean trusted = own.health().isSound() && own.health() != Health.DISPUTED;
-    if (!raft.leadsAndHasCaughtUp() || !(trusted || own.isDigestFaulty(raft.membership()))) {
+    if (!raft.leadsAndHasCaughtUp() || !canHelp(own.reported())) {
       return;
     }
     NodeSnapshots snapshots = loop.components().snapshots();

@@ -65,6 +65,7 @@ public final class ReplicaMonitor {
   private long reportDue;
   private Health announced = Health.NOT_COMPARED;
   private long announcedNeed;
+  private int offeredBy;
   private @Nullable Membership membership;
   private @Nullable Configuration committed;
   private volatile @Nullable String outOfService;
@@ -198,11 +199,13 @@ public final class ReplicaMonitor {
       case Event.Received(int from, Message.OfferSnapshot offer)
           when offer.session() == Repair.SESSION -> {
         requireKnown(offer.point().membership().version());
+        offeredBy = from;
         repair.offered(from, offer);
         return true;
       }
+      case Event.Received(int from, Message.OfferSnapshot _) -> offeredBy = from;
       case Event.SnapshotFetched(SnapshotPoint point) -> {
-        own.copied(raft.roleChange().leader(), point.position().index());
+        own.copied(offeredBy, point.position().index(), now);
         repair.fetched(point);
       }
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
@@ -261,7 +264,7 @@ public final class ReplicaMonitor {
     if (due) {
       reportDue = now + REPORT_NANOS;
       reports.expire(now, raft.membership());
-      own.tick(now, raft.membership());
+      own.tick(now);
       repair.tick(reports, now);
       loop.components().applier().requestCheckpoint();
     }
@@ -288,9 +291,23 @@ public final class ReplicaMonitor {
   }
 
   private void updateVersions() {
+    Membership before = membership;
     membership = raft.membership();
+    if (before != null && !before.equals(membership)) {
+      forgetReplaced(before, raft.membership());
+    }
     committed = loop.components().membership().committed();
     versions.update(committed.membership().version());
+  }
+
+  private void forgetReplaced(Membership before, Membership now) {
+    for (int peer : before.members()) {
+      boolean replaced = before.member(peer).incarnation() != now.member(peer).incarnation();
+      if (peer != self && (replaced || !now.isMember(peer))) {
+        digests.forget(peer);
+        own.forget(peer);
+      }
+    }
   }
 
   /// Also called before each introduction, so that initial members know each other's versions by
@@ -305,7 +322,7 @@ public final class ReplicaMonitor {
             SupportedVersions.RELEASE,
             supported.newest(),
             !policy.autoUpgrade,
-            own.health(),
+            own.reported(),
             repair.repairs(),
             own.suspicion(),
             its.map(PeerReport::suspicion).orElse(0L),
@@ -340,7 +357,7 @@ public final class ReplicaMonitor {
             SupportedVersions.RELEASE,
             Optional.of(supported.newest()),
             !policy.autoUpgrade,
-            ReplicaFeed.stateOf(own.health()),
+            ReplicaFeed.stateOf(own.reported()),
             repair.repairs()));
     feed.publish(
         versions.version(),

@@ -46,9 +46,7 @@ public record NodeRecovery(
     ClusterVersion version =
         versionOf(newest).max(SupportedVersions.versionIn(recovered.memberships()));
     new SupportedVersions(parts.stateMachine()).requireKnown(version);
-    if (!version.equals(ClusterVersion.OLDEST)) {
-      storage.meta().recordVersion(version);
-    }
+    storage.meta().recordVersion(version);
     // The state machine comes first: if the snapshot cannot be read, the log must still be
     // untouched.
     long applied = StateMachineRecovery.recover(parts, newest, recovered.log());

@@ -68,6 +68,11 @@ public final class DigestComparison {
     digests.clear();
   }
 
+  /// Forgets what a peer has reported.
+  public void forget(int peer) {
+    digests.values().forEach(known -> known.remove(peer));
+  }
+
   /// This node's newest checkpoints, oldest first.
   public List<Checkpoint> latest() {
     return digests.descendingKeySet().stream()

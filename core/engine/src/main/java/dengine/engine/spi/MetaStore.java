@@ -73,8 +73,8 @@ public interface MetaStore {
   void found(Membership founders) throws StorageException;
 
   /// Durably marks the storage as holding data of this cluster version, so that older releases
-  /// refuse to open it. Called at the start and by the node's log thread, before such data is
-  /// written, and often with a version that is recorded already.
+  /// refuse to open it. Called at the start with the highest version in the log and the newest
+  /// snapshot, and by the node's log thread before it writes a configuration with a version.
   ///
   /// @throws StorageException when the disk refuses
   default void recordVersion(ClusterVersion version) throws StorageException {}

@@ -46,7 +46,7 @@ final class OwnHealthTest {
     checkpoint(9, 1);
     checkpoint(10, 666);
     hear(2, Health.AGREES, 0, older, new Checkpoint(10, 7));
-    own.tick(6 * SECOND, THREE);
+    own.tick(6 * SECOND);
 
     hear(2, Health.AGREES, 0, older);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
@@ -82,9 +82,9 @@ final class OwnHealthTest {
     checkpoint(10, 7);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 666));
 
-    own.tick(4 * SECOND, THREE);
+    own.tick(4 * SECOND);
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
-    own.tick(6 * SECOND, THREE);
+    own.tick(6 * SECOND);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
     hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
 
@@ -96,16 +96,30 @@ final class OwnHealthTest {
   void aCopyOfADisputedStateIsNoEvidenceUntilAnotherNodeMatchesIt() {
     checkpoint(5, 1);
     hear(2, Health.DISPUTED, 0);
-    own.copied(2, 10);
+    own.copied(2, 10, 0);
     checkpoint(10, 666);
 
     hear(2, Health.DISPUTED, 0, new Checkpoint(10, 666));
     hear(3, Health.DISPUTED, 0, new Checkpoint(5, 1), new Checkpoint(10, 7));
-    own.tick(SECOND, THREE);
-    assertThat(own.isWitness()).isFalse();
+    own.tick(SECOND);
+    assertThat(own.reported()).isEqualTo(Health.DISPUTED);
     assertThat(own.isOutvoted(3)).isFalse();
     checkpoint(11, 8);
     hear(3, Health.DISPUTED, 0, new Checkpoint(11, 8));
+
+    assertThat(own.isWitness()).isTrue();
+  }
+
+  @Test
+  void aCopyCountsOnceItsSourceHasBeenUndisputedForAWhile() {
+    hear(2, Health.DISPUTED, 0);
+    own.copied(2, 10, 0);
+    own.tick(60 * SECOND);
+
+    hear(2, Health.NOT_COMPARED, 0);
+    own.tick(70 * SECOND);
+    assertThat(own.isWitness()).isFalse();
+    own.tick(80 * SECOND);
 
     assertThat(own.isWitness()).isTrue();
   }
@@ -127,7 +141,7 @@ final class OwnHealthTest {
     checkpoint(10, 7);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 7));
 
-    own.tick(31 * SECOND, THREE);
+    own.tick(31 * SECOND);
 
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
     assertThat(own.agreedIndex()).isEqualTo(10);
