@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// The version cannot be a component of that record, because a new component would break the record
 /// patterns of released programs. Here it also survives when a program copies a configuration
 /// through the canonical constructor.
+@SuppressWarnings("JdkObsolete") // the released component has this type
 final class VersionedDetails extends AbstractMap<Integer, Member>
     implements SortedMap<Integer, Member> {
 

@@ -437,11 +437,8 @@ public final class EmbeddedEngine implements AutoCloseable {
       try {
         if (machine == null) {
           machine = new KvStore(config.limits());
-        } else if (!machine.limits().equals(config.limits())) {
-          throw new IllegalArgumentException(
-              "store with " + machine.limits() + ", but configured are " + config.limits());
         }
-        applyBudget(machine);
+        applyLimits(machine);
         EngineConfig located = ClusterJoin.locate(config, engine, storageOptions, random);
         MetaStore.Identity identity =
             new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
@@ -461,17 +458,9 @@ public final class EmbeddedEngine implements AutoCloseable {
         node = node(located, identity, engine, guarded, network).start();
         Optional<StorageOptions> files =
             storage == null ? Optional.of(storageOptions) : Optional.empty();
+        Optional<NodeCertificates> tls = certificates(network);
         EmbeddedEngine started =
-            new EmbeddedEngine(
-                located,
-                files,
-                node,
-                guarded,
-                gate,
-                watches,
-                certificates(network),
-                execution,
-                own);
+            new EmbeddedEngine(located, files, node, guarded, gate, watches, tls, execution, own);
         LeaderLog.follow(started, network);
         if (asks) {
           started.cluster.joined(ClusterJoin.join(located, node, engine, network));
@@ -486,7 +475,11 @@ public final class EmbeddedEngine implements AutoCloseable {
       }
     }
 
-    private void applyBudget(KeyValueStore machine) {
+    private void applyLimits(KeyValueStore machine) {
+      if (!machine.limits().equals(config.limits())) {
+        throw new IllegalArgumentException(
+            "store with " + machine.limits() + ", but configured are " + config.limits());
+      }
       machine.setMemoryBudget(memory);
       if (!memory.equals(MemoryBudget.wholeHeap()) && !memory.equals(machine.memoryBudget())) {
         throw new IllegalArgumentException(

@@ -30,55 +30,61 @@ final class TopCommandTest {
 
   private static List<NodeReport> reports(long commit) {
     return List.of(
-        new NodeReport.Answered(
-            "h:1",
-            1,
-            0xbeef,
-            "follower",
-            7,
-            2,
-            commit,
-            commit,
-            118,
-            MEMBER,
-            List.of(),
-            Optional.of(
-                new NodeReport.Details(
-                    101,
-                    Optional.empty(),
-                    0,
-                    2,
-                    commit / 2,
-                    850,
-                    1000,
-                    false,
-                    List.of(),
-                    Optional.empty()))),
-        new NodeReport.Answered(
-            "h:2",
-            2,
-            0xbeef,
-            "leader",
-            7,
-            2,
-            commit,
-            commit,
-            commit,
-            MEMBER,
-            List.of(new NodeReport.Peer(1, 0, 12), new NodeReport.Peer(3, 20, 950)),
-            Optional.of(
-                new NodeReport.Details(
-                    91,
-                    Optional.of(new NodeReport.SnapshotInfo(90, 4096, Duration.ofSeconds(3725))),
-                    5,
-                    0,
-                    commit,
-                    420,
-                    1000,
-                    true,
-                    List.of(),
-                    Optional.empty()))),
-        new NodeReport.Unreachable("h:3", "no connection"));
+        follower(commit), leader(commit), new NodeReport.Unreachable("h:3", "no connection"));
+  }
+
+  private static NodeReport follower(long commit) {
+    return new NodeReport.Answered(
+        "h:1",
+        1,
+        0xbeef,
+        "follower",
+        7,
+        2,
+        commit,
+        commit,
+        118,
+        MEMBER,
+        List.of(),
+        Optional.of(
+            new NodeReport.Details(
+                101,
+                Optional.empty(),
+                0,
+                2,
+                commit / 2,
+                850,
+                1000,
+                false,
+                List.of(),
+                Optional.empty())));
+  }
+
+  private static NodeReport leader(long commit) {
+    return new NodeReport.Answered(
+        "h:2",
+        2,
+        0xbeef,
+        "leader",
+        7,
+        2,
+        commit,
+        commit,
+        commit,
+        MEMBER,
+        List.of(new NodeReport.Peer(1, 0, 12), new NodeReport.Peer(3, 20, 950)),
+        Optional.of(
+            new NodeReport.Details(
+                91,
+                Optional.of(new NodeReport.SnapshotInfo(90, 4096, Duration.ofSeconds(3725))),
+                5,
+                0,
+                commit,
+                420,
+                1000,
+                true,
+                List.of(),
+                Optional.empty())));
   }
 
   @Test

@@ -143,21 +143,14 @@ public final class ClientServices implements AutoCloseable {
             ? service -> CallerInterceptor.around(service, engine, trust)
             : service -> service;
     List<BindableService> members = new ArrayList<>();
-    members.add(
-        new ClusterManagementService(
-            pipelines,
-            responder,
-            calls,
-            new JoinRequests(identity, () -> replicas.get().version(), dial)));
+    JoinRequests joins = new JoinRequests(identity, () -> replicas.get().version(), dial);
+    members.add(new ClusterManagementService(pipelines, responder, calls, joins));
     members.add(
         new AdminService(
             calls, status, replicas, this::activity, lifecycleService::drained, warnings));
     members.add(lifecycleService);
     PasswordAuthenticator signIns = new PasswordAuthenticator(System::nanoTime);
-    this.httpCallers =
-        new HttpCallers(
-            () -> client instanceof CallerAware engine ? engine.rules() : AccessRules.NONE,
-            signIns);
+    this.httpCallers = new HttpCallers(() -> rulesOf(client), signIns);
     if (client instanceof CallerAware engine) {
       members.add(RemoteAddressInterceptor.around(new AuthService(calls, engine, signIns)));
       engine.whenRulesChange(() -> sessions.rulesChanged(engine::rules));
@@ -264,5 +257,9 @@ public final class ClientServices implements AutoCloseable {
     sessions.close();
     calls.close();
     watches.close();
+  }
+
+  private static AccessRules rulesOf(Client client) {
+    return client instanceof CallerAware engine ? engine.rules() : AccessRules.NONE;
   }
 }

@@ -91,10 +91,7 @@ public final class FaultInjector {
       case CRASH_AT_DISK -> machine.disk().crashAt(random.nextInt(8));
       case CRASH_AT_WORD -> crashAtWord(machine, random);
       case FAIL_DISK -> failDisk(machine, random);
-      case DAMAGE_DISK -> {
-        machine.crash();
-        machine.disk().damage();
-      }
+      case DAMAGE_DISK -> damageDisk(machine);
       case SPLIT -> network.split(ids);
       case TATTER -> network.tatter(ids);
       case ISOLATE -> network.isolate(id, ids);
@@ -120,6 +117,11 @@ public final class FaultInjector {
       scheduler.in(random.nextLong(5 * timeout), network::heal);
     }
     startLater(machine, random);
+  }
+
+  private static void damageDisk(SimulatedMachine machine) {
+    machine.crash();
+    machine.disk().damage();
   }
 
   private void crashAll(RandomGenerator random) {
