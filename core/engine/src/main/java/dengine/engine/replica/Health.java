@@ -1,6 +1,6 @@
 package dengine.engine.replica;
 
-/// What a node knows about its own state. Reports carry the ordinal, so only append cases.
+/// What a node knows about its own state.
 public enum Health {
   /// It has not been compared with a majority recently.
   NOT_COMPARED,
@@ -17,6 +17,6 @@ public enum Health {
 
   /// Whether the node is in service, and has no reason to leave it.
   public boolean isSound() {
-    return compareTo(SUSPECT) < 0;
+    return this == NOT_COMPARED || this == AGREES || this == DISPUTED;
   }
 }

@@ -47,6 +47,17 @@ public record PeerReport(
   public static final int MAX_CHECKPOINTS = 8;
 
   private static final long MAGIC = 0x64656e6772657074L; // "dengrept"
+
+  /// A state's code is its position here, so only append.
+  private static final List<Health> HEALTH_CODES =
+      List.of(
+          Health.NOT_COMPARED,
+          Health.AGREES,
+          Health.DISPUTED,
+          Health.SUSPECT,
+          Health.QUARANTINED,
+          Health.VERIFYING);
+
   private static final Pattern RELEASE = Pattern.compile("[0-9A-Za-z.+-]{1,64}");
 
   /// In this term, the disk with this incarnation has acknowledged the log up to this index.
@@ -68,7 +79,7 @@ public record PeerReport(
     ByteBuffer out = ByteBuffer.allocate(65 + name.length + 16 * (latest.size() + answers.size()));
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     out.put((byte) ((holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0)));
-    out.put((byte) health.ordinal()).putInt(repairs);
+    out.put((byte) HEALTH_CODES.indexOf(health)).putInt(repairs);
     out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
     out.putLong(acknowledged.term).putLong(acknowledged.incarnation).putLong(acknowledged.index);
     for (List<Checkpoint> checkpoints : List.of(latest, answers)) {
@@ -103,7 +114,7 @@ public record PeerReport(
         newest,
         (flags & 1) != 0,
         // A state that a later release has added must not count as sound.
-        health < Health.values().length ? Health.values()[health] : Health.SUSPECT,
+        health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
         in.getInt(),
         in.getLong(),
         in.getLong(),

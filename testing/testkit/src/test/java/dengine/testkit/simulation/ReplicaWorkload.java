@@ -19,6 +19,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.RunParameters;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -66,6 +67,9 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
   }
 
   private static final long SECOND = 1_000_000_000L;
+  private static final List<VersionedSum.Fault> FAULTS =
+      List.of(
+          VersionedSum.Fault.WRONG_RESULT, VersionedSum.Fault.ROT, VersionedSum.Fault.UNREADABLE);
 
   private final SimulatedCluster cluster;
   private final RandomGenerator random;
@@ -261,7 +265,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
           running -> {
             if (victim == 0 && running.machine.index > 0) {
               victim = running.node.id();
-              running.machine.fault = VersionedSum.Fault.values()[1 + random.nextInt(3)];
+              running.machine.fault = FAULTS.get(random.nextInt(FAULTS.size()));
             }
           });
     }
