@@ -76,12 +76,18 @@ public class InterleavedEventLoopTest {
         .actorsBefore(1)
         .actorsAfter(1)
         .addGuarantee(
-            ManagedStrategyGuaranteeKt.forClasses(name -> name.startsWith("dengine.raft."))
+            ManagedStrategyGuaranteeKt.forClasses(InterleavedEventLoopTest::isAtomic)
                 .allMethods()
                 .ignore())
         .verifier(EpsilonVerifier.class)
         .minimizeFailedScenario(false)
         .check(leader);
+  }
+
+  /// Only the loop's turn uses [VersionNegotiation]. Its log line loads the time zones, in a loop
+  /// that the checker would take for a livelock.
+  private static boolean isAtomic(String className) {
+    return className.startsWith("dengine.raft.") || className.endsWith(".VersionNegotiation");
   }
 
   /// A leader that is halted.
