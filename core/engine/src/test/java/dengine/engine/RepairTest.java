@@ -80,7 +80,7 @@ final class RepairTest extends SumsFixture {
             nodes.values().stream()
                     .filter(node -> node.snapshot().handle((taken, _) -> taken != null).join())
                     .count()
-                >= 2);
+                == 3);
     assertThat(write("1")).isEqualTo(6);
   }
 

@@ -3,11 +3,14 @@ package dengine.engine.loop;
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.DigestComparison.Result;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.raft.Membership;
 import java.lang.System.Logger;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +28,8 @@ final class OwnHealth {
   /// How long a difference waits for the digests of the other voters before it is a dispute.
   private static final long DISPUTE_NANOS = 5_000_000_000L;
 
-  /// How long the source of a copy must be undisputed before the copy counts. A source that has
-  /// only restarted is disputed again by then.
+  /// How long all voters must be present and undisputed before a copy counts. A node that has only
+  /// restarted is disputed again by then.
   private static final long CALM_NANOS = 3 * DISPUTE_NANOS;
 
   /// How long an agreement counts without a newer one.
@@ -58,6 +61,9 @@ final class OwnHealth {
 
   /// The peer whose snapshot this node installed while that peer's state was in doubt; 0 for none.
   private int copiedFrom;
+
+  /// Whether that peer was no witness either, so that any node may be the origin of the state.
+  private boolean copyOfCopy;
 
   private long copiedIndex;
   private long doubtedAt;
@@ -94,16 +100,29 @@ final class OwnHealth {
 
   /// This node has received a snapshot from a peer.
   void copied(int peer, long index, long now) {
-    copiedFrom = isInDoubt(peer) ? peer : 0;
+    Optional<PeerReport> source = reports.last(peer).filter(OwnHealth::isInDoubt);
+    copiedFrom = source.isPresent() ? peer : 0;
+    copyOfCopy = source.filter(report -> report.latest().isEmpty()).isPresent();
     copiedIndex = index;
     doubtedAt = now;
   }
 
-  private boolean isInDoubt(int peer) {
-    return reports
-        .last(peer)
-        .filter(it -> it.health() == Health.DISPUTED || it.health() == Health.SUSPECT)
-        .isPresent();
+  private static boolean isInDoubt(PeerReport report) {
+    return report.health() == Health.DISPUTED || report.health() == Health.SUSPECT;
+  }
+
+  /// Whether the peer reports a dispute only because it is no witness.
+  private static boolean isCopy(PeerReport report) {
+    return report.health() == Health.DISPUTED && report.latest().isEmpty();
+  }
+
+  /// Whether all other voters are present, and no witness among them is in doubt. Copies do not
+  /// count, or they would keep each other in doubt forever.
+  private boolean isCalm(Membership membership) {
+    return membership.voters().stream()
+        .filter(voter -> voter != self)
+        .allMatch(
+            voter -> reports.current(voter).filter(it -> !isInDoubt(it) || isCopy(it)).isPresent());
   }
 
   /// Whether this node's digests are evidence. A copy of a doubtful state is not: with it, a wrong
@@ -132,13 +151,15 @@ final class OwnHealth {
   /// A peer has left or has a new disk, so what was known about its state no longer counts.
   void forget(int peer) {
     outvoted.remove(peer);
-    if (dispute != null && dispute.differing().contains(peer)) {
-      dispute = null;
+    if (dispute != null) {
+      List<Integer> others = dispute.differing().stream().filter(it -> it != peer).toList();
+      dispute = new Result(dispute.index(), dispute.verdict(), dispute.matching(), others);
     }
   }
 
   void compared(Result result, long now) {
-    if (result.index() >= copiedIndex
+    if (!copyOfCopy
+        && result.index() >= copiedIndex
         && result.matching().stream().anyMatch(peer -> peer != copiedFrom)) {
       copiedFrom = 0;
     }
@@ -177,17 +198,18 @@ final class OwnHealth {
   }
 
   private void undecided(Result result, long now) {
-    if (result.differing().stream().anyMatch(this::isSound)) {
+    if (result.differing().stream().anyMatch(this::isSoundWitness)) {
       disputedSince = dispute == null ? now : disputedSince;
       dispute = dispute != null && dispute.index() > result.index() ? dispute : result;
-    } else if (health == Health.VERIFYING && result.matching().stream().anyMatch(this::isSound)) {
+    } else if (health == Health.VERIFYING
+        && result.matching().stream().anyMatch(this::isSoundWitness)) {
       // The other voters may be down, or may run a release without digests.
       become(Health.NOT_COMPARED);
     }
   }
 
-  private boolean isSound(int peer) {
-    return reports.last(peer).filter(report -> report.health().isSound()).isPresent();
+  private boolean isSoundWitness(int peer) {
+    return reports.last(peer).filter(it -> it.health().isSound() && !isCopy(it)).isPresent();
   }
 
   /// The state machine found that its records do not match its digest.
@@ -241,14 +263,14 @@ final class OwnHealth {
   }
 
   /// Lets disputes and agreements age.
-  void tick(long now) {
-    if (isInDoubt(copiedFrom)) {
+  void tick(Membership membership, long now) {
+    if (!isCalm(membership)) {
       doubtedAt = now;
     } else if (now - doubtedAt > CALM_NANOS) {
       copiedFrom = 0;
     }
     Result open = dispute;
-    if (open != null && open.differing().stream().noneMatch(this::isSound)) {
+    if (open != null && open.differing().stream().noneMatch(this::isSoundWitness)) {
       dispute = null;
       open = null;
     }

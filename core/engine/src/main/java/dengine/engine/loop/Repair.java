@@ -78,9 +78,8 @@ final class Repair {
   static StorageException refusal(String reason) {
     return new StorageException.Inconsistent(
         reason
-            + ". Keep a copy of its data directory, and start it with an empty one, so that it"
-            + " rejoins the cluster. To start it on this data anyway, delete the file"
-            + " QUARANTINE");
+            + ". The file QUARANTINE keeps it from starting. Move its data directory aside, and"
+            + " start it with an empty one and with cluster.join set to the other members");
   }
 
   /// The lowest index of a snapshot that would repair this node; 0 if it is not waiting for one.
@@ -327,7 +326,8 @@ final class Repair {
   /// A peer asks for a snapshot with at least this index. It asks again every second, so each call
   /// takes only the next step.
   void help(int peer, long index, long now) {
-    if (!raft.leadsAndHasCaughtUp() || !canHelp(own.reported())) {
+    boolean trusted = canHelp(own.reported()) || own.isDigestFaulty(raft.membership());
+    if (!raft.leadsAndHasCaughtUp() || !trusted) {
       return;
     }
     NodeSnapshots snapshots = loop.components().snapshots();

@@ -65,7 +65,6 @@ public final class ReplicaMonitor {
   private long reportDue;
   private Health announced = Health.NOT_COMPARED;
   private long announcedNeed;
-  private int offeredBy;
   private @Nullable Membership membership;
   private @Nullable Configuration committed;
   private volatile @Nullable String outOfService;
@@ -199,13 +198,12 @@ public final class ReplicaMonitor {
       case Event.Received(int from, Message.OfferSnapshot offer)
           when offer.session() == Repair.SESSION -> {
         requireKnown(offer.point().membership().version());
-        offeredBy = from;
         repair.offered(from, offer);
         return true;
       }
-      case Event.Received(int from, Message.OfferSnapshot _) -> offeredBy = from;
       case Event.SnapshotFetched(SnapshotPoint point) -> {
-        own.copied(offeredBy, point.position().index(), now);
+        int sender = loop.components().snapshots().transfers().lastSender();
+        own.copied(sender, point.position().index(), now);
         repair.fetched(point);
       }
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
@@ -264,7 +262,7 @@ public final class ReplicaMonitor {
     if (due) {
       reportDue = now + REPORT_NANOS;
       reports.expire(now, raft.membership());
-      own.tick(now);
+      own.tick(raft.membership(), now);
       repair.tick(reports, now);
       loop.components().applier().requestCheckpoint();
     }

@@ -69,6 +69,8 @@ final class SnapshotReceiver {
     }
   }
 
+  private volatile int lastSender;
+
   SnapshotReceiver(
       int id,
       SnapshotStore store,
@@ -268,7 +270,12 @@ final class SnapshotReceiver {
     counters.received.increment();
     sendEnd(present.from, present.offer, true, "");
     log(Logger.Level.INFO, "snapshot-fetched", present.from, present.offer, "complete");
+    lastSender = present.from;
     loop.post(new Event.SnapshotFetched(whole.point()), false);
+  }
+
+  int lastSender() {
+    return lastSender;
   }
 
   /// This node cannot continue the transfer.

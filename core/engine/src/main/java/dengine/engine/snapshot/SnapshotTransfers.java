@@ -70,6 +70,11 @@ public final class SnapshotTransfers {
     worker.wake();
   }
 
+  /// The peer that sent the last complete snapshot; 0 before the first one.
+  public int lastSender() {
+    return receiver.lastSender();
+  }
+
   /// Receives a snapshot from a peer. Called by the event loop only.
   public void fetch(Effect.FetchSnapshot effect) {
     inbox.add(new Fetch(effect));

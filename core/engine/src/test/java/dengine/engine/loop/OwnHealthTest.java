@@ -46,7 +46,7 @@ final class OwnHealthTest {
     checkpoint(9, 1);
     checkpoint(10, 666);
     hear(2, Health.AGREES, 0, older, new Checkpoint(10, 7));
-    own.tick(6 * SECOND);
+    own.tick(THREE, 6 * SECOND);
 
     hear(2, Health.AGREES, 0, older);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
@@ -82,9 +82,9 @@ final class OwnHealthTest {
     checkpoint(10, 7);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 666));
 
-    own.tick(4 * SECOND);
+    own.tick(THREE, 4 * SECOND);
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
-    own.tick(6 * SECOND);
+    own.tick(THREE, 6 * SECOND);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
     hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
 
@@ -95,13 +95,13 @@ final class OwnHealthTest {
   @Test
   void aCopyOfADisputedStateIsNoEvidenceUntilAnotherNodeMatchesIt() {
     checkpoint(5, 1);
-    hear(2, Health.DISPUTED, 0);
+    hear(2, Health.DISPUTED, 0, new Checkpoint(9, 666));
     own.copied(2, 10, 0);
     checkpoint(10, 666);
 
     hear(2, Health.DISPUTED, 0, new Checkpoint(10, 666));
     hear(3, Health.DISPUTED, 0, new Checkpoint(5, 1), new Checkpoint(10, 7));
-    own.tick(SECOND);
+    own.tick(THREE, SECOND);
     assertThat(own.reported()).isEqualTo(Health.DISPUTED);
     assertThat(own.isOutvoted(3)).isFalse();
     checkpoint(11, 8);
@@ -111,17 +111,61 @@ final class OwnHealthTest {
   }
 
   @Test
-  void aCopyCountsOnceItsSourceHasBeenUndisputedForAWhile() {
-    hear(2, Health.DISPUTED, 0);
+  void aCopyCountsOnceAllVotersHaveBeenPresentAndUndisputedForAWhile() {
+    hear(2, Health.DISPUTED, 0, new Checkpoint(9, 666));
     own.copied(2, 10, 0);
-    own.tick(60 * SECOND);
-
     hear(2, Health.NOT_COMPARED, 0);
-    own.tick(70 * SECOND);
+    own.tick(THREE, 60 * SECOND);
     assertThat(own.isWitness()).isFalse();
-    own.tick(80 * SECOND);
+
+    hear(3, Health.NOT_COMPARED, 0);
+    own.tick(THREE, 70 * SECOND);
+    assertThat(own.isWitness()).isFalse();
+    own.tick(THREE, 80 * SECOND);
 
     assertThat(own.isWitness()).isTrue();
+  }
+
+  @Test
+  void aCopyOfACopyIsNotConfirmedByTheOriginal() {
+    hear(2, Health.DISPUTED, 0);
+    own.copied(2, 10, 0);
+    checkpoint(10, 666);
+
+    hear(3, Health.DISPUTED, 0, new Checkpoint(10, 666));
+    own.tick(THREE, 60 * SECOND);
+
+    assertThat(own.isWitness()).isFalse();
+  }
+
+  @Test
+  void copiesDoNotKeepEachOtherInDoubt() {
+    hear(2, Health.DISPUTED, 0);
+    hear(3, Health.DISPUTED, 0);
+    own.copied(2, 10, 0);
+
+    own.tick(THREE, 20 * SECOND);
+
+    assertThat(own.isWitness()).isTrue();
+  }
+
+  @Test
+  void aDisputeLastsUntilTheLastDifferingStateIsGone() {
+    checkpoint(10, 7);
+    Membership five = Membership.of(1, 2, 3, 4, 5);
+    for (int peer : List.of(2, 3)) {
+      PeerReport report = report(Health.AGREES, 0, new Checkpoint(10, 666));
+      reports.add(peer, report, 0);
+      digests.compare(peer, report, five).forEach(result -> own.compared(result, 0));
+    }
+
+    own.forget(2);
+    own.tick(five, 6 * SECOND);
+    assertThat(own.health()).isEqualTo(Health.DISPUTED);
+    hear(3, Health.DISPUTED, 0); // it has installed this node's snapshot
+    own.tick(five, 7 * SECOND);
+
+    assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
   }
 
   @Test
@@ -141,7 +185,7 @@ final class OwnHealthTest {
     checkpoint(10, 7);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 7));
 
-    own.tick(31 * SECOND);
+    own.tick(THREE, 31 * SECOND);
 
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
     assertThat(own.agreedIndex()).isEqualTo(10);
