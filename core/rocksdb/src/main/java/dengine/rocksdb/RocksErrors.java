@@ -12,8 +12,9 @@ import org.rocksdb.Status;
 final class RocksErrors {
 
   private static final String ADVICE =
-      "; the log has everything: if the directory is corrupt and the node does not repair itself,"
-          + " stop the node, move the directory away, and start the node again";
+      "; the state can be rebuilt from the snapshot and log. If it is corrupt and the node does not"
+          + " repair itself, stop the node, move the directory that contains the file STATE aside,"
+          + " and start the node again";
 
   /// RocksDB passes `EIO` on only as text. These are glibc's and musl's, in English.
   private static final Pattern UNREADABLE = Pattern.compile("Input/output error|I/O error");

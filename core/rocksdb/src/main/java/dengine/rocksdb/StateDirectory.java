@@ -84,7 +84,7 @@ final class StateDirectory implements AutoCloseable {
     }
     Path current = directory.resolve(lines.get(1));
     if (!Files.isDirectory(current)) {
-      throw RocksErrors.damaged(pointer, "the database " + current + " that it names is missing");
+      throw RocksErrors.damaged(pointer, "it points to " + current + ", which does not exist");
     }
     return current;
   }

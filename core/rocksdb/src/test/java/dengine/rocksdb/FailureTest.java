@@ -40,7 +40,7 @@ class FailureTest {
 
     assertThat(first).isInstanceOf(StorageException.IoFailure.class);
     assertThat(first).hasMessageContaining(directory.resolve("state-1").toString());
-    assertThat(first).hasMessageContaining("the log has everything");
+    assertThat(first).hasMessageContaining("can be rebuilt");
     assertThatThrownBy(() -> FixedLog.applyNext(store)).isSameAs(first);
     assertThat(store.revision()).isEqualTo(revision);
     store.close();
@@ -66,7 +66,7 @@ class FailureTest {
     assertThatThrownBy(store::stateHash)
         .isInstanceOf(StorageException.IoFailure.class)
         .hasMessageContaining("Corruption")
-        .hasMessageContaining("move the directory away");
+        .hasMessageContaining("contains the file STATE");
     View view = store.view().orElseThrow();
     assertThatThrownBy(() -> view.writeTo(new ByteArrayOutputStream()))
         .isInstanceOf(StorageException.IoFailure.class);
@@ -90,7 +90,7 @@ class FailureTest {
         .isInstanceOf(StorageException.ForeignFormat.class)
         .hasMessageContaining("dengine-rocksdb 2");
     Files.writeString(pointer, "dengine-rocksdb 1\nstate-5\n");
-    assertThatThrownBy(this::open).hasMessageContaining("state-5 that it names is missing");
+    assertThatThrownBy(this::open).hasMessageContaining("state-5, which does not exist");
     Files.writeString(pointer, "dengine-rocksdb 1\n../x\n");
     assertThatThrownBy(this::open).hasMessageContaining("should name a database");
 

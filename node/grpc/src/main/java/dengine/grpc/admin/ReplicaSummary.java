@@ -155,7 +155,7 @@ public final class ReplicaSummary {
         "Cluster version "
             + version.get()
             + (agreedIndex == 0
-                ? ". No agreed index yet."
+                ? ". No majority has compared its states yet."
                 : ". A majority last agreed at index " + agreedIndex + ".");
     return switch (upgrade()) {
       case NONE -> List.of(current);

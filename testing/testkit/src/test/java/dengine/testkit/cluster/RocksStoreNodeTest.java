@@ -75,7 +75,7 @@ class RocksStoreNodeTest {
       }
 
       assertThatThrownBy(() -> engine.terminated().get(60, TimeUnit.SECONDS))
-          .hasMessageContainingAll("Corruption", "move the directory away");
+          .hasMessageContainingAll("Corruption", "contains the file STATE");
     }
   }
 
