@@ -83,7 +83,8 @@ final class HostNamesTest {
           .satisfiesExactly(
               head -> assertThat(head).startsWith("NODE"),
               row -> assertThat(row).matches("1 +" + server.address() + " +leader .*"),
-              row -> assertThat(row).contains("unreachable (no such host: retired.test)"));
+              row -> assertThat(row).contains("unreachable (no such host: retired.test)"),
+              line -> assertThat(line).startsWith("Cluster version"));
     }
   }
 
