@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The data quota of each node and the message limit of the transport, in runs where they are
 /// small.
@@ -83,7 +84,9 @@ final class NodeLimits {
   private final class Limited extends ForwardingTransport {
     private final int node;
     private final Set<Integer> peers;
-    private Supplier<Capacity> own = () -> Capacity.UNLIMITED;
+
+    /// Null until the node starts its transport. A real one reports nothing before that.
+    private @Nullable Supplier<Capacity> own;
 
     Limited(int node, Transport network, Set<Integer> peers) {
       super(network);
@@ -94,6 +97,7 @@ final class NodeLimits {
     @Override
     public void announce(Supplier<Capacity> capacity) {
       own = capacity;
+      announced.put(node, capacity.get());
     }
 
     @Override
@@ -105,7 +109,9 @@ final class NodeLimits {
 
     @Override
     public void send(int to, Message message) {
-      announced.put(node, own.get());
+      if (own != null) {
+        announced.put(node, own.get());
+      }
       if (payloadBytes(message) <= features.maxCommandBytes().orElse(Integer.MAX_VALUE)) {
         super.send(to, message);
       }
