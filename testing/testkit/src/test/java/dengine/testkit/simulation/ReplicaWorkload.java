@@ -263,7 +263,8 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
       on(
           random.nextBoolean() ? machine : cluster.anyone(random),
           running -> {
-            if (victim == 0 && running.machine.index > 0) {
+            boolean canBeOutvoted = running.node.membership().membership().voters().size() >= 3;
+            if (victim == 0 && running.machine.index > 0 && canBeOutvoted) {
               victim = running.node.id();
               running.machine.fault = FAULTS.get(random.nextInt(FAULTS.size()));
             }
