@@ -137,15 +137,20 @@ final class OwnHealth {
     return health.isSound() && !isWitness() ? Health.DISPUTED : health;
   }
 
-  /// Whether every voter has found its own state wrong, which says more about the digest than about
-  /// the states.
+  /// Whether no voter is sound and most of them suspect their own state, which says more about the
+  /// digest than about the states. A peer that cannot read its files says nothing about the digest.
   boolean isDigestFaulty(Membership membership) {
     return membership.voters().size() > 1
         && failedRecount
+        && DigestComparison.isMajority(membership, voter -> voter == self || isSuspect(voter))
         && membership.voters().stream()
             .filter(voter -> voter != self)
             .allMatch(
                 voter -> reports.current(voter).filter(it -> !it.health().isSound()).isPresent());
+  }
+
+  private boolean isSuspect(int peer) {
+    return reports.current(peer).filter(it -> it.health() == Health.SUSPECT).isPresent();
   }
 
   /// A peer has left or has a new disk, so what was known about its state no longer counts.
@@ -158,12 +163,8 @@ final class OwnHealth {
   }
 
   void compared(Result result, long now) {
-    if (!copyOfCopy
-        && result.index() >= copiedIndex
-        && result.matching().stream().anyMatch(peer -> peer != copiedFrom)) {
-      copiedFrom = 0;
-    }
-    if (health == Health.QUARANTINED || result.index() < agreedIndex || !isWitness()) {
+    boolean counts = isWitness() || countsForCopy(result, now);
+    if (!counts || health == Health.QUARANTINED || result.index() < agreedIndex) {
       return;
     }
     result.matching().forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
@@ -178,6 +179,19 @@ final class OwnHealth {
       }
       case UNDECIDED -> undecided(result, now);
     }
+  }
+
+  /// A copy has no say in a comparison, but it can be confirmed or outvoted by the others.
+  private boolean countsForCopy(Result result, long now) {
+    if (result.index() < copiedIndex) {
+      return false;
+    }
+    if (!copyOfCopy && result.matching().stream().anyMatch(peer -> peer != copiedFrom)) {
+      copiedFrom = 0;
+    } else if (result.differing().stream().anyMatch(this::isSoundWitness)) {
+      doubtedAt = now;
+    }
+    return isWitness() || result.verdict() == DigestComparison.Verdict.OUTVOTED;
   }
 
   private static BiFunction<Integer, Long, @Nullable Long> laterThan(long index) {

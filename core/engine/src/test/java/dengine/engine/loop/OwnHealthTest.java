@@ -139,6 +139,44 @@ final class OwnHealthTest {
   }
 
   @Test
+  void aCopyStaysInDoubtWhileAWitnessDiffersFromIt() {
+    hear(2, Health.DISPUTED, 0);
+    own.copied(2, 10, 0);
+    checkpoint(10, 666);
+    PeerReport right = report(Health.NOT_COMPARED, 0, new Checkpoint(10, 7));
+    reports.add(3, right, 0);
+
+    digests.compare(3, right, THREE).forEach(result -> own.compared(result, 20 * SECOND));
+    own.tick(THREE, 21 * SECOND);
+
+    assertThat(own.isWitness()).isFalse();
+  }
+
+  @Test
+  void aCopyCanBeOutvoted() {
+    hear(2, Health.DISPUTED, 0);
+    own.copied(2, 10, 0);
+    checkpoint(10, 666);
+
+    hear(2, Health.AGREES, 0, new Checkpoint(10, 7));
+    hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
+
+    assertThat(own.health()).isEqualTo(Health.SUSPECT);
+  }
+
+  @Test
+  void onlySuspectsAreEvidenceAgainstTheDigest() {
+    own.failedRecount("rot", 0);
+    hear(2, Health.QUARANTINED, 0);
+    hear(3, Health.QUARANTINED, 0);
+    assertThat(own.isDigestFaulty(THREE)).isFalse();
+
+    hear(3, Health.SUSPECT, 0);
+
+    assertThat(own.isDigestFaulty(THREE)).isTrue();
+  }
+
+  @Test
   void copiesDoNotKeepEachOtherInDoubt() {
     hear(2, Health.DISPUTED, 0);
     hear(3, Health.DISPUTED, 0);
