@@ -56,6 +56,7 @@ final class PowerCutCommand implements Callable<Integer> {
   private static final long DISK_BYTES = 1L << 30;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CLIENTS = 16;
+  private static final int EXTRA_CUTS = 6;
   private static final int WRITES_BEFORE_CUT = 200;
   private static final int MAX_LOAD_MILLIS = 1_500;
   private static final int MAX_MILLIS_INTO_START = 4_000;
@@ -128,7 +129,7 @@ final class PowerCutCommand implements Callable<Integer> {
       cluster.awaitServing(PATIENCE);
       try (SetWorkload.Clients _ = writes.startClients(cluster, CLIENTS);
           TestClient reader = cluster.connect()) {
-        while (done < cuts) {
+        while (done < cuts || stillAwaitsLoss()) {
           writes.awaitAcknowledged(WRITES_BEFORE_CUT, PATIENCE);
           TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_LOAD_MILLIS));
           cutPower();
@@ -158,6 +159,11 @@ final class PowerCutCommand implements Callable<Integer> {
       if (expectLoss.isYes() && lost == 0) {
         throw new IllegalStateException("nothing was lost although nothing was synced");
       }
+    }
+
+    /// A cut right after a sync loses nothing, so a few cuts may not be enough.
+    private boolean stillAwaitsLoss() {
+      return expectLoss.isYes() && lost == 0 && done < cuts + EXTRA_CUTS;
     }
 
     private void cutPower() throws IOException {
