@@ -1,7 +1,6 @@
 package dengine.rocksdb;
 
 import dengine.engine.spi.StorageException;
-import dengine.kv.encoding.RecordSum;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -18,7 +17,7 @@ import org.rocksdb.WriteBatch;
 /// @param time cluster time of that entry in milliseconds
 /// @param keys number of keys
 /// @param liveBytes bytes of keys and stored values
-/// @param recordSum see [RecordSum]
+/// @param recordSum see [dengine.kv.encoding.RecordSum]
 record AppliedPosition(
     Owner owner, long revision, long term, long time, long keys, long liveBytes, long recordSum) {
 
