@@ -2,9 +2,8 @@ package dengine.cli;
 
 import dengine.api.Client;
 import dengine.api.ReadPolicy;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.dev.DevEndpoints;
 import dengine.cli.doctor.FsyncTimes;
@@ -23,12 +22,10 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -37,54 +34,45 @@ import picocli.CommandLine.Option;
       "Measure throughput and latency with 8-byte keys, from b0000000 on, and 256-byte values.",
       "Writes to the cluster at --endpoints."
     })
-final class BenchCommand implements Callable<Integer> {
+final class BenchCommand extends ClusterCommand {
 
   private static final Duration READY = Duration.ofSeconds(30);
   private static final int FSYNCS = 500;
   private static final Duration LONGEST_FSYNCS = Duration.ofSeconds(3);
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
-
   @Option(
       names = "--ops",
       paramLabel = "OPS",
-      defaultValue = "put",
       description = "put, get or mixed (one to one). Default: put.")
   LoadOptions.Operations operations = LoadOptions.Operations.PUT;
 
   @Option(
       names = {"-c", "--clients"},
       paramLabel = "N",
-      defaultValue = "64",
       description = "Concurrent clients with one request at a time each, 1 to 10000. Default: 64.")
   int clients = 64;
 
   @Option(
       names = {"-k", "--keys"},
       paramLabel = "N",
-      defaultValue = "10000",
       description = "Number of different keys, 1 to 10000000. Default: 10000.")
   int keys = 10_000;
 
   @Option(
       names = {"-s", "--seconds"},
       paramLabel = "N",
-      defaultValue = "5",
       description = "Seconds to measure, 1 to 600. Default: 5.")
   int seconds = 5;
 
   @Option(
       names = "--warm-up",
       paramLabel = "N",
-      defaultValue = "2",
       description = "Seconds to run before measuring, 0 to 600. Default: 2.")
   int warmUp = 2;
 
   @Option(
       names = {"-p", "--policy"},
       paramLabel = "POLICY",
-      defaultValue = "linearizable",
       description = "Consistency of reads: linearizable, lease or eventual. Default: linearizable.")
   ReadPolicy policy = ReadPolicy.LINEARIZABLE;
 
@@ -110,10 +98,6 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "FORMAT",
       description = "table or json. Default: table.")
   @Nullable OutputFormat output;
-
-  BenchCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() throws IOException {
@@ -144,7 +128,7 @@ final class BenchCommand implements Callable<Integer> {
           policy,
           System.nanoTime());
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, "--" + e.getMessage());
+      throw CommandException.usage("--" + e.getMessage());
     }
   }
 

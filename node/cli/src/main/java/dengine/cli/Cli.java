@@ -1,5 +1,6 @@
 package dengine.cli;
 
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
 import java.io.PrintWriter;
@@ -117,7 +118,7 @@ final class Cli {
     return failure.exitCode();
   }
 
-  /// Creates the commands for picocli, and passes the context to those whose constructor takes it.
+  /// Creates the commands for picocli, and passes the context to those that need it.
   private record Commands(CommandContext context) implements IFactory {
     @Override
     public <K> K create(Class<K> type) throws Exception {
@@ -132,7 +133,11 @@ final class Cli {
           }
         }
       }
-      return CommandLine.defaultFactory().create(type);
+      K created = CommandLine.defaultFactory().create(type);
+      if (created instanceof CliCommand command) {
+        command.setContext(context);
+      }
+      return created;
     }
   }
 }

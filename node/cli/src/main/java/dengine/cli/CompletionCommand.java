@@ -1,6 +1,6 @@
 package dengine.cli;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -16,17 +16,12 @@ import picocli.CommandLine.Spec;
       "Print a script that completes commands in bash and zsh. For the present shell:",
       "  source <(dengine generate-completion)"
     })
-final class CompletionCommand implements Callable<Integer> {
+final class CompletionCommand extends CliCommand implements Callable<Integer> {
 
   /// The values of an option, which are constants in the code and lower case in the help.
   private static final Pattern VALUES = Pattern.compile("(?<=_option_args=\\()[^)]*");
 
-  private final CommandContext context;
   @Spec CommandSpec own = CommandSpec.create();
-
-  CompletionCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,6 @@
 package dengine.cli;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
@@ -20,9 +20,8 @@ import picocli.CommandLine.Option;
       "Show the configuration that a server would use, and where each value comes from.",
       "Exit code 78: the configuration is invalid; every problem is listed."
     })
-final class ConfigCommand implements Callable<Integer> {
+final class ConfigCommand extends CliCommand implements Callable<Integer> {
 
-  private final CommandContext context;
   @Mixin ConfigOptions options = new ConfigOptions();
 
   @Option(
@@ -30,10 +29,6 @@ final class ConfigCommand implements Callable<Integer> {
       paramLabel = "FORMAT",
       description = "table, json, or value for a TOML file. Default: table.")
   @Nullable OutputFormat output;
-
-  ConfigCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {
@@ -47,7 +42,7 @@ final class ConfigCommand implements Callable<Integer> {
               .println(Json.of(config.effective().stream().map(ConfigCommand::json).toList()));
       case VALUE -> context.out().print(toml(config));
     }
-    config.warnings().forEach(warning -> context.err().println("dengine: " + warning));
+    config.warnings().forEach(context::report);
     return ExitCode.OK;
   }
 

@@ -56,16 +56,14 @@ final class ConfigOptions {
 
   ServerConfig load(Map<String, String> environment) {
     ServerConfigBuilder builder = ServerConfig.builder().environment(environment);
-    String variable =
-        Stream.of(VARIABLE, ORIGINAL_VARIABLE)
-            .map(name -> environment.getOrDefault(name, ""))
-            .filter(path -> !path.isBlank())
-            .findFirst()
-            .orElse("");
     if (config != null) {
       builder.file(config);
-    } else if (!variable.isBlank()) {
-      builder.file(Path.of(variable));
+    } else {
+      Stream.of(VARIABLE, ORIGINAL_VARIABLE)
+          .map(name -> environment.getOrDefault(name, ""))
+          .filter(path -> !path.isBlank())
+          .findFirst()
+          .ifPresent(path -> builder.file(Path.of(path)));
     }
     set(builder, "cluster.db_root_dir", folder, "--dir");
     set(builder, "cluster.listen_address", listen, "--listen");

@@ -4,7 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.DEngineException;
 import dengine.api.PermissionDeniedException;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.Connector;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
           + " 9081 to 9083 if these are free.",
       "Commands in other terminals connect to it automatically. Ctrl-C stops it."
     })
-final class DevCommand implements Callable<Integer> {
+final class DevCommand extends CliCommand implements Callable<Integer> {
 
   private static final int MOST_NODES = 9;
 
@@ -63,8 +63,6 @@ final class DevCommand implements Callable<Integer> {
   private static final Duration LONGEST_START = Duration.ofSeconds(60);
   private static final Duration ATTEMPT = Duration.ofSeconds(1);
   private static final Duration PAUSE = Duration.ofMillis(100);
-
-  private final CommandContext context;
 
   @Option(
       names = {"-n", "--nodes"},
@@ -99,15 +97,10 @@ final class DevCommand implements Callable<Integer> {
 
   private volatile boolean ending;
 
-  DevCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() throws IOException {
     if (nodes != null && (nodes < 1 || nodes > MOST_NODES)) {
-      throw new CommandException(
-          ExitCode.USAGE, "--nodes " + nodes + ": permitted are 1 to " + MOST_NODES);
+      throw CommandException.usage("--nodes " + nodes + ": permitted are 1 to " + MOST_NODES);
     }
     checkSettings();
     DevFolder home =
@@ -162,14 +155,18 @@ final class DevCommand implements Callable<Integer> {
     try {
       return home.prepare(nodes == null ? 0 : nodes, tls);
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()));
+      throw CommandException.usage(String.valueOf(e.getMessage()));
     }
   }
 
   private NodeCommand nodeCommand() {
-    List<String> arguments = new ArrayList<>(List.of(ServerCommand.STOP_WITH_PARENT));
+    return new NodeCommand(Main.class.getName(), withSettings(ServerCommand.STOP_WITH_PARENT));
+  }
+
+  private List<String> withSettings(String... first) {
+    List<String> arguments = new ArrayList<>(List.of(first));
     settings.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
-    return new NodeCommand(Main.class.getName(), arguments);
+    return arguments;
   }
 
   /// @return what to tell of the cluster that serves now
@@ -214,26 +211,21 @@ final class DevCommand implements Callable<Integer> {
     before = DevEndpoints.running(context.environment());
     before.ifPresent(
         other ->
-            context
-                .err()
-                .println(
-                    "dengine: another 'dengine dev' is running (process "
-                        + other.processId()
-                        + "). Commands connect to this new one until it ends. To reach the other: "
-                        + ConnectionOptions.VARIABLE
-                        + "="
-                        + String.join(",", other.endpoints())));
+            context.report(
+                "another 'dengine dev' is running (process "
+                    + other.processId()
+                    + "). Commands connect to this new one until it ends. To reach the other: "
+                    + ConnectionOptions.VARIABLE
+                    + "="
+                    + String.join(",", other.endpoints())));
     try {
       endpoints.publish(context.environment());
     } catch (IOException e) {
-      context
-          .err()
-          .println(
-              "dengine: "
-                  + DevEndpoints.file(context.environment())
-                  + " cannot be written ("
-                  + e.getMessage()
-                  + "): commands in other terminals need DENGINE_ENDPOINTS");
+      context.report(
+          DevEndpoints.file(context.environment())
+              + " cannot be written ("
+              + e.getMessage()
+              + "): commands in other terminals need DENGINE_ENDPOINTS");
     }
   }
 
@@ -289,27 +281,22 @@ final class DevCommand implements Callable<Integer> {
     if (ending) {
       return;
     }
-    context
-        .err()
-        .println(
-            "dengine: node "
-                + node.id()
-                + " ended with exit code "
-                + exitCode
-                + "; its log is "
-                + node.logFile()
-                + "; start it again with: "
-                + restartCommand(node));
+    context.report(
+        "node "
+            + node.id()
+            + " ended with exit code "
+            + exitCode
+            + "; its log is "
+            + node.logFile()
+            + "; start it again with: "
+            + restartCommand(node));
     context.err().flush();
   }
 
   /// The command line that restarts a node. It repeats `--set`, because the node's configuration
   /// file does not have these settings.
   private String restartCommand(DevNode node) {
-    List<String> arguments =
-        new ArrayList<>(List.of("server", "--config", node.configFile().toString()));
-    settings.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
-    return context.commandLine(arguments);
+    return context.commandLine(withSettings("server", "--config", node.configFile().toString()));
   }
 
   private void stop(DevCluster cluster, DevEndpoints endpoints, DevFolder home) {
@@ -320,10 +307,10 @@ final class DevCommand implements Callable<Integer> {
       if (folder == null) {
         home.delete();
       } else {
-        home.stillRunning().ifPresent(text -> context.err().println("dengine: " + text));
+        home.stillRunning().ifPresent(context::report);
       }
     } catch (IOException e) {
-      context.err().println("dengine: not everything was deleted: " + e.getMessage());
+      context.report("not everything was deleted: " + e.getMessage());
     }
   }
 }

@@ -1,6 +1,6 @@
 package dengine.cli;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.NodeReport;
@@ -32,24 +32,20 @@ import picocli.CommandLine.Option;
       "Takes a few seconds. Exit code 1: a node cannot run here, or the state of the node that runs"
           + " here is disputed, diverged or being repaired."
     })
-final class DoctorCommand implements Callable<Integer> {
+final class DoctorCommand extends CliCommand implements Callable<Integer> {
 
   /// For the answer of a node on this machine.
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
-  private final CommandContext context;
-
   @Option(
       names = {"-d", "--dir"},
       paramLabel = "FOLDER",
-      defaultValue = "data",
       description = "The node's data folder, whose disk is measured. Default: ./data.")
   Path folder = Path.of("data");
 
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
-      defaultValue = "127.0.0.1:9081",
       description =
           "The node's address, where it is asked how full it is. Default: 127.0.0.1:9081.")
   String listen = "127.0.0.1:9081";
@@ -63,17 +59,13 @@ final class DoctorCommand implements Callable<Integer> {
   @ArgGroup(exclusive = false, heading = SecurityOptions.HEADING)
   SecurityOptions security = new SecurityOptions();
 
-  DoctorCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     HostPort address;
     try {
       address = HostPort.parse(listen);
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, "--listen " + listen + ": " + e.getMessage());
+      throw CommandException.usage("--listen " + listen + ": " + e.getMessage());
     }
     List<Finding> findings = new ArrayList<>(new Doctor(folder, address).examine());
     findings.addAll(ofNode(address));

@@ -1,6 +1,6 @@
 package dengine.cli;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -14,16 +14,11 @@ import picocli.CommandLine.Spec;
     name = "generate-man-page",
     hidden = true,
     description = "Print the manual page, in the form that 'man' reads.")
-final class ManPageCommand implements Callable<Integer> {
+final class ManPageCommand extends CliCommand implements Callable<Integer> {
 
   private static final int WIDTH = 72;
 
-  private final CommandContext context;
   @Spec CommandSpec own = CommandSpec.create();
-
-  ManPageCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

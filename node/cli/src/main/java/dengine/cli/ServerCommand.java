@@ -1,12 +1,13 @@
 package dengine.cli;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.UnknownHostException;
@@ -28,11 +29,10 @@ import picocli.CommandLine.Option;
       "Exit code 74: the node could not start, or stopped because of an error. Exit code 75: the"
           + " address to listen on is taken. Exit code 78: the configuration is invalid."
     })
-final class ServerCommand implements Callable<Integer> {
+final class ServerCommand extends CliCommand implements Callable<Integer> {
 
   static final String STOP_WITH_PARENT = "--stop-with-parent";
 
-  private final CommandContext context;
   @Mixin ConfigOptions options = new ConfigOptions();
 
   @Option(
@@ -44,7 +44,6 @@ final class ServerCommand implements Callable<Integer> {
   @Option(
       names = "--log-level",
       paramLabel = "LEVEL",
-      defaultValue = "INFO",
       description = "Lowest level to log: debug, info, warn or error. Default: info.")
   LogLevel logLevel = LogLevel.INFO;
 
@@ -54,10 +53,6 @@ final class ServerCommand implements Callable<Integer> {
     INFO,
     WARN,
     ERROR
-  }
-
-  ServerCommand(CommandContext context) {
-    this.context = context;
   }
 
   @Override
@@ -97,7 +92,7 @@ final class ServerCommand implements Callable<Integer> {
         .ifPresentOrElse(
             StandaloneEngine::close,
             () -> {
-              context.err().println("dengine: stopped before the node had started");
+              context.report("stopped before the node had started");
               context.err().flush();
             });
   }
@@ -113,12 +108,9 @@ final class ServerCommand implements Callable<Integer> {
   // SIGKILL.
   private void watchParent() {
     try {
-      while (context.in().read() >= 0) {
-        // Ignore input; only its end matters.
-      }
+      context.in().transferTo(OutputStream.nullOutputStream()); // only its end matters
     } catch (IOException e) {
       // A broken pipe also means that the parent has ended.
-      System.exit(ExitCode.OK);
     }
     System.exit(ExitCode.OK);
   }

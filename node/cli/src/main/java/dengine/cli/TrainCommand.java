@@ -1,5 +1,6 @@
 package dengine.cli;
 
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Command;
     name = "train",
     hidden = true,
     description = "Run a cluster and some commands to record the AOT cache, for the build.")
-final class TrainCommand implements Callable<Integer> {
+final class TrainCommand extends CliCommand implements Callable<Integer> {
 
   private static final int NODES = 3;
   private static final List<List<String>> COMMANDS =
@@ -45,12 +46,6 @@ final class TrainCommand implements Callable<Integer> {
           List.of("transfer"),
           List.of("snapshot", "create"));
 
-  private final CommandContext context;
-
-  TrainCommand(CommandContext context) {
-    this.context = context;
-  }
-
   /// Always succeeds: without the cache, commands only start more slowly, so the build continues.
   @Override
   public Integer call() {
@@ -63,7 +58,7 @@ final class TrainCommand implements Callable<Integer> {
         home.delete();
       }
     } catch (RuntimeException | IOException failure) {
-      context.err().println("dengine: the training run failed: " + failure);
+      context.report("the training run failed: " + failure);
     }
     return ExitCode.OK;
   }

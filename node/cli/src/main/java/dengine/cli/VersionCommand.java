@@ -1,6 +1,6 @@
 package dengine.cli;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -8,13 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 
 @Command(name = "version", description = "Show the version.")
-final class VersionCommand implements Callable<Integer> {
-
-  private final CommandContext context;
-
-  VersionCommand(CommandContext context) {
-    this.context = context;
-  }
+final class VersionCommand extends CliCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {

@@ -1,15 +1,12 @@
 package dengine.cli.cluster;
 
 import dengine.api.Member;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -20,20 +17,13 @@ import picocli.CommandLine.Parameters;
       "It hands leadership to other nodes and reports that it is not ready; it keeps its vote and"
           + " its data, and answers all calls. A restart takes it back into service."
     })
-public final class DrainCommand implements Callable<Integer> {
-
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
+public final class DrainCommand extends ClusterCommand {
 
   @Parameters(paramLabel = "NODE", description = "The node's id.")
   int node;
 
   @Option(names = "--end", description = "Take the node back into service.")
   boolean end;
-
-  DrainCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {
@@ -42,7 +32,7 @@ public final class DrainCommand implements Callable<Integer> {
         members.stream()
             .filter(member -> member.id() == node)
             .findFirst()
-            .orElseThrow(() -> new CommandException(ExitCode.USAGE, notAMember(members)));
+            .orElseThrow(() -> CommandException.usage(notAMember(members)));
     cluster.connector(context).drain(wanted.address(), !end, cluster.timeout());
     context.out().println("node " + node + (end ? " is back in service" : " is out of service"));
     return ExitCode.OK;

@@ -6,9 +6,8 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.Leader;
 import dengine.api.Lifecycle;
 import dengine.api.NodeState;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.Connector.AdminConnection;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
@@ -26,11 +25,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -42,14 +39,12 @@ import picocli.CommandLine.Parameters;
       "Without NODE, the states come from any one node, and from another one when that node stops"
           + " answering or knows no leader."
     })
-public final class LifecycleCommand implements Callable<Integer> {
+public final class LifecycleCommand extends ClusterCommand {
 
   /// States that wait to be printed; beyond this the listeners wait.
   private static final int MAX_WAITING = 1024;
 
-  private final CommandContext context;
   private final BlockingQueue<StateOfNode> states = new ArrayBlockingQueue<>(MAX_WAITING);
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
 
   @Option(
       names = {"-o", "--output"},
@@ -68,7 +63,6 @@ public final class LifecycleCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      defaultValue = "0",
       description = "End after this many lines.")
   long count;
 
@@ -88,18 +82,9 @@ public final class LifecycleCommand implements Callable<Integer> {
     }
   }
 
-  LifecycleCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
-    SignalHandling signals = SignalHandling.onSignal(context.out()::flush);
-    try {
-      return cluster.withConnection(context, this::follow);
-    } finally {
-      signals.completed();
-    }
+    return SignalHandling.flushing(context, () -> cluster.withConnection(context, this::follow));
   }
 
   private int follow(AdminConnection connection) {
@@ -138,8 +123,7 @@ public final class LifecycleCommand implements Callable<Integer> {
         .findFirst()
         .orElseThrow(
             () ->
-                new CommandException(
-                    ExitCode.USAGE,
+                CommandException.usage(
                     "node "
                         + id
                         + " is not a member with a known address; see 'dengine member list'"));

@@ -5,7 +5,7 @@ import dengine.api.ClusterMember;
 import dengine.api.ClusterMembership;
 import dengine.api.NewMember;
 import dengine.api.Replacement;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.Json;
@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,24 +38,15 @@ import picocli.CommandLine.Parameters;
 public final class MemberCommand {
 
   /// The options and the output that all subcommands share.
-  abstract static class Subcommand implements Callable<Integer> {
-    final CommandContext context;
-    @Mixin ConnectionOptions cluster = new ConnectionOptions();
+  abstract static class Subcommand extends ClusterCommand {
 
     @Mixin OutputOption output = new OutputOption();
-
-    Subcommand(CommandContext context) {
-      this.context = context;
-    }
 
     /// Changes the members and prints the index of the configuration.
     int change(ToLongFunction<Admin> change) {
       long index = cluster.withAdmin(context, change::applyAsLong);
-      switch (output.format) {
-        case TABLE -> context.out().print(new Table("INDEX").row(index));
-        case JSON -> context.out().println(Json.of(Json.object("index", index)));
-        case VALUE -> context.out().println(index);
-      }
+      Table table = new Table("INDEX").row(index);
+      output.format.print(context, table, Json.object("index", index), List.of(index));
       return ExitCode.OK;
     }
   }
@@ -65,18 +55,11 @@ public final class MemberCommand {
       name = "list",
       description = "Show the members with address, standing, lag and last contact.")
   static final class ListMembers extends Subcommand {
-    ListMembers(CommandContext context) {
-      super(context);
-    }
-
     @Override
     public Integer call() {
       ClusterMembership members = cluster.withAdmin(context, Admin::listMembers);
-      switch (output.format) {
-        case TABLE -> context.out().print(table(members));
-        case JSON -> context.out().println(Json.of(json(members)));
-        case VALUE -> members.members().forEach(member -> context.out().println(member.id()));
-      }
+      List<Integer> ids = members.members().stream().map(ClusterMember::id).toList();
+      output.format.print(context, table(members), json(members), ids);
       return ExitCode.OK;
     }
   }
@@ -100,10 +83,6 @@ public final class MemberCommand {
     @Option(names = "--read-only", description = "Keep the node a learner: it never gets a vote.")
     boolean readOnly;
 
-    Add(CommandContext context) {
-      super(context);
-    }
-
     @Override
     public Integer call() {
       NewMember member = new NewMember(id, ConnectionOptions.address(address), readOnly, 0, 0);
@@ -115,10 +94,6 @@ public final class MemberCommand {
   static final class Promote extends Subcommand {
     @Parameters(arity = "1..*", paramLabel = "ID", description = "The learners' ids.")
     List<Integer> ids = List.of();
-
-    Promote(CommandContext context) {
-      super(context);
-    }
 
     @Override
     public Integer call() {
@@ -133,10 +108,6 @@ public final class MemberCommand {
     @Parameters(paramLabel = "ID", description = "The voter's id.")
     int id;
 
-    Demote(CommandContext context) {
-      super(context);
-    }
-
     @Override
     public Integer call() {
       return change(admin -> admin.demote(id));
@@ -147,10 +118,6 @@ public final class MemberCommand {
   static final class Remove extends Subcommand {
     @Parameters(arity = "1..*", paramLabel = "ID", description = "The members' ids.")
     List<Integer> ids = List.of();
-
-    Remove(CommandContext context) {
-      super(context);
-    }
 
     @Override
     public Integer call() {
@@ -177,35 +144,23 @@ public final class MemberCommand {
         description = "The new node's address for the other members.")
     String address = "";
 
-    Replace(CommandContext context) {
-      super(context);
-    }
-
     @Override
     public Integer call() {
       String where = ConnectionOptions.address(address);
       Replacement replaced =
           cluster.withAdmin(context, admin -> admin.replace(oldId, newId, where));
       ClusterMembership members = replaced.membership();
-      switch (output.format) {
-        case TABLE -> context.out().print(table(members));
-        case JSON -> {
-          Map<String, @Nullable Object> object = json(members);
-          object.put("complete", replaced.complete());
-          context.out().println(Json.of(object));
-        }
-        case VALUE -> context.out().println(replaced.complete());
-      }
+      Map<String, @Nullable Object> json = json(members);
+      json.put("complete", replaced.complete());
+      output.format.print(context, table(members), json, List.of(replaced.complete()));
       if (!replaced.complete()) {
-        context
-            .err()
-            .println(
-                "dengine: node "
-                    + newId
-                    + " is catching up; node "
-                    + oldId
-                    + " keeps its vote until then. The replacement continues in the background: see"
-                    + " 'dengine member list'");
+        context.report(
+            "node "
+                + newId
+                + " is catching up; node "
+                + oldId
+                + " keeps its vote until then. The replacement continues in the background: see"
+                + " 'dengine member list'");
       }
       return replaced.complete() ? ExitCode.OK : ExitCode.NEGATIVE;
     }
@@ -218,10 +173,6 @@ public final class MemberCommand {
 
     @Parameters(index = "1", paramLabel = "HOST:PORT", description = "The new address.")
     String address = "";
-
-    Readdress(CommandContext context) {
-      super(context);
-    }
 
     @Override
     public Integer call() {

@@ -1,6 +1,6 @@
 package dengine.cli.cluster;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
@@ -11,7 +11,6 @@ import dengine.cli.output.OutputFormat;
 import dengine.server.config.Durations;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,42 +22,33 @@ import picocli.CommandLine.Option;
       "Without a terminal, print one update after the other. Exit code 5: with --count, there was"
           + " no leader at the last update."
     })
-public final class TopCommand implements Callable<Integer> {
+public final class TopCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
 
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      defaultValue = "0",
       description = "End after this many updates.")
   long count;
 
   @Option(
       names = "--interval",
       paramLabel = "TIME",
-      defaultValue = "1s",
       description = "Time between two updates, at least 100ms. Default: 1s.")
   String interval = "1s";
-
-  TopCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {
     Duration pause = pause();
     if (count < 0) {
-      throw new CommandException(
-          ExitCode.USAGE, "--count = " + count + ", permitted: 0 for no limit, or more");
+      throw CommandException.usage("--count = " + count + ", permitted: 0 for no limit, or more");
     }
     ConnectionOptions.Endpoints endpoints = cluster.endpoints(context);
     OutputFormat output = format.outputOr(OutputFormat.TABLE);
     if (output == OutputFormat.VALUE) {
-      throw new CommandException(
-          ExitCode.USAGE, "top has no output 'value': use table or json, or 'dengine status'");
+      throw CommandException.usage(
+          "top has no output 'value': use table or json, or 'dengine status'");
     }
     Screen screen = output == OutputFormat.TABLE ? Screen.of(context) : Screen.plain(context);
     SignalHandling signals = SignalHandling.onSignal(screen::close);
@@ -79,7 +69,7 @@ public final class TopCommand implements Callable<Integer> {
       }
       return parsed;
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, "--interval " + interval + ": " + e.getMessage());
+      throw CommandException.usage("--interval " + interval + ": " + e.getMessage());
     }
   }
 

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One update of `top`: the present status of a cluster, and its rates since the previous update.
@@ -42,16 +42,12 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
               parts.add("cluster " + Long.toHexString(leader.clusterId()));
               parts.add("leader " + leader.id());
               parts.add("term " + leader.term());
-              parts.add(answering() + " of " + now.reports().size() + " answer");
+              parts.add(answered(now).count() + " of " + now.reports().size() + " answer");
               parts.add(rate(commitsPerSecond(leader)) + " commits/s");
               parts.add(rate(requestsPerSecond()) + " requests/s");
             },
             () -> parts.add("no leader: " + now.whyNoLeader()));
     return String.join("  ", parts);
-  }
-
-  private long answering() {
-    return now.reports().stream().filter(NodeReport.Answered.class::isInstance).count();
   }
 
   private Table table() {
@@ -143,59 +139,48 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
     return Math.max(0, node.commitIndex() - node.appliedIndex());
   }
 
-  private OptionalDouble commitsPerSecond(NodeReport.Answered node) {
+  private Optional<Double> commitsPerSecond(NodeReport.Answered node) {
     return perSecond(node, NodeReport.Answered::commitIndex);
   }
 
-  private OptionalDouble requestsPerSecond(NodeReport.Answered node) {
+  private Optional<Double> requestsPerSecond(NodeReport.Answered node) {
     return node.details().isEmpty()
-        ? OptionalDouble.empty()
+        ? Optional.empty()
         : perSecond(node, n -> n.details().map(NodeReport.Details::requests).orElse(0L));
   }
 
   /// The sum over all nodes that report requests.
-  private OptionalDouble requestsPerSecond() {
-    return now.reports().stream()
-        .filter(NodeReport.Answered.class::isInstance)
-        .map(NodeReport.Answered.class::cast)
-        .map(this::requestsPerSecond)
-        .filter(OptionalDouble::isPresent)
-        .mapToDouble(OptionalDouble::getAsDouble)
-        .reduce(Double::sum);
+  private Optional<Double> requestsPerSecond() {
+    return answered(now).flatMap(node -> requestsPerSecond(node).stream()).reduce(Double::sum);
   }
 
-  private OptionalDouble perSecond(
+  private Optional<Double> perSecond(
       NodeReport.Answered node, ToLongFunction<NodeReport.Answered> total) {
-    Optional<NodeReport.Answered> earlier = before.flatMap(view -> answered(view, node.id()));
+    Optional<NodeReport.Answered> earlier =
+        before.flatMap(view -> answered(view).filter(one -> one.id() == node.id()).findFirst());
     if (earlier.isEmpty() || elapsed.isZero()) {
-      return OptionalDouble.empty();
+      return Optional.empty();
     }
     long more = total.applyAsLong(node) - total.applyAsLong(earlier.get());
     // The counters of a restarted node begin at 0 again.
-    return more < 0
-        ? OptionalDouble.empty()
-        : OptionalDouble.of(more * NANOS_PER_SECOND / elapsed.toNanos());
+    return more < 0 ? Optional.empty() : Optional.of(more * NANOS_PER_SECOND / elapsed.toNanos());
   }
 
-  private static Optional<NodeReport.Answered> answered(ClusterStatus status, int id) {
+  private static Stream<NodeReport.Answered> answered(ClusterStatus status) {
     return status.reports().stream()
         .filter(NodeReport.Answered.class::isInstance)
-        .map(NodeReport.Answered.class::cast)
-        .filter(node -> node.id() == id)
-        .findFirst();
+        .map(NodeReport.Answered.class::cast);
   }
 
-  private static String rate(OptionalDouble perSecond) {
-    return perSecond.isPresent() ? String.valueOf(Math.round(perSecond.getAsDouble())) : "-";
+  private static String rate(Optional<Double> perSecond) {
+    return perSecond.map(Math::round).map(String::valueOf).orElse("-");
   }
 
   /// The update as JSON.
   Map<String, @Nullable Object> json() {
     Map<String, @Nullable Object> object = now.json();
-    object.put(
-        "commits_per_second",
-        now.leader().flatMap(leader -> boxed(commitsPerSecond(leader))).orElse(null));
-    object.put("requests_per_second", boxed(requestsPerSecond()).orElse(null));
+    object.put("commits_per_second", rounded(now.leader().flatMap(this::commitsPerSecond)));
+    object.put("requests_per_second", rounded(requestsPerSecond()));
     object.put("nodes", now.reports().stream().map(this::json).toList());
     return object;
   }
@@ -203,27 +188,22 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
   private Map<String, @Nullable Object> json(NodeReport report) {
     Map<String, @Nullable Object> object = now.json(report);
     if (report instanceof NodeReport.Answered node) {
-      object.put("requests_per_second", boxed(requestsPerSecond(node)).orElse(null));
+      object.put("requests_per_second", rounded(requestsPerSecond(node)));
       object.put("log_entries", logEntries(node).orElse(null));
-      node.details()
-          .ifPresent(
-              known -> {
-                object.put("calls", known.calls());
-                object.put("watches", known.watches());
-                known
-                    .snapshot()
-                    .ifPresent(
-                        snapshotInfo -> {
-                          object.put("snapshot_index", snapshotInfo.index());
-                          object.put("snapshot_bytes", snapshotInfo.bytes());
-                          object.put("snapshot_age_ms", snapshotInfo.age().toMillis());
-                        });
-              });
+      if (node.details().orElse(null) instanceof NodeReport.Details known) {
+        object.put("calls", known.calls());
+        object.put("watches", known.watches());
+        if (known.snapshot().orElse(null) instanceof NodeReport.SnapshotInfo snapshot) {
+          object.put("snapshot_index", snapshot.index());
+          object.put("snapshot_bytes", snapshot.bytes());
+          object.put("snapshot_age_ms", snapshot.age().toMillis());
+        }
+      }
     }
     return object;
   }
 
-  private static Optional<Long> boxed(OptionalDouble value) {
-    return value.isPresent() ? Optional.of(Math.round(value.getAsDouble())) : Optional.empty();
+  private static @Nullable Long rounded(Optional<Double> rate) {
+    return rate.map(Math::round).orElse(null);
   }
 }

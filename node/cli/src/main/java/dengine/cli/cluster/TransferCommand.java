@@ -4,7 +4,7 @@ import dengine.api.Admin;
 import dengine.api.ClusterMember;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.NodeReport;
@@ -17,11 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,16 +28,13 @@ import picocli.CommandLine.Parameters;
       "Transfer leadership to another voter.",
       "Prints the new leader. Exit code 1: no node leads yet."
     })
-public final class TransferCommand implements Callable<Integer> {
+public final class TransferCommand extends ClusterCommand {
 
   private static final Duration PAUSE = Duration.ofMillis(50);
 
   /// A running node answers in milliseconds. Waiting longer for a dead one would use up the
   /// timeout.
   private static final Duration LONGEST_POLL = Duration.ofSeconds(1);
-
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
 
   @Option(
       names = {"-o", "--output"},
@@ -51,13 +45,8 @@ public final class TransferCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "NODE",
-      defaultValue = "0",
       description = "The voter's id. Default: the voter with the most complete log.")
   int to;
-
-  TransferCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {
@@ -69,7 +58,7 @@ public final class TransferCommand implements Callable<Integer> {
           boolean transferred = transfer(admin);
           Optional<NodeReport.Answered> leader = awaitLeader(admin, endpoints, end);
           if (!transferred) {
-            context.err().println("dengine: node " + to + " is already the leader");
+            context.report("node " + to + " is already the leader");
           }
           if (leader.isEmpty()) {
             printNoLeader(transferred);
@@ -121,7 +110,6 @@ public final class TransferCommand implements Callable<Integer> {
       }
     } catch (DEngineException e) {
       // The members are unknown: use the given addresses only.
-      addresses.clear();
     }
     addresses.addAll(endpoints.endpoints());
     return List.copyOf(addresses);
@@ -143,20 +131,11 @@ public final class TransferCommand implements Callable<Integer> {
   }
 
   private void print(NodeReport.Answered leader) {
-    switch (output) {
-      case TABLE ->
-          context
-              .out()
-              .print(
-                  new Table("LEADER", "ADDRESS", "TERM")
-                      .row(leader.id(), leader.address(), leader.term()));
-      case JSON -> {
-        Map<String, @Nullable Object> object =
-            Json.object("leader", leader.id(), "address", leader.address(), "term", leader.term());
-        context.out().println(Json.of(object));
-      }
-      case VALUE -> context.out().println(leader.id());
-    }
+    output.print(
+        context,
+        new Table("LEADER", "ADDRESS", "TERM").row(leader.id(), leader.address(), leader.term()),
+        Json.object("leader", leader.id(), "address", leader.address(), "term", leader.term()),
+        List.of(leader.id()));
   }
 
   /// Prints no leader to standard output, so that a script cannot mistake anything for one.
@@ -164,11 +143,8 @@ public final class TransferCommand implements Callable<Integer> {
     if (output == OutputFormat.JSON) {
       context.out().println(Json.of(Json.object("leader", null)));
     }
-    context
-        .err()
-        .println(
-            "dengine: "
-                + (transferred ? "leadership was transferred, but " : "")
-                + "no node reports yet that it leads: see 'dengine status'");
+    context.report(
+        (transferred ? "leadership was transferred, but " : "")
+            + "no node reports yet that it leads: see 'dengine status'");
   }
 }

@@ -8,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.tomlj.Toml;
 import org.tomlj.TomlParseError;
 import org.tomlj.TomlParseResult;
@@ -88,7 +87,7 @@ record ClientFile(Path path, Map<String, String> values) {
   }
 
   private static CommandException unusable(Path file, String why) {
-    return new CommandException(ExitCode.USAGE, file + ": " + why);
+    return CommandException.usage(file + ": " + why);
   }
 
   Optional<String> value(String name) {
@@ -98,12 +97,5 @@ record ClientFile(Path path, Map<String, String> values) {
   /// The path of a file, which is relative to this one.
   Optional<Path> file(String name) {
     return value(name).map(value -> path.toAbsolutePath().resolveSibling(value));
-  }
-
-  @Override
-  public String toString() {
-    return values.entrySet().stream()
-        .map(entry -> entry.getKey() + "=" + entry.getValue())
-        .collect(Collectors.joining(" ", path + " ", ""));
   }
 }

@@ -26,6 +26,11 @@ public record CommandContext(
 
   private static final Pattern SAFE_IN_A_SHELL = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
 
+  /// Prints a message for the user on standard error.
+  public void report(String message) {
+    err.println("dengine: " + message);
+  }
+
   /// A command line that calls this command with these arguments, quoted so that the user can paste
   /// it into a shell.
   public String commandLine(List<String> arguments) {

@@ -11,6 +11,11 @@ public final class CommandException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
+  /// The command line is invalid.
+  public static CommandException usage(String message) {
+    return new CommandException(ExitCode.USAGE, message);
+  }
+
   public int exitCode() {
     return exitCode;
   }

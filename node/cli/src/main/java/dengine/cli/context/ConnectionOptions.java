@@ -98,7 +98,7 @@ public final class ConnectionOptions {
     try {
       return Optional.of(Durations.parse(timeout));
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, "--timeout " + timeout + ": " + e.getMessage());
+      throw CommandException.usage("--timeout " + timeout + ": " + e.getMessage());
     }
   }
 
@@ -183,14 +183,14 @@ public final class ConnectionOptions {
     List<String> parts =
         Arrays.stream(list.split("[,;\\s]+")).filter(part -> !part.isEmpty()).toList();
     if (parts.isEmpty()) {
-      throw new CommandException(ExitCode.USAGE, "no endpoint in \"" + list + "\"");
+      throw CommandException.usage("no endpoint in \"" + list + "\"");
     }
     for (String part : parts) {
       try {
         HostPort.parse(part);
       } catch (IllegalArgumentException e) {
-        throw new CommandException(
-            ExitCode.USAGE, "endpoint \"" + part + "\" is not host:port: " + e.getMessage());
+        throw CommandException.usage(
+            "endpoint \"" + part + "\" is not host:port: " + e.getMessage());
       }
     }
     return parts;

@@ -20,7 +20,7 @@ public final class Passwords {
     }
     char[] given = console.readPassword("%s", prompt);
     if (given == null) {
-      throw new CommandException(ExitCode.USAGE, "no password was given; nothing was changed");
+      throw CommandException.usage("no password was given; nothing was changed");
     }
     return Optional.of(given);
   }

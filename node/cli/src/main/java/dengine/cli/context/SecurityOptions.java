@@ -4,6 +4,7 @@ import dengine.cli.dev.DevEndpoints;
 import dengine.tls.TlsFiles;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -112,9 +113,7 @@ public final class SecurityOptions {
   }
 
   private Optional<String> user(Map<String, String> environment, ClientFile file) {
-    return Optional.ofNullable(user)
-        .or(() -> variable(environment, "DENGINE_USER"))
-        .or(() -> file.value(ClientFile.USER));
+    return text(user, ClientFile.USER, environment, file);
   }
 
   /// Whether a user signs in with a password.
@@ -124,9 +123,8 @@ public final class SecurityOptions {
   }
 
   private char[] password(String name, Map<String, String> environment, ClientFile file) {
-    Optional<Path> from =
-        path(password, environment, "DENGINE_PASSWORD_FILE", file, ClientFile.PASSWORD);
-    Optional<String> itself = variable(environment, "DENGINE_PASSWORD");
+    Optional<Path> from = path(password, ClientFile.PASSWORD, environment, file);
+    Optional<String> itself = variable(environment, "password");
     if (password == null && itself.isPresent()) {
       return itself.get().toCharArray();
     }
@@ -136,15 +134,13 @@ public final class SecurityOptions {
     return Passwords.ask("Password of " + name + ": ")
         .orElseThrow(
             () ->
-                new CommandException(
-                    ExitCode.USAGE, "user " + name + " needs a password: use --password-file"));
+                CommandException.usage("user " + name + " needs a password: use --password-file"));
   }
 
   private Security resolve(
       Map<String, String> environment, ClientFile file, List<String> endpoints) {
-    Optional<Path> trusted = path(authority, environment, "DENGINE_TLS_CA", file, ClientFile.CA);
-    Optional<Path> own =
-        path(certificate, environment, "DENGINE_CERT", file, ClientFile.CERTIFICATE);
+    Optional<Path> trusted = path(authority, ClientFile.CA, environment, file);
+    Optional<Path> own = path(certificate, ClientFile.CERTIFICATE, environment, file);
     boolean asked = tls || key != null || keyPassword != null || serverName != null;
     if (!asked && trusted.isEmpty() && own.isEmpty()) {
       return DevEndpoints.running(environment)
@@ -158,34 +154,31 @@ public final class SecurityOptions {
               new TlsFiles(
                   trusted,
                   own,
-                  path(key, environment, "DENGINE_KEY", file, ClientFile.KEY),
-                  path(
-                      keyPassword,
-                      environment,
-                      "DENGINE_KEY_PASSWORD_FILE",
-                      file,
-                      ClientFile.KEY_PASSWORD))),
-          Optional.ofNullable(serverName)
-              .or(() -> variable(environment, "DENGINE_TLS_SERVER_NAME"))
-              .or(() -> file.value(ClientFile.SERVER_NAME))
-              .orElse(""));
+                  path(key, ClientFile.KEY, environment, file),
+                  path(keyPassword, ClientFile.KEY_PASSWORD, environment, file))),
+          text(serverName, ClientFile.SERVER_NAME, environment, file).orElse(""));
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, e.getMessage() + " (--cert, --key)");
+      throw CommandException.usage(e.getMessage() + " (--cert, --key)");
     }
   }
 
-  private static Optional<Path> path(
-      @Nullable Path option,
-      Map<String, String> environment,
-      String variable,
-      ClientFile file,
-      String name) {
+  private static Optional<String> text(
+      @Nullable String option, String name, Map<String, String> environment, ClientFile file) {
     return Optional.ofNullable(option)
-        .or(() -> variable(environment, variable).map(Path::of))
+        .or(() -> variable(environment, name))
+        .or(() -> file.value(name));
+  }
+
+  private static Optional<Path> path(
+      @Nullable Path option, String name, Map<String, String> environment, ClientFile file) {
+    return Optional.ofNullable(option)
+        .or(() -> variable(environment, name).map(Path::of))
         .or(() -> file.file(name));
   }
 
+  /// The variable for a name in the client's file: `DENGINE_TLS_CA` for `tls_ca`.
   private static Optional<String> variable(Map<String, String> environment, String name) {
-    return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
+    String variable = "DENGINE_" + name.toUpperCase(Locale.ROOT);
+    return Optional.ofNullable(environment.get(variable)).filter(value -> !value.isBlank());
   }
 }

@@ -30,6 +30,16 @@ public final class SignalHandling {
     return signals;
   }
 
+  /// Runs something that prints continuously, and flushes its output if a signal ends it.
+  public static <T> T flushing(CommandContext context, Supplier<T> work) {
+    SignalHandling signals = onSignal(context.out()::flush);
+    try {
+      return work.get();
+    } finally {
+      signals.completed();
+    }
+  }
+
   /// Runs something that a signal interrupts. The process then ends when it has returned, however
   /// long that takes: it may have to give something back.
   ///

@@ -18,15 +18,13 @@ public final class TimeWithUnit {
   /// @throws CommandException if the text is no such time; the message says what to write
   public static Duration parse(String option, String text) {
     if (PLAIN_NUMBER.matcher(text).matches()) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           option + " " + text + ": the unit is missing: write " + text + "s or " + text + "ms");
     }
     try {
       return Durations.parse(text, TimeToLive.LONGEST);
     } catch (IllegalArgumentException e) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           option
               + " "
               + text

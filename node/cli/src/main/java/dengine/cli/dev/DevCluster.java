@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,22 +61,20 @@ public final class DevCluster implements AutoCloseable {
 
   /// Waits until the last node has ended.
   public void awaitEnd() {
-    CompletableFuture.allOf(
-            processes.values().stream().map(Process::onExit).toArray(CompletableFuture[]::new))
-        .join();
+    allEnded().join();
+  }
+
+  private CompletableFuture<Void> allEnded() {
+    return CompletableFuture.allOf(
+        processes.values().stream().map(Process::onExit).toArray(CompletableFuture[]::new));
   }
 
   /// Stops all nodes gracefully, and kills those that take too long. Returns when all have ended.
   @Override
   public void close() {
-    List<CompletableFuture<Process>> endings = new ArrayList<>();
-    for (Process process : processes.values()) {
-      // The terminal sends Ctrl-C to the nodes too, but other signals reach this process only.
-      process.destroy();
-      endings.add(process.onExit());
-    }
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(endings.toArray(CompletableFuture[]::new));
+    // The terminal sends Ctrl-C to the nodes too, but other signals reach this process only.
+    processes.values().forEach(Process::destroy);
+    CompletableFuture<Void> all = allEnded();
     try {
       all.get(GRACE.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {

@@ -11,9 +11,8 @@ import dengine.api.Operation;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
@@ -33,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
@@ -54,15 +52,13 @@ import picocli.CommandLine.Parameters;
           + " way, locks keep their order and leases get their full time.",
       "Exit code 1: not all keys were copied; the message says how many."
     })
-public final class ImportCommand implements Callable<Integer> {
+public final class ImportCommand extends ClusterCommand {
 
   /// Small enough for one request.
   private static final int BATCH_BYTES = 1 << 19;
 
   private static final Duration RENEWAL = Duration.ofMillis(500);
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin OutputOption output = new OutputOption();
 
   @Parameters(paramLabel = "FILE", description = "The snapshot.")
@@ -85,18 +81,14 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Mixin RevisionGap gap = new RevisionGap();
 
-  ImportCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     if (member == null && gap.isExplicit()) {
-      throw new CommandException(
-          ExitCode.USAGE, "--bump-revision needs --dir: a running cluster cannot skip revisions");
+      throw CommandException.usage(
+          "--bump-revision needs --dir: a running cluster cannot skip revisions");
     }
     if (member != null && replace) {
-      throw new CommandException(ExitCode.USAGE, "--replace cannot be used with --dir");
+      throw CommandException.usage("--replace cannot be used with --dir");
     }
     PathCheck.file(file, "snapshot");
     ByteString start = ByteString.copyFromUtf8(prefix);
@@ -119,12 +111,10 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private void warnOfNewLeaseId(long old, long id) {
-    context
-        .err()
-        .println(
-            ("dengine: warning: lease %x has a negative id and becomes lease %x. Its keys"
-                    + " expire unless a client renews the new id")
-                .formatted(old, id));
+    context.report(
+        ("warning: lease %x has a negative id and becomes lease %x. Its keys"
+                + " expire unless a client renews the new id")
+            .formatted(old, id));
   }
 
   private Map<String, @Nullable Object> create(NewMemberOptions options, EtcdSnapshot snapshot) {
@@ -134,25 +124,21 @@ public final class ImportCommand implements Callable<Integer> {
     List<String> limits = state.raisedLimits();
     facts.putAll(options.create(context, limits, state::create));
     if (!limits.isEmpty()) {
-      context
-          .err()
-          .println(
-              "dengine: warning: some keys or values exceed the default limits. Start every"
-                  + " node with at least "
-                  + String.join(", ", limits));
+      context.report(
+          "warning: some keys or values exceed the default limits. Start every"
+              + " node with at least "
+              + String.join(", ", limits));
     }
     return facts;
   }
 
   private Map<String, @Nullable Object> copy(EtcdSnapshot snapshot) {
     Copy copy = cluster.withClient(context, client -> new Copy(client, snapshot).run());
-    context
-        .err()
-        .println(
-            ("dengine: warning: the keys have new revisions, unrelated to etcd's (%d). Restart"
-                    + " etcd's clients and reset stored fencing tokens, or import into a new"
-                    + " cluster with --dir, which continues above etcd's revisions")
-                .formatted(snapshot.revision()));
+    context.report(
+        ("warning: the keys have new revisions, unrelated to etcd's (%d). Restart"
+                + " etcd's clients and reset stored fencing tokens, or import into a new"
+                + " cluster with --dir, which continues above etcd's revisions")
+            .formatted(snapshot.revision()));
     return Json.object("keys", copy.keys, "leases", copy.granted.size());
   }
 

@@ -2,17 +2,13 @@ package dengine.cli.kv;
 
 import dengine.api.Bytes;
 import dengine.api.Swap;
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
-import dengine.cli.output.Json;
-import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -26,10 +22,8 @@ import picocli.CommandLine.Parameters;
       "Compare and swap: store a value if the current value is the expected one.",
       "Exit code 1: the current value is another one; nothing was changed."
     })
-public final class CasCommand implements Callable<Integer> {
+public final class CasCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
   @Mixin TtlOption ttlOption = new TtlOption();
 
@@ -58,10 +52,6 @@ public final class CasCommand implements Callable<Integer> {
     boolean absent;
   }
 
-  CasCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     Bytes where = format.encoding.decode(key);
@@ -75,26 +65,12 @@ public final class CasCommand implements Callable<Integer> {
                 ttl.isEmpty()
                     ? client.compareAndSwap(where, expected, what)
                     : client.compareAndSwap(where, expected, what, ttl.get()));
-    print(where, swap);
+    Map<String, @Nullable Object> json = format.json(where);
+    json.put("swapped", swap.succeeded());
+    json.put("revision", swap.revision());
+    Table table = new Table("KEY", "SWAPPED", "REVISION");
+    table.row(format.encoding.cell(where), swap.succeeded(), swap.revision());
+    format.print(context, table, json, swap.succeeded());
     return swap.succeeded() ? ExitCode.OK : ExitCode.NEGATIVE;
-  }
-
-  private void print(Bytes where, Swap swap) {
-    switch (format.outputOr(OutputFormat.TABLE)) {
-      case TABLE ->
-          context
-              .out()
-              .print(
-                  new Table("KEY", "SWAPPED", "REVISION")
-                      .row(format.encoding.cell(where), swap.succeeded(), swap.revision()));
-      case JSON -> {
-        Map<String, @Nullable Object> object = Json.object();
-        format.putBytes(object, "key", where);
-        object.put("swapped", swap.succeeded());
-        object.put("revision", swap.revision());
-        context.out().println(Json.of(object));
-      }
-      case VALUE -> context.out().println(swap.succeeded());
-    }
   }
 }

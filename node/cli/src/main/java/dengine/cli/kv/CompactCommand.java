@@ -1,31 +1,23 @@
 package dengine.cli.kv;
 
 import dengine.api.Client;
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "compact", description = "Have all nodes forget what keys were before a revision.")
-public final class CompactCommand implements Callable<Integer> {
+public final class CompactCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin OutputOption output = new OutputOption();
 
   @Parameters(
       paramLabel = "REVISION",
       description = "The oldest revision that is kept, unless it is forgotten already.")
   long revision;
-
-  CompactCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

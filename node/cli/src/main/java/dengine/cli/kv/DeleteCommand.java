@@ -5,25 +5,20 @@ import dengine.api.KeyRange;
 import dengine.api.Operation;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
-import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "delete", description = "Delete a key. It is no error if the key does not exist.")
-public final class DeleteCommand implements Callable<Integer> {
+public final class DeleteCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
@@ -33,10 +28,6 @@ public final class DeleteCommand implements Callable<Integer> {
       names = "--prefix",
       description = "Delete all keys that begin with KEY, at one revision, and print their number.")
   boolean prefix;
-
-  DeleteCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {
@@ -52,19 +43,15 @@ public final class DeleteCommand implements Callable<Integer> {
   private int deleteAll(Bytes beginning) {
     if (beginning.length() == 0) {
       // What a shell makes of a variable that is not set.
-      throw new CommandException(
-          ExitCode.USAGE, "an empty prefix would delete every key: give the beginning of keys");
+      throw CommandException.usage(
+          "an empty prefix would delete every key: give the beginning of keys");
     }
     Transaction deletion = Transaction.of(Operation.delete(KeyRange.prefix(beginning)));
     TransactionResult result = cluster.withClient(context, client -> client.commit(deletion));
     long deleted = result.removed().getFirst();
     long revision = result.revision();
-    switch (format.outputOr(OutputFormat.TABLE)) {
-      case TABLE -> context.out().print(new Table("DELETED", "REVISION").row(deleted, revision));
-      case JSON ->
-          context.out().println(Json.of(Json.object("revision", revision, "deleted", deleted)));
-      case VALUE -> context.out().println(revision);
-    }
+    Table table = new Table("DELETED", "REVISION").row(deleted, revision);
+    format.print(context, table, Json.object("revision", revision, "deleted", deleted), revision);
     return ExitCode.OK;
   }
 }

@@ -6,10 +6,8 @@ import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.RangeQuery;
-import dengine.api.ReadPolicy;
 import dengine.api.Values;
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
@@ -18,11 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -31,38 +27,18 @@ import picocli.CommandLine.Parameters;
       "Read one or more keys, all at the same revision.",
       "Exit code 1: at least one key does not exist."
     })
-public final class GetCommand implements Callable<Integer> {
+public final class GetCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
-  @Mixin AtLeastOption atLeast = new AtLeastOption();
-
-  @Option(
-      names = {"-p", "--policy"},
-      paramLabel = "POLICY",
-      defaultValue = "linearizable",
-      description = "Consistency: linearizable, lease or eventual. Default: linearizable.")
-  ReadPolicy policy = ReadPolicy.LINEARIZABLE;
-
-  @Option(
-      names = "--revision",
-      paramLabel = "REVISION",
-      description =
-          "Read what was there at this past revision, if the cluster keeps a history of it.")
-  long revision;
+  @Mixin ReadOptions reads = new ReadOptions();
 
   @Parameters(arity = "1..*", paramLabel = "KEY", description = "The keys.")
   List<String> keys = new ArrayList<>();
 
-  GetCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     List<Bytes> wanted = keys.stream().map(format.encoding::decode).toList();
-    Values values = cluster.withClient(context, client -> read(atLeast.on(client), wanted));
+    Values values = cluster.withClient(context, client -> read(reads.on(client), wanted));
     List<KeyValue> found = values.values().stream().flatMap(Optional::stream).toList();
     switch (format.outputOr(OutputFormat.VALUE)) {
       case TABLE -> context.out().print(format.table(found, context));
@@ -73,15 +49,15 @@ public final class GetCommand implements Callable<Integer> {
   }
 
   private Values read(Client client, List<Bytes> wanted) {
-    if (revision == 0) {
-      return client.getMany(wanted, policy);
+    if (reads.revision == 0) {
+      return client.getMany(wanted, reads.policy);
     }
     List<Optional<KeyValue>> found = new ArrayList<>();
     for (Bytes key : wanted) {
-      RangeQuery query = RangeQuery.of(KeyRange.only(key)).at(revision).policy(policy);
+      RangeQuery query = RangeQuery.of(KeyRange.only(key)).at(reads.revision).policy(reads.policy);
       found.add(client.query(query).entries().stream().findFirst().map(Entry::keyValue));
     }
-    return new Values(revision, found);
+    return new Values(reads.revision, found);
   }
 
   private Map<String, @Nullable Object> json(long revision, List<KeyValue> found) {
@@ -93,7 +69,7 @@ public final class GetCommand implements Callable<Integer> {
     for (int i = 0; i < wanted.size(); i++) {
       if (values.values().get(i).isEmpty()) {
         missing = true;
-        context.err().println("dengine: key " + format.encoding.cell(wanted.get(i)) + " not found");
+        context.report("key " + format.encoding.cell(wanted.get(i)) + " not found");
       }
     }
     return missing;

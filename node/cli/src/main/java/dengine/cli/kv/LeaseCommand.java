@@ -1,11 +1,10 @@
 package dengine.cli.kv;
 
-import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.LeaseStatus;
 import dengine.api.Leases;
 import dengine.api.NotFoundException;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
@@ -38,15 +37,9 @@ import picocli.CommandLine.Parameters;
       "'dengine put --lease ID' writes a key of a lease. IDs are hexadecimal. Exit code 1: there is"
           + " no such lease, or no longer."
     })
-public final class LeaseCommand {
+public final class LeaseCommand extends CliCommand {
 
   private static final String ID = "ID";
-
-  private final CommandContext context;
-
-  public LeaseCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Command(name = "grant", description = "Begin a lease, and print its id.")
   int grant(
@@ -65,25 +58,12 @@ public final class LeaseCommand {
             context,
             client ->
                 id == null ? client.leases().grant(time) : client.leases().grant(chosen, time));
-    switch (output.format) {
-      case TABLE ->
-          context
-              .out()
-              .print(
-                  new Table("LEASE", "TTL")
-                      .row(LeaseId.text(lease.id()), Durations.text(lease.timeToLive())));
-      case JSON ->
-          context
-              .out()
-              .println(
-                  Json.of(
-                      Json.object(
-                          "lease",
-                          LeaseId.text(lease.id()),
-                          "ttl_ms",
-                          lease.timeToLive().toMillis())));
-      case VALUE -> context.out().println(LeaseId.text(lease.id()));
-    }
+    String granted = LeaseId.text(lease.id());
+    output.format.print(
+        context,
+        new Table("LEASE", "TTL").row(granted, Durations.text(lease.timeToLive())),
+        Json.object("lease", granted, "ttl_ms", lease.timeToLive().toMillis()),
+        List.of(granted));
     return ExitCode.OK;
   }
 
@@ -112,7 +92,7 @@ public final class LeaseCommand {
             return ExitCode.OK;
           });
     } catch (NotFoundException ended) {
-      throw new CommandException(ExitCode.NEGATIVE, String.valueOf(ended.getMessage()));
+      throw negative(ended);
     }
     context.out().println("lease " + LeaseId.text(lease) + " " + done);
     return ExitCode.OK;
@@ -127,11 +107,7 @@ public final class LeaseCommand {
     LeaseStatus lease =
         cluster
             .withClient(context, client -> client.leases().status(wanted))
-            .orElseThrow(
-                () ->
-                    new CommandException(
-                        ExitCode.NEGATIVE,
-                        String.valueOf(NotFoundException.lease(wanted).getMessage())));
+            .orElseThrow(() -> negative(NotFoundException.lease(wanted)));
     switch (format.outputOr(OutputFormat.TABLE)) {
       case TABLE -> {
         context.out().print(table(List.of(lease)));
@@ -142,12 +118,16 @@ public final class LeaseCommand {
       }
       case JSON -> {
         Map<String, @Nullable Object> object = json(lease);
-        object.put("keys", lease.keys().stream().map(key -> json(key, format)).toList());
+        object.put("keys", lease.keys().stream().map(format::json).toList());
         context.out().println(Json.of(object));
       }
       case VALUE -> lease.keys().forEach(key -> format.printValue(context, key));
     }
     return ExitCode.OK;
+  }
+
+  private static CommandException negative(NotFoundException ended) {
+    return new CommandException(ExitCode.NEGATIVE, String.valueOf(ended.getMessage()));
   }
 
   private Table keys(LeaseStatus lease, FormatOptions format) {
@@ -156,20 +136,14 @@ public final class LeaseCommand {
     return table.within(FormatOptions.width(context), "KEY");
   }
 
-  private static Map<String, @Nullable Object> json(Bytes key, FormatOptions format) {
-    Map<String, @Nullable Object> object = Json.object();
-    format.putBytes(object, "key", key);
-    return object;
-  }
-
   @Command(name = "list", description = "Show all leases.")
   int list(@Mixin ConnectionOptions cluster, @Mixin OutputOption output) {
     List<LeaseStatus> leases = cluster.withClient(context, client -> client.leases().list());
-    switch (output.format) {
-      case TABLE -> context.out().print(table(leases));
-      case JSON -> context.out().println(Json.of(leases.stream().map(LeaseCommand::json).toList()));
-      case VALUE -> leases.forEach(lease -> context.out().println(LeaseId.text(lease.id())));
-    }
+    output.format.print(
+        context,
+        table(leases),
+        leases.stream().map(LeaseCommand::json).toList(),
+        leases.stream().map(lease -> LeaseId.text(lease.id())).toList());
     return ExitCode.OK;
   }
 
@@ -222,7 +196,7 @@ public final class LeaseCommand {
       throw new CommandException(
           ExitCode.NEGATIVE, lease + " has ended: it was revoked, or could not be renewed in time");
     } catch (NotFoundException ended) {
-      throw new CommandException(ExitCode.NEGATIVE, String.valueOf(ended.getMessage()));
+      throw negative(ended);
     } catch (InterruptedException signal) {
       return ExitCode.OK;
     }

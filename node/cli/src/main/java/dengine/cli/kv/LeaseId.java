@@ -1,7 +1,6 @@
 package dengine.cli.kv;
 
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
 import java.util.regex.Pattern;
 
 /// The number of a lease as people read and write it: in hexadecimal, as etcd's command does.
@@ -19,8 +18,7 @@ final class LeaseId {
   static long parse(String text) {
     long id = HEXADECIMAL.matcher(text).matches() ? Long.parseUnsignedLong(text, 16) : 0;
     if (id <= 0) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "lease "
               + text
               + ": permitted: a hexadecimal number from 1 to "

@@ -1,22 +1,18 @@
 package dengine.cli.kv;
 
 import dengine.api.Bytes;
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "put", description = "Store a value under a key.")
-public final class PutCommand implements Callable<Integer> {
+public final class PutCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
   @Mixin TtlOption ttlOption = new TtlOption();
 
@@ -28,10 +24,6 @@ public final class PutCommand implements Callable<Integer> {
       paramLabel = "VALUE",
       description = "The value, or - to read it unchanged from standard input.")
   String value = "";
-
-  PutCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

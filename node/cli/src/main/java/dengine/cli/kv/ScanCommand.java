@@ -8,11 +8,9 @@ import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeQuery.Order;
 import dengine.api.RangeResult;
-import dengine.api.ReadPolicy;
 import dengine.api.Scan;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
@@ -21,7 +19,6 @@ import dengine.cli.output.Table;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,24 +26,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "scan", description = "Read keys in sorted order, all at the same revision.")
-public final class ScanCommand implements Callable<Integer> {
+public final class ScanCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
-  @Mixin AtLeastOption atLeast = new AtLeastOption();
-
-  @Option(
-      names = {"-p", "--policy"},
-      paramLabel = "POLICY",
-      defaultValue = "linearizable",
-      description = "Consistency: linearizable, lease or eventual. Default: linearizable.")
-  ReadPolicy policy = ReadPolicy.LINEARIZABLE;
+  @Mixin ReadOptions reads = new ReadOptions();
 
   @Option(
       names = {"-l", "--limit"},
       paramLabel = "N",
-      defaultValue = "1000",
       description = "Largest number of keys to print, 1 to 10000. Default: 1000.")
   int limit = 1000;
 
@@ -70,21 +57,10 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(names = "--count", description = "Print only how many keys there are.")
   boolean count;
 
-  @Option(
-      names = "--revision",
-      paramLabel = "REVISION",
-      description =
-          "Read what was there at this past revision, if the cluster keeps a history of it.")
-  long revision;
-
   @Option(names = "--keys", description = "Print the keys without their values.")
   boolean keysOnly;
 
-  @Parameters(
-      arity = "0..1",
-      paramLabel = "PREFIX",
-      defaultValue = "",
-      description = "The prefix. Default: all keys.")
+  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "The prefix. Default: all keys.")
   String prefix = "";
 
   /// What keys are sorted by, in the words that `dengine txn` has.
@@ -102,25 +78,21 @@ public final class ScanCommand implements Callable<Integer> {
     }
   }
 
-  ScanCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     Bytes beginning = format.encoding.decode(prefix);
     Optional<Bytes> start = Optional.ofNullable(from).map(format.encoding::decode);
-    Scan scan = new Scan(beginning, start, limit, policy);
-    if (end != null || order != null || reverse || count || revision != 0) {
+    Scan scan = new Scan(beginning, start, limit, reads.policy);
+    if (end != null || order != null || reverse || count || reads.revision != 0) {
       return query(range(KeyRange.prefix(beginning), start));
     }
-    Page page = cluster.withClient(context, client -> atLeast.on(client).scan(scan));
+    Page page = cluster.withClient(context, client -> reads.on(client).scan(scan));
     Map<String, @Nullable Object> more = Json.object();
     page.next().ifPresent(next -> format.putBytes(more, "next", next));
     print(page.revision(), page.entries(), more);
     page.next()
         .map(format.encoding::cell)
-        .ifPresent(next -> hint("there are more keys; continue with --from " + next));
+        .ifPresent(next -> context.report("there are more keys; continue with --from " + next));
     return ExitCode.OK;
   }
 
@@ -131,8 +103,7 @@ public final class ScanCommand implements Callable<Integer> {
         Optional.ofNullable(end).map(format.encoding::decode).filter(all::isBeforeEnd);
     KeyRange left = new KeyRange(first, last.or(all::to));
     if (!left.isBeforeEnd(first)) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "no key can be in this range: its end does not come after "
               + format.encoding.cell(first));
     }
@@ -141,11 +112,12 @@ public final class ScanCommand implements Callable<Integer> {
 
   private int query(KeyRange keys) {
     Order by = order == null ? Order.KEY : order.order;
-    RangeQuery all = RangeQuery.of(keys).at(revision).orderBy(by).limit(limit).policy(policy);
+    RangeQuery all =
+        RangeQuery.of(keys).at(reads.revision).orderBy(by).limit(limit).policy(reads.policy);
     RangeQuery ordered = reverse ? all.reversed() : all;
     RangeQuery query = count ? ordered.countOnly() : keysOnly ? ordered.keysOnly() : ordered;
-    RangeResult result = cluster.withClient(context, client -> atLeast.on(client).query(query));
-    long read = revision == 0 ? result.revision() : revision;
+    RangeResult result = cluster.withClient(context, client -> reads.on(client).query(query));
+    long read = reads.revision == 0 ? result.revision() : reads.revision;
     if (count) {
       printCount(read, result.count());
       return ExitCode.OK;
@@ -154,21 +126,14 @@ public final class ScanCommand implements Callable<Integer> {
     print(read, found, Json.object("count", result.count()));
     if (result.more()) {
       String more = found.size() < limit ? "no more fit into one answer" : "see --limit";
-      hint("these are " + found.size() + " of " + result.count() + " keys: " + more);
+      context.report("these are " + found.size() + " of " + result.count() + " keys: " + more);
     }
     return ExitCode.OK;
   }
 
   private void printCount(long read, long number) {
-    switch (format.outputOr(OutputFormat.TABLE)) {
-      case TABLE -> context.out().print(new Table("KEYS", "REVISION").row(number, read));
-      case JSON -> context.out().println(Json.of(Json.object("revision", read, "count", number)));
-      case VALUE -> context.out().println(number);
-    }
-  }
-
-  private void hint(String text) {
-    context.err().println("dengine: " + text);
+    Table table = new Table("KEYS", "REVISION").row(number, read);
+    format.print(context, table, Json.object("revision", read, "count", number), number);
   }
 
   /// @param more members of the JSON object

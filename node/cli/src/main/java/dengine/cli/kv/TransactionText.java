@@ -8,7 +8,6 @@ import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.Transaction;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
 import dengine.cli.output.Encoding;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,7 +87,7 @@ final class TransactionText {
       empty = 0;
     }
     if (operations.getFirst().isEmpty() && operations.getLast().isEmpty()) {
-      throw new CommandException(ExitCode.USAGE, "the text says nothing to do: see --help");
+      throw CommandException.usage("the text says nothing to do: see --help");
     }
     return new Transaction(conditions, operations.getFirst(), operations.getLast());
   }
@@ -239,6 +238,6 @@ final class TransactionText {
   }
 
   private CommandException wrong(String why) {
-    return new CommandException(ExitCode.USAGE, "line " + line + ": " + why);
+    return CommandException.usage("line " + line + ": " + why);
   }
 }

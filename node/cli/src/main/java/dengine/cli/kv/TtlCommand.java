@@ -1,16 +1,13 @@
 package dengine.cli.kv;
 
 import dengine.api.Bytes;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
-import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -21,19 +18,12 @@ import picocli.CommandLine.Parameters;
       "Show how long a key has to live.",
       "Exit code 1: the key is permanent, or does not exist."
     })
-public final class TtlCommand implements Callable<Integer> {
+public final class TtlCommand extends ClusterCommand {
 
-  private final CommandContext context;
-
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
 
   @Parameters(paramLabel = "KEY", description = "The key.")
   String key = "";
-
-  TtlCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {
@@ -46,12 +36,8 @@ public final class TtlCommand implements Callable<Integer> {
                 () ->
                     new CommandException(
                         ExitCode.NEGATIVE, "key " + name + " is permanent, or does not exist"));
-    switch (format.outputOr(OutputFormat.TABLE)) {
-      case TABLE ->
-          context.out().print(new Table("KEY", "REMAINING").row(name, LeaseCommand.rounded(left)));
-      case JSON -> context.out().println(Json.of(Json.object("remaining_ms", left.toMillis())));
-      case VALUE -> context.out().println(left.toMillis());
-    }
+    Table table = new Table("KEY", "REMAINING").row(name, LeaseCommand.rounded(left));
+    format.print(context, table, Json.object("remaining_ms", left.toMillis()), left.toMillis());
     return ExitCode.OK;
   }
 }

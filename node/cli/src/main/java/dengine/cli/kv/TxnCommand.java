@@ -5,8 +5,7 @@ import dengine.api.Operation;
 import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
@@ -18,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -43,24 +41,17 @@ import picocli.CommandLine.Parameters;
       "What to do: put KEY VALUE, touch KEY (which leaves the value), both perhaps with --ttl TIME"
           + " or --lease ID; get KEY, delete KEY, both perhaps with --prefix."
     })
-public final class TxnCommand implements Callable<Integer> {
+public final class TxnCommand extends ClusterCommand {
 
   private static final int LONGEST_TEXT = 64 << 20;
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
 
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",
-      defaultValue = "-",
       description = "The text; - or nothing for standard input.")
   String file = "-";
-
-  TxnCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() throws IOException {
@@ -69,39 +60,33 @@ public final class TxnCommand implements Callable<Integer> {
     List<KeyValue> found = found(transaction, result);
     switch (format.outputOr(OutputFormat.TABLE)) {
       case TABLE -> {
-        context
-            .out()
-            .println(
-                (result.succeeded() ? "succeeded" : "failed")
-                    + " at revision "
-                    + result.revision()
-                    + (result.removed().isEmpty()
-                        ? ""
-                        : ", keys deleted by prefix: " + deleted(result)));
+        String outcome = result.succeeded() ? "succeeded" : "failed";
+        String removed =
+            result.removed().isEmpty() ? "" : ", keys deleted by prefix: " + deleted(result);
+        context.out().println(outcome + " at revision " + result.revision() + removed);
         if (!found.isEmpty()) {
           context.out().print(format.table(found, context));
         }
       }
-      case JSON ->
-          context
-              .out()
-              .println(
-                  Json.of(
-                      Json.object(
-                          "succeeded",
-                          result.succeeded(),
-                          "revision",
-                          result.revision(),
-                          "found",
-                          found.stream().map(format::json).toList(),
-                          "deleted_by_prefix",
-                          deleted(result))));
+      case JSON -> context.out().println(Json.of(json(result, found)));
       case VALUE -> found.forEach(each -> format.printValue(context, each.value()));
     }
     if (result.ranges().stream().anyMatch(RangeResult::more)) {
-      context.err().println("dengine: some keys are left out: they would not fit into one answer");
+      context.report("some keys are left out: they would not fit into one answer");
     }
     return result.succeeded() ? ExitCode.OK : ExitCode.NEGATIVE;
+  }
+
+  private Object json(TransactionResult result, List<KeyValue> found) {
+    return Json.object(
+        "succeeded",
+        result.succeeded(),
+        "revision",
+        result.revision(),
+        "found",
+        found.stream().map(format::json).toList(),
+        "deleted_by_prefix",
+        deleted(result));
   }
 
   /// What was read, in the order of the text.

@@ -8,9 +8,8 @@ import dengine.api.Scan;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
 import dengine.cli.output.FormatOptions;
@@ -18,7 +17,6 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,13 +30,11 @@ import picocli.CommandLine.Parameters;
       "Continues on another node if the present one fails. Exit code 1: it cannot continue without"
           + " missing changes; the last line has the revision up to which nothing is missing."
     })
-public final class WatchCommand implements Callable<Integer> {
+public final class WatchCommand extends ClusterCommand {
 
   /// Longest time that the output waits for a mere hint.
   private static final Duration HINT_TIMEOUT = Duration.ofSeconds(1);
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
 
   @Option(names = "--prefix", description = "Watch all keys that begin with KEY.")
@@ -53,7 +49,6 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "REVISION",
-      defaultValue = "0",
       description =
           "Start with the changes of this revision, if the cluster still keeps them. For a future"
               + " revision, wait until it is reached.")
@@ -69,7 +64,6 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      defaultValue = "0",
       description = "End after this many changes.")
   long count;
 
@@ -81,21 +75,12 @@ public final class WatchCommand implements Callable<Integer> {
   @Parameters(paramLabel = "KEY", description = "The key, or with --prefix the prefix.")
   String key = "";
 
-  WatchCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     if (prefix && end != null) {
-      throw new CommandException(ExitCode.USAGE, "give --prefix or --end, not both");
+      throw CommandException.usage("give --prefix or --end, not both");
     }
-    SignalHandling signals = SignalHandling.onSignal(context.out()::flush);
-    try {
-      return cluster.withClient(context, this::print);
-    } finally {
-      signals.completed();
-    }
+    return SignalHandling.flushing(context, () -> cluster.withClient(context, this::print));
   }
 
   private Watch begin(Client client, Bytes wanted, WatchOptions options) {
@@ -117,7 +102,7 @@ public final class WatchCommand implements Callable<Integer> {
       for (WatchEvent event : watch) {
         printed += print(event);
         if (event instanceof WatchEvent.Canceled last) {
-          context.err().println("dengine: " + last.message());
+          context.report(last.message());
           return ExitCode.NEGATIVE;
         }
         // Flushes the output. It fails when the reader of a pipe has ended, as in `| head`.
@@ -139,14 +124,12 @@ public final class WatchCommand implements Callable<Integer> {
       return; // the watch has started and does not depend on this
     }
     if (from > newest + 1) {
-      context
-          .err()
-          .println(
-              "dengine: the newest revision is "
-                  + newest
-                  + "; waiting for revision "
-                  + from
-                  + ", changes before it are not printed");
+      context.report(
+          "the newest revision is "
+              + newest
+              + "; waiting for revision "
+              + from
+              + ", changes before it are not printed");
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
@@ -111,15 +112,11 @@ public final class Load {
     }
   }
 
-  private interface Caller {
-    void run(int number);
-  }
-
-  private void forEachCaller(Caller caller) {
+  private void forEachCaller(IntConsumer caller) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> running =
           IntStream.range(0, options.callers())
-              .<Future<?>>mapToObj(number -> threads.submit(() -> caller.run(number)))
+              .<Future<?>>mapToObj(number -> threads.submit(() -> caller.accept(number)))
               .toList();
       for (Future<?> future : running) {
         await(future);

@@ -2,7 +2,6 @@ package dengine.cli.output;
 
 import dengine.api.Bytes;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -26,8 +25,7 @@ public enum Encoding {
         case BASE64 -> Bytes.wrap(Base64.getDecoder().decode(text));
       };
     } catch (IllegalArgumentException e) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "\"" + text + "\" is not " + name().toLowerCase(Locale.ROOT) + ": " + e.getMessage());
     }
   }

@@ -4,7 +4,6 @@ import dengine.api.Bytes;
 import dengine.api.KeyValue;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -48,12 +47,12 @@ public final class FormatOptions {
     try {
       byte[] content = context.in().readNBytes(MAX_VALUE_BYTES + 1);
       if (content.length > MAX_VALUE_BYTES) {
-        throw new CommandException(
-            ExitCode.USAGE, "standard input holds more than " + MAX_VALUE_BYTES + " bytes");
+        throw CommandException.usage(
+            "standard input holds more than " + MAX_VALUE_BYTES + " bytes");
       }
       return Bytes.wrap(content);
     } catch (IOException e) {
-      throw new CommandException(ExitCode.USAGE, "standard input cannot be read: " + e);
+      throw CommandException.usage("standard input cannot be read: " + e);
     }
   }
 
@@ -66,10 +65,16 @@ public final class FormatOptions {
             () -> object.put(name + "_base64", Encoding.BASE64.encode(bytes).orElseThrow()));
   }
 
+  /// A JSON object with a key as its first member.
+  public Map<String, @Nullable Object> json(Bytes key) {
+    Map<String, @Nullable Object> object = Json.object();
+    putBytes(object, "key", key);
+    return object;
+  }
+
   /// The JSON form of a stored key.
   public Map<String, @Nullable Object> json(KeyValue entry) {
-    Map<String, @Nullable Object> object = Json.object();
-    putBytes(object, "key", entry.key());
+    Map<String, @Nullable Object> object = json(entry.key());
     putBytes(object, "value", entry.value());
     object.put("create_revision", entry.createRevision());
     object.put("mod_revision", entry.modRevision());
@@ -122,18 +127,16 @@ public final class FormatOptions {
             () -> context.out().write(value.unsafeArray(), 0, value.length()));
   }
 
+  /// Prints a result that has one bare value, as a table by default.
+  public void print(CommandContext context, Table table, Object json, Object value) {
+    outputOr(OutputFormat.TABLE).print(context, table, json, List.of(value));
+  }
+
   /// Prints the revision of a write.
   public void printWrite(CommandContext context, Bytes key, long revision) {
-    switch (outputOr(OutputFormat.TABLE)) {
-      case TABLE ->
-          context.out().print(new Table("KEY", "REVISION").row(encoding.cell(key), revision));
-      case JSON -> {
-        Map<String, @Nullable Object> object = Json.object();
-        putBytes(object, "key", key);
-        object.put("revision", revision);
-        context.out().println(Json.of(object));
-      }
-      case VALUE -> context.out().println(revision);
-    }
+    Map<String, @Nullable Object> object = json(key);
+    object.put("revision", revision);
+    print(
+        context, new Table("KEY", "REVISION").row(encoding.cell(key), revision), object, revision);
   }
 }

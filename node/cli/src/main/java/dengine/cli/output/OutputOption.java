@@ -16,14 +16,8 @@ public final class OutputOption {
 
   /// Prints names with their values.
   public void print(CommandContext context, Map<String, @Nullable Object> values) {
-    switch (format) {
-      case TABLE -> {
-        Table table = new Table("WHAT", "VALUE");
-        values.forEach((name, value) -> table.row(name, String.valueOf(value)));
-        context.out().print(table);
-      }
-      case JSON -> context.out().println(Json.of(values));
-      case VALUE -> values.values().forEach(value -> context.out().println(String.valueOf(value)));
-    }
+    Table table = new Table("WHAT", "VALUE");
+    values.forEach((name, value) -> table.row(name, String.valueOf(value)));
+    format.print(context, table, values, values.values().stream().map(String::valueOf).toList());
   }
 }

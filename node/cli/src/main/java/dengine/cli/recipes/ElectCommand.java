@@ -1,9 +1,8 @@
 package dengine.cli.recipes;
 
 import dengine.api.Client;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
 import dengine.recipes.LeaderElection;
@@ -11,7 +10,6 @@ import dengine.recipes.PrefixCache;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -27,10 +25,8 @@ import picocli.CommandLine.Parameters;
           + " prints what each leader says of itself until interrupted, and an empty line while"
           + " there is none."
     })
-public final class ElectCommand implements Callable<Integer> {
+public final class ElectCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin HoldOptions hold = new HoldOptions();
 
   @Option(names = "--observe", description = "Only print who leads, now and after each change.")
@@ -53,23 +49,14 @@ public final class ElectCommand implements Callable<Integer> {
       description = "The program and its arguments.")
   List<String> program = new ArrayList<>();
 
-  ElectCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     if (observe) {
-      SignalHandling signals = SignalHandling.onSignal(context.out()::flush);
-      try {
-        return cluster.withClient(context, this::print);
-      } finally {
-        signals.completed();
-      }
+      return SignalHandling.flushing(context, () -> cluster.withClient(context, this::print));
     }
     String said = value;
     if (said == null) {
-      throw new CommandException(ExitCode.USAGE, "VALUE is missing; --observe only looks");
+      throw CommandException.usage("VALUE is missing; --observe only looks");
     }
     HeldProgram held =
         new HeldProgram(context, "the leadership of \"" + name + '"', program, hold.grace());

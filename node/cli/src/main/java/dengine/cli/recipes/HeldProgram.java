@@ -33,8 +33,8 @@ record HeldProgram(CommandContext context, String what, List<String> program, Du
     if (!program.isEmpty() && program.getFirst().equals("--")) {
       program = program.subList(1, program.size());
     } else if (!program.isEmpty() && program.getFirst().startsWith("-")) {
-      throw new CommandException(
-          ExitCode.USAGE, program.getFirst() + " is no program: options come before the name");
+      throw CommandException.usage(
+          program.getFirst() + " is no program: options come before the name");
     }
   }
 
@@ -48,7 +48,7 @@ record HeldProgram(CommandContext context, String what, List<String> program, Du
 
   private int runWhileHeld(Optional<? extends Holding> holding) {
     if (holding.isEmpty()) {
-      context.err().println("dengine: " + what + " is taken");
+      context.report(what + " is taken");
       return ExitCode.NEGATIVE;
     }
     try (Holding held = holding.get()) {
@@ -76,7 +76,7 @@ record HeldProgram(CommandContext context, String what, List<String> program, Du
     try {
       process = builder.start();
     } catch (IOException e) {
-      throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()));
+      throw CommandException.usage(String.valueOf(e.getMessage()));
     }
     ProcessTree running = new ProcessTree(process);
     AtomicBoolean lost = new AtomicBoolean();
@@ -90,7 +90,7 @@ record HeldProgram(CommandContext context, String what, List<String> program, Du
   }
 
   private int lost(Holding held) {
-    context.err().println("dengine: lost " + what + ": " + held.whyLost().orElseThrow());
+    context.report("lost " + what + ": " + held.whyLost().orElseThrow());
     return ExitCode.NEGATIVE;
   }
 }

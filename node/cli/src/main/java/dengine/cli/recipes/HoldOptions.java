@@ -18,7 +18,6 @@ final class HoldOptions {
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      defaultValue = "10s",
       description = "How long others wait if this process dies. Default: ${DEFAULT-VALUE}.")
   String ttl = "10s";
 

@@ -1,12 +1,10 @@
 package dengine.cli.recipes;
 
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.recipes.DistributedLock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -20,10 +18,8 @@ import picocli.CommandLine.Parameters;
           + " $DENGINE_FENCING_TOKEN. Without a program, prints that number and holds the lock"
           + " until interrupted. Exit code 1: the lock was taken, or lost."
     })
-public final class LockCommand implements Callable<Integer> {
+public final class LockCommand extends ClusterCommand {
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin HoldOptions hold = new HoldOptions();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock.")
@@ -35,10 +31,6 @@ public final class LockCommand implements Callable<Integer> {
       paramLabel = "PROGRAM",
       description = "The program and its arguments.")
   List<String> program = new ArrayList<>();
-
-  LockCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

@@ -1,7 +1,7 @@
 package dengine.cli.security;
 
 import dengine.api.Auth;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import picocli.CommandLine.Command;
@@ -14,13 +14,7 @@ import picocli.CommandLine.Mixin;
       "Decide whether clients have to sign in.",
       "First make a user with the role admin: 'user add root', 'user grant root admin'."
     })
-public final class AuthCommand {
-
-  private final CommandContext context;
-
-  public AuthCommand(CommandContext context) {
-    this.context = context;
-  }
+public final class AuthCommand extends CliCommand {
 
   @Command(name = "status", description = "Show whether users have to sign in.")
   int status(@Mixin ConnectionOptions cluster) {

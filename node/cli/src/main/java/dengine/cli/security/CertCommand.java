@@ -1,6 +1,6 @@
 package dengine.cli.security;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.tls.CertificateAuthority;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
       "Make certificates: an authority first, then one for each node and client.",
       "Good enough for a small installation; a company's own authority serves as well."
     })
-public final class CertCommand {
+public final class CertCommand extends CliCommand {
 
   private static final Pattern NAME = Pattern.compile("[\\w@+-][\\w@.+-]{0,63}");
 
@@ -33,12 +33,6 @@ public final class CertCommand {
   private static final Pattern HOST = Pattern.compile("[\\w.*-]+|[0-9a-fA-F.]*:[0-9a-fA-F.:]*:.*");
 
   private static final int LONGEST_DAYS = 36_500;
-
-  private final CommandContext context;
-
-  public CertCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Command(
       name = "ca",
@@ -121,15 +115,13 @@ public final class CertCommand {
     @Option(
         names = {"-d", "--dir"},
         paramLabel = "FOLDER",
-        defaultValue = ".",
         description = "The folder with ca.crt and ca.key, which gets the new files. Default: here.")
     Path folder = Path.of(".");
   }
 
   private static void check(String name) {
     if (!NAME.matcher(name).matches() || name.equals("ca")) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "name \"" + name + "\": permitted are 1 to 64 letters, digits and . _ - + @, but not ca");
     }
   }
@@ -137,8 +129,7 @@ public final class CertCommand {
   private static String host(String given) {
     String host = given.strip();
     if (!HOST.matcher(host).matches()) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "--host \"" + host + "\": give host names and IP addresses, without ports and brackets");
     }
     return host;
@@ -146,8 +137,7 @@ public final class CertCommand {
 
   private static Duration days(int days) {
     if (days < 1 || days > LONGEST_DAYS) {
-      throw new CommandException(
-          ExitCode.USAGE, "--days " + days + ": permitted are 1 to " + LONGEST_DAYS);
+      throw CommandException.usage("--days " + days + ": permitted are 1 to " + LONGEST_DAYS);
     }
     return Duration.ofDays(days);
   }
@@ -156,8 +146,7 @@ public final class CertCommand {
     try {
       return CertificateAuthority.read(folder.resolve("ca.crt"), folder.resolve("ca.key"));
     } catch (TlsFileException e) {
-      throw new CommandException(
-          ExitCode.USAGE, e.getMessage() + "; 'dengine cert ca' makes an authority");
+      throw CommandException.usage(e.getMessage() + "; 'dengine cert ca' makes an authority");
     }
   }
 
@@ -169,8 +158,8 @@ public final class CertCommand {
       Files.createDirectories(folder);
       issued.write(certificate, key);
     } catch (FileAlreadyExistsException e) {
-      throw new CommandException(
-          ExitCode.USAGE, e.getFile() + " exists, and is never overwritten; nothing was changed");
+      throw CommandException.usage(
+          e.getFile() + " exists, and is never overwritten; nothing was changed");
     }
     context.out().println(certificate);
     context.out().println(key);

@@ -5,7 +5,7 @@ import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.Permission.Access;
 import dengine.api.Role;
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
@@ -29,40 +29,21 @@ import picocli.CommandLine.Parameters;
       "Show and change what roles permit.",
       "The roles admin (everything) and monitor (status and metrics) always exist."
     })
-public final class RoleCommand {
-
-  private final CommandContext context;
-
-  public RoleCommand(CommandContext context) {
-    this.context = context;
-  }
+public final class RoleCommand extends CliCommand {
 
   @Command(name = "list", description = "Show all roles with what they permit.")
   int list(@Mixin ConnectionOptions cluster, @Mixin OutputOption output) {
     List<Role> roles = cluster.withAdmin(context, admin -> admin.auth().roles());
-    switch (output.format) {
-      case TABLE -> {
-        Table table = new Table("ROLE", "PERMITS");
-        roles.forEach(role -> table.row(role.name(), permissions(role)));
-        context.out().print(table);
-      }
-      case JSON ->
-          context
-              .out()
-              .println(
-                  Json.of(
-                      roles.stream()
-                          .map(
-                              role ->
-                                  Json.object(
-                                      "role",
-                                      role.name(),
-                                      "permissions",
-                                      role.permissions().stream().map(String::valueOf).toList()))
-                          .toList()));
-      case VALUE -> roles.forEach(role -> context.out().println(role.name()));
-    }
+    Table table = new Table("ROLE", "PERMITS");
+    roles.forEach(role -> table.row(role.name(), permissions(role)));
+    List<?> json = roles.stream().map(RoleCommand::json).toList();
+    output.format.print(context, table, json, roles.stream().map(Role::name).toList());
     return ExitCode.OK;
+  }
+
+  private static Object json(Role role) {
+    List<String> permissions = role.permissions().stream().map(String::valueOf).toList();
+    return Json.object("role", role.name(), "permissions", permissions);
   }
 
   private static String permissions(Role role) {
@@ -120,7 +101,7 @@ public final class RoleCommand {
       } else if (key.endsWith("*")) {
         permissions.add(Permission.prefix(access, key.substring(0, key.length() - 1)));
       } else if (key.isEmpty()) {
-        throw new CommandException(ExitCode.USAGE, "an empty key; '*' means all keys");
+        throw CommandException.usage("an empty key; '*' means all keys");
       } else {
         permissions.add(Permission.key(access, key));
       }
@@ -130,16 +111,15 @@ public final class RoleCommand {
   private static Permission range(String access, String from, String end) {
     KeyRange keys = end.isEmpty() ? KeyRange.from(Bytes.of(from)) : KeyRange.of(from, end);
     if (!keys.contains(keys.from())) {
-      throw new CommandException(
-          ExitCode.USAGE, "--range " + keys + " has no key: END must come after FROM");
+      throw CommandException.usage("--range " + keys + " has no key: END must come after FROM");
     }
     return switch (access.toLowerCase(Locale.ROOT)) {
       case "read" -> new Permission(Access.READ, keys);
       case "write" -> new Permission(Access.WRITE, keys);
       case "read-write" -> new Permission(Access.READ_WRITE, keys);
       default ->
-          throw new CommandException(
-              ExitCode.USAGE, "--range begins with read, write or read-write, not with " + access);
+          throw CommandException.usage(
+              "--range begins with read, write or read-write, not with " + access);
     };
   }
 

@@ -1,6 +1,7 @@
 package dengine.cli.security;
 
 import dengine.api.User;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
@@ -27,47 +28,26 @@ import picocli.CommandLine.Parameters;
 
 /// Shows and changes users.
 @Command(name = "user", description = "Show and change the users of the cluster.")
-public final class UserCommand {
-
-  private final CommandContext context;
-
-  public UserCommand(CommandContext context) {
-    this.context = context;
-  }
+public final class UserCommand extends CliCommand {
 
   @Command(name = "list", description = "Show all users with their roles.")
   int list(@Mixin ConnectionOptions cluster, @Mixin OutputOption output) {
     List<User> users = cluster.withAdmin(context, admin -> admin.auth().users());
-    switch (output.format) {
-      case TABLE -> {
-        Table table = new Table("USER", "ROLES", "SIGNS IN BY");
-        users.forEach(
-            user ->
-                table.row(
-                    user.name(),
-                    user.roles().isEmpty() ? "-" : String.join(",", user.roles()),
-                    user.hasPassword() ? "password, certificate" : "certificate"));
-        context.out().print(table);
-      }
-      case JSON ->
-          context
-              .out()
-              .println(
-                  Json.of(
-                      users.stream()
-                          .map(
-                              user ->
-                                  Json.object(
-                                      "user",
-                                      user.name(),
-                                      "roles",
-                                      user.roles(),
-                                      "has_password",
-                                      user.hasPassword()))
-                          .toList()));
-      case VALUE -> users.forEach(user -> context.out().println(user.name()));
+    Table table = new Table("USER", "ROLES", "SIGNS IN BY");
+    for (User user : users) {
+      table.row(
+          user.name(),
+          user.roles().isEmpty() ? "-" : String.join(",", user.roles()),
+          user.hasPassword() ? "password, certificate" : "certificate");
     }
+    List<?> json = users.stream().map(UserCommand::json).toList();
+    output.format.print(context, table, json, users.stream().map(User::name).toList());
     return ExitCode.OK;
+  }
+
+  private static Object json(User user) {
+    return Json.object(
+        "user", user.name(), "roles", user.roles(), "has_password", user.hasPassword());
   }
 
   @Command(name = "add", description = "Add a user without roles. Asks for a password.")
@@ -146,8 +126,7 @@ public final class UserCommand {
       return Passwords.ask(prompt)
           .orElseThrow(
               () ->
-                  new CommandException(
-                      ExitCode.USAGE,
+                  CommandException.usage(
                       "there is no terminal to ask for a password: use --new-password-file or"
                           + " --no-password"));
     }
@@ -160,13 +139,13 @@ public final class UserCommand {
         try {
           return Optional.of(TlsFiles.firstLine(file));
         } catch (TlsFileException e) {
-          throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()));
+          throw CommandException.usage(String.valueOf(e.getMessage()));
         }
       }
       if (file == null) {
         char[] first = ask("New password: ");
         if (!Arrays.equals(first, ask("Again: "))) {
-          throw new CommandException(ExitCode.USAGE, "the two are different; nothing was changed");
+          throw CommandException.usage("the two are different; nothing was changed");
         }
         return Optional.of(first);
       }

@@ -2,7 +2,6 @@ package dengine.cli.storage;
 
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
 import dengine.engine.spi.MetaStore;
@@ -56,8 +55,7 @@ public final class NewMemberOptions {
       BiConsumer<Path, NewDirectory.Founding> writer) {
     List<ClusterMember> all = parseMembers();
     if (clusterId == null && all.size() > 1) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "--cluster-id is required with several members, the same for each: for example "
               + Long.toHexString(NewCluster.randomId()));
     }
@@ -102,11 +100,10 @@ public final class NewMemberOptions {
               .build()
               .members();
     } catch (ConfigException e) {
-      throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()));
+      throw CommandException.usage(String.valueOf(e.getMessage()));
     }
     if (parsed.stream().anyMatch(ClusterMember::learner)) {
-      throw new CommandException(
-          ExitCode.USAGE,
+      throw CommandException.usage(
           "--members " + members + ": add learners later, when the cluster is running");
     }
     return parsed;
@@ -121,8 +118,7 @@ public final class NewMemberOptions {
     } catch (NumberFormatException e) {
       // Reported below, like 0.
     }
-    throw new CommandException(
-        ExitCode.USAGE,
+    throw CommandException.usage(
         "--cluster-id " + hex + ": permitted: 1 to 16 hexadecimal digits, not all 0");
   }
 }

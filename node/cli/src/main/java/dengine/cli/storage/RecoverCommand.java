@@ -1,6 +1,6 @@
 package dengine.cli.storage;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
@@ -34,9 +34,8 @@ import picocli.CommandLine.Option;
           + " choose the one whose last entry has the highest term; among equal terms, the highest"
           + " index."
     })
-public final class RecoverCommand implements Callable<Integer> {
+public final class RecoverCommand extends CliCommand implements Callable<Integer> {
 
-  private final CommandContext context;
   @Mixin OutputOption output = new OutputOption();
 
   @Option(
@@ -70,10 +69,6 @@ public final class RecoverCommand implements Callable<Integer> {
 
   @Mixin RevisionGap gap = new RevisionGap();
 
-  RecoverCommand(CommandContext context) {
-    this.context = context;
-  }
-
   @Override
   public Integer call() {
     String where = ConnectionOptions.address(address);
@@ -90,13 +85,11 @@ public final class RecoverCommand implements Callable<Integer> {
     }
     if (!accepted) {
       output.print(context, facts);
-      context
-          .err()
-          .println(
-              "dengine: nothing was changed. A recovery loses the writes that the other nodes"
-                  + " acknowledged after the last entry here, commits entries here that were never"
-                  + " acknowledged, and excludes all other nodes of the old cluster for ever. If no"
-                  + " majority can come back, repeat with --accept-data-loss");
+      context.report(
+          "nothing was changed. A recovery loses the writes that the other nodes"
+              + " acknowledged after the last entry here, commits entries here that were never"
+              + " acknowledged, and excludes all other nodes of the old cluster for ever. If no"
+              + " majority can come back, repeat with --accept-data-loss");
       return ExitCode.NEGATIVE;
     }
     long cluster = NewCluster.randomId();
@@ -131,14 +124,9 @@ public final class RecoverCommand implements Callable<Integer> {
           "cannot skip revisions, because the survivor has no data, or data of an application's"
               + " own state machine, which this command cannot run";
       if (gap.isExplicit()) {
-        throw new CommandException(ExitCode.USAGE, why + "; repeat without --bump-revision");
+        throw CommandException.usage(why + "; repeat without --bump-revision");
       }
-      context
-          .err()
-          .println(
-              "dengine: warning: "
-                  + why
-                  + "; the new cluster may issue the same log indexes again");
+      context.report("warning: " + why + "; the new cluster may issue the same log indexes again");
     }
     return store;
   }
@@ -158,14 +146,12 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private int notFenced(StorageException why) {
-    context
-        .err()
-        .println(
-            "dengine: the new directory is complete, but the old one could not be fenced: "
-                + why.getMessage()
-                + "; make sure that no node ever starts on it: rename "
-                + survivor.resolve("IDENTITY")
-                + " to IDENTITY.recovered, or remove the disk");
+    context.report(
+        "the new directory is complete, but the old one could not be fenced: "
+            + why.getMessage()
+            + "; make sure that no node ever starts on it: rename "
+            + survivor.resolve("IDENTITY")
+            + " to IDENTITY.recovered, or remove the disk");
     return ExitCode.NODE_STOPPED;
   }
 }

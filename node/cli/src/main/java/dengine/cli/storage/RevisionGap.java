@@ -1,7 +1,6 @@
 package dengine.cli.storage;
 
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.kv.StateHeader;
 import dengine.kv.access.RestoreMark;
@@ -43,8 +42,7 @@ public final class RevisionGap {
   public long revisions() {
     long count = revisions == null ? DEFAULT : revisions;
     if (count < 0 || count > MAX) {
-      throw new CommandException(
-          ExitCode.USAGE, "--bump-revision " + count + ": permitted: 0 to " + MAX);
+      throw CommandException.usage("--bump-revision " + count + ": permitted: 0 to " + MAX);
     }
     return count;
   }

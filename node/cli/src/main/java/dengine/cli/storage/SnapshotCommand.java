@@ -1,9 +1,10 @@
 package dengine.cli.storage;
 
 import dengine.api.Snapshot;
+import dengine.cli.context.CliCommand;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
-import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
@@ -50,17 +51,11 @@ public final class SnapshotCommand {
         "The snapshot stays in the leader's data directory; 'save' makes a backup. There is no time"
             + " limit without --timeout."
       })
-  static final class Create implements Callable<Integer> {
-    private final CommandContext context;
-    @Mixin ConnectionOptions cluster = new ConnectionOptions();
+  static final class Create extends ClusterCommand {
     @Mixin OutputOption output = new OutputOption();
 
     @Option(names = "--any-node", description = ANY_NODE)
     boolean anyNode;
-
-    Create(CommandContext context) {
-      this.context = context;
-    }
 
     @Override
     public Integer call() {
@@ -83,9 +78,7 @@ public final class SnapshotCommand {
         "An interrupted transfer is started again, up to three times in all. There is no time limit"
             + " without --timeout, as long as data arrives."
       })
-  static final class Save implements Callable<Integer> {
-    private final CommandContext context;
-    @Mixin ConnectionOptions cluster = new ConnectionOptions();
+  static final class Save extends ClusterCommand {
     @Mixin OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "FILE", description = "The new file; must not exist.")
@@ -99,27 +92,18 @@ public final class SnapshotCommand {
     @Option(names = "--any-node", description = ANY_NODE)
     boolean anyNode;
 
-    Save(CommandContext context) {
-      this.context = context;
-    }
-
     @Override
     public Integer call() {
       if (Files.exists(file)) {
-        throw new CommandException(
-            ExitCode.USAGE, file + " exists; nothing was done: choose another name");
+        throw CommandException.usage(file + " exists; nothing was done: choose another name");
       }
       Optional<Duration> timeout = cluster.explicitTimeout();
-      BackupFile.abandoned(file)
-          .forEach(
-              part ->
-                  context
-                      .err()
-                      .println(
-                          "dengine: warning: "
-                              + part
-                              + " was left by a save that was killed: delete it, unless that save"
-                              + " still runs"));
+      for (Path part : BackupFile.abandoned(file)) {
+        context.report(
+            "warning: "
+                + part
+                + " was left by a save that was killed: delete it, unless that save still runs");
+      }
       try (BackupFile backup = BackupFile.create(file)) {
         Snapshot saved =
             cluster.withConnection(
@@ -135,16 +119,11 @@ public final class SnapshotCommand {
   }
 
   @Command(name = "verify", description = "Check every byte of a backup or snapshot file.")
-  static final class Verify implements Callable<Integer> {
-    private final CommandContext context;
+  static final class Verify extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "FILE", description = "The file.")
     Path file = Path.of("");
-
-    Verify(CommandContext context) {
-      this.context = context;
-    }
 
     @Override
     public Integer call() {
@@ -184,8 +163,7 @@ public final class SnapshotCommand {
             + " The cluster serves when all its nodes are running. If a node loses its disk later,"
             + " do not restore it again: start it with the setting cluster.join."
       })
-  static final class Restore implements Callable<Integer> {
-    private final CommandContext context;
+  static final class Restore extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "FILE", description = "The backup.")
@@ -194,10 +172,6 @@ public final class SnapshotCommand {
     @Mixin NewMemberOptions member = new NewMemberOptions();
 
     @Mixin RevisionGap gap = new RevisionGap();
-
-    Restore(CommandContext context) {
-      this.context = context;
-    }
 
     @Override
     public Integer call() {
