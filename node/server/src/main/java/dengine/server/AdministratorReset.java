@@ -17,32 +17,23 @@ import java.util.stream.Stream;
 /// The way back in after the last administrator's password was lost: makes the user that a
 /// file names an administrator with the password that stands there, as soon as this node leads. Who
 /// may write a node's configuration may do everything anyway.
-final class AdministratorReset implements AutoCloseable {
+final class AdministratorReset implements BackgroundTasks.Task {
 
   private static final System.Logger LOG = System.getLogger(AdministratorReset.class.getName());
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final EmbeddedEngine engine;
   private final Path file;
-  private final Thread worker;
 
   AdministratorReset(EmbeddedEngine engine, Path file) {
     this.engine = engine;
     this.file = file;
-    this.worker = Thread.ofVirtual().name("dengine-reset").unstarted(this::run);
   }
 
-  void start() {
-    worker.start();
-  }
-
-  private void run() {
-    try {
-      while (!isDone()) {
-        Thread.sleep(PAUSE);
-      }
-    } catch (InterruptedException closed) {
-      // The server is closed.
+  @Override
+  public void run() throws InterruptedException {
+    while (!isDone()) {
+      Thread.sleep(PAUSE);
     }
   }
 
@@ -87,10 +78,5 @@ final class AdministratorReset implements AutoCloseable {
       auth.addUser(name, password);
     }
     auth.grant(name, Role.ADMIN);
-  }
-
-  @Override
-  public void close() {
-    worker.interrupt();
   }
 }

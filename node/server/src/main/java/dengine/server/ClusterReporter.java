@@ -25,18 +25,16 @@ final class ClusterReporter implements AutoCloseable {
 
   private final EmbeddedEngine engine;
   private final Lifecycle lifecycle;
-  private final Thread warner;
   private Admin.@Nullable Watching members;
 
   ClusterReporter(EmbeddedEngine engine) {
     this.engine = engine;
     this.lifecycle = engine.lifecycle();
-    this.warner = Thread.ofVirtual().name("dengine-health").unstarted(this::warnWithoutLeader);
   }
 
-  void start() {
+  void start(BackgroundTasks background) {
     members = engine.admin().watchMembership(this::reportMembers);
-    warner.start();
+    background.start("dengine-health", this::warnWithoutLeader);
   }
 
   private void reportMembers(ClusterMembership now) {
@@ -133,7 +131,6 @@ final class ClusterReporter implements AutoCloseable {
 
   @Override
   public void close() {
-    warner.interrupt();
     if (members != null) {
       members.close();
     }

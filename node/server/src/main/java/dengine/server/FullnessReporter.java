@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 
 /// Warns in the server's log when the data of this node comes near its limit: once when it reaches
 /// 80 %, and again with every further 2 %.
-final class FullnessReporter implements AutoCloseable {
+final class FullnessReporter implements BackgroundTasks.Task {
 
   private static final System.Logger LOG = System.getLogger(FullnessReporter.class.getName());
   private static final Duration PAUSE = Duration.ofSeconds(10);
@@ -17,7 +17,6 @@ final class FullnessReporter implements AutoCloseable {
 
   private final int nodeId;
   private final Supplier<Capacity> capacity;
-  private final Thread worker;
 
   /// Percent of the last warning; 0 if the data has shrunk since.
   private int warnedAt;
@@ -25,29 +24,17 @@ final class FullnessReporter implements AutoCloseable {
   FullnessReporter(int nodeId, Supplier<Capacity> capacity) {
     this.nodeId = nodeId;
     this.capacity = capacity;
-    this.worker = Thread.ofVirtual().name("dengine-fullness").unstarted(this::run);
   }
 
-  void start() {
-    worker.start();
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        checkIfOpen();
-        Thread.sleep(PAUSE);
+  @Override
+  public void run() throws InterruptedException {
+    while (true) {
+      try {
+        check();
+      } catch (RuntimeException stopped) {
+        LOG.log(System.Logger.Level.DEBUG, "event=size-unknown", stopped);
       }
-    } catch (InterruptedException closed) {
-      // The server is closed.
-    }
-  }
-
-  private void checkIfOpen() {
-    try {
-      check();
-    } catch (RuntimeException stopped) {
-      LOG.log(System.Logger.Level.DEBUG, "event=size-unknown", stopped);
+      Thread.sleep(PAUSE);
     }
   }
 
@@ -74,10 +61,5 @@ final class FullnessReporter implements AutoCloseable {
         String.valueOf(Math.round(now.usedBytes() / MEBIBYTE)),
         String.valueOf(Math.round(now.limitBytes() / MEBIBYTE)));
     return true;
-  }
-
-  @Override
-  public void close() {
-    worker.interrupt();
   }
 }

@@ -19,7 +19,7 @@ import java.util.List;
 ///
 /// Without evidence the log is right: an operator may have moved a member since the configuration
 /// was written.
-final class MemberMoves implements AutoCloseable {
+final class MemberMoves implements BackgroundTasks.Task {
 
   private static final System.Logger LOG = System.getLogger(MemberMoves.class.getName());
   private static final long PAUSE_MILLIS = 1000;
@@ -28,26 +28,17 @@ final class MemberMoves implements AutoCloseable {
   private final EmbeddedEngine engine;
   private final GrpcTransport transport;
   private final List<ClusterMember> configured;
-  private final Thread worker;
   private final long start = System.nanoTime();
 
   MemberMoves(EmbeddedEngine engine, GrpcTransport transport, List<ClusterMember> configured) {
     this.engine = engine;
     this.transport = transport;
     this.configured = configured;
-    this.worker = Thread.ofVirtual().name("dengine-moves").unstarted(this::run);
   }
 
-  /// Looks for members that may have moved. Does nothing if there are none.
-  void start() {
-    if (configured.size() > 1 && !suspects().isEmpty()) {
-      worker.start();
-    }
-  }
-
-  @Override
-  public void close() {
-    worker.interrupt();
+  /// Whether any member may have moved, so that there is something to [#run].
+  boolean isNeeded() {
+    return configured.size() > 1 && !suspects().isEmpty();
   }
 
   /// Members whose address in the log differs from the configured one.
@@ -66,17 +57,14 @@ final class MemberMoves implements AutoCloseable {
     return engine.node().membership().membership().member(member.id()).address();
   }
 
-  private void run() {
+  @Override
+  public void run() throws InterruptedException {
     List<ClusterMember> left = suspects();
-    try {
-      while (!left.isEmpty()) {
-        Thread.sleep(PAUSE_MILLIS);
-        if (engine.isLeader()) {
-          left.removeIf(this::isSettled);
-        }
+    while (!left.isEmpty()) {
+      Thread.sleep(PAUSE_MILLIS);
+      if (engine.isLeader()) {
+        left.removeIf(this::isSettled);
       }
-    } catch (InterruptedException closed) {
-      // The server is closed.
     }
   }
 

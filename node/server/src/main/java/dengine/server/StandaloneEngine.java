@@ -62,9 +62,7 @@ public final class StandaloneEngine implements AutoCloseable {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final EngineMetrics metrics;
   private final ClusterReporter reporter;
-  private final FullnessReporter fullness;
-  private final MemberMoves moves;
-  private final @Nullable AdministratorReset reset;
+  private final BackgroundTasks background = new BackgroundTasks();
   private final @Nullable HttpEndpoints http;
   private final MemberStatuses statuses;
   private final String address;
@@ -94,10 +92,6 @@ public final class StandaloneEngine implements AutoCloseable {
     Tags node = Tags.of("node", String.valueOf(engine.nodeId()));
     new ServerMetrics(node, services).bindTo(registry);
     this.reporter = new ClusterReporter(engine);
-    this.fullness = new FullnessReporter(engine.nodeId(), engine.node()::capacity);
-    this.moves = new MemberMoves(engine, transport, config.members());
-    this.reset =
-        config.administratorFile().map(file -> new AdministratorReset(engine, file)).orElse(null);
     this.http = http;
     this.statuses = new MemberStatuses(transport::dial);
     this.address = transport.address();
@@ -170,7 +164,7 @@ public final class StandaloneEngine implements AutoCloseable {
     try {
       server = new StandaloneEngine(config, transport, engine, http);
       server.logStart(transport);
-      server.startReporting();
+      server.startReporting(transport);
       return server;
     } catch (RuntimeException failure) {
       // A node that stops itself closes the transport, and the failure that follows hides why.
@@ -209,13 +203,17 @@ public final class StandaloneEngine implements AutoCloseable {
 
   /// Starts reports and probes. They must not reference this object: it would never become
   /// unreachable, and [LossReport] could not notice that the application lost it.
-  private void startReporting() {
-    reporter.start();
-    fullness.start();
-    moves.start();
-    if (reset != null) {
-      reset.start();
+  private void startReporting(GrpcTransport transport) {
+    reporter.start(background);
+    background.start(
+        "dengine-fullness", new FullnessReporter(engine.nodeId(), engine.node()::capacity));
+    MemberMoves moves = new MemberMoves(engine, transport, config.members());
+    if (moves.isNeeded()) {
+      background.start("dengine-moves", moves);
     }
+    config
+        .administratorFile()
+        .ifPresent(file -> background.start("dengine-reset", new AdministratorReset(engine, file)));
     if (http != null) {
       new HealthProbes(engine).answer(http);
       EngineMetrics counted = metrics;
@@ -333,12 +331,8 @@ public final class StandaloneEngine implements AutoCloseable {
       log("event=stopping");
     }
     engine.node().announceStop();
+    background.close();
     reporter.close();
-    fullness.close();
-    moves.close();
-    if (reset != null) {
-      reset.close();
-    }
     statuses.close();
     etcd.close();
     services.close();

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tomlj.Toml;
@@ -18,8 +20,7 @@ import org.tomlj.TomlPosition;
 final class ConfigFile {
 
   // A configuration has a page or two. A longer file is some other file, and the parser's cost
-  // grows
-  // faster than the size.
+  // grows faster than the size.
   private static final long MAX_BYTES = 32 << 10;
 
   // Nested arrays; the deepest that any setting takes has two levels.
@@ -27,7 +28,7 @@ final class ConfigFile {
 
   private final Path path;
   private final List<String> problems;
-  private final Layer layer = new Layer();
+  private final Map<String, RawValue> values = new HashMap<>();
 
   private ConfigFile(Path path, List<String> problems) {
     this.path = path;
@@ -37,10 +38,10 @@ final class ConfigFile {
   /// Reads a file.
   ///
   /// @param problems receives one line for each error
-  static Layer read(Path path, List<String> problems) {
+  static Map<String, RawValue> read(Path path, List<String> problems) {
     ConfigFile file = new ConfigFile(path, problems);
     file.read();
-    return file.layer;
+    return file.values;
   }
 
   private void read() {
@@ -123,7 +124,7 @@ final class ConfigFile {
           refused.add(key);
         }
       } else if (Settings.named(key).isPresent()) {
-        layer.put(key, Objects.requireNonNull(parsed.get(keys)), origin);
+        values.put(key, new RawValue(Objects.requireNonNull(parsed.get(keys)), origin));
       } else {
         problems.add(
             isSection(key) ? valueInsteadOfSection(origin, key) : UnknownKeys.message(origin, key));

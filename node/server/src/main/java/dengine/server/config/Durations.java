@@ -21,7 +21,7 @@ public final class Durations {
   ///
   /// @throws IllegalArgumentException if the text is not one; the message says what is permitted
   public static Duration parse(String text, Duration longest) {
-    UnitValues.TimeSpan any = new UnitValues.TimeSpan(Duration.ofMillis(1), longest);
+    ValueType<Duration> any = UnitValues.timeSpan(Duration.ofMillis(1), longest);
     try {
       return any.parse(text);
     } catch (ValueType.InvalidValue e) {

@@ -1,5 +1,6 @@
 package dengine.server.config;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,19 +17,20 @@ final class Environment {
 
   private Environment() {}
 
-  static Layer read(Map<String, String> variables, List<String> problems) {
-    Layer layer = new Layer();
+  static Map<String, RawValue> read(Map<String, String> variables, List<String> problems) {
+    Map<String, RawValue> values = new HashMap<>();
     new TreeMap<>(variables)
         .forEach(
             (name, value) -> {
               if (!value.isBlank()) {
-                read(name, value, layer, problems);
+                read(name, value, values, problems);
               }
             });
-    return layer;
+    return values;
   }
 
-  private static void read(String name, String value, Layer layer, List<String> problems) {
+  private static void read(
+      String name, String value, Map<String, RawValue> values, List<String> problems) {
     String prefix =
         name.startsWith(PREFIX) ? PREFIX : name.startsWith(ORIGINAL_PREFIX) ? ORIGINAL_PREFIX : "";
     if (prefix.isEmpty()) {
@@ -37,13 +39,13 @@ final class Environment {
     }
     String key = name.substring(prefix.length()).replace("__", ".").toLowerCase(Locale.ROOT);
     Origin origin = new Origin.InEnvironment(name);
-    Layer.RawValue before = layer.values().get(key);
+    RawValue before = values.get(key);
     if (Settings.named(key).isEmpty()) {
       problems.add(UnknownKeys.message(origin, key));
     } else if (before != null) {
       problems.add(origin + ": " + key + ": set by " + before.origin() + " too, keep one of them");
     } else {
-      layer.put(key, value, origin);
+      values.put(key, new RawValue(value, origin));
     }
   }
 

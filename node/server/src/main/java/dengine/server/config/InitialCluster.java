@@ -1,5 +1,6 @@
 package dengine.server.config;
 
+import dengine.server.config.ValueType.InvalidValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -12,10 +13,17 @@ import org.tomlj.TomlTable;
 
 /// The value type of the initial members: an array of tables in a file, or one text in the
 /// environment and on the command line, `1=host:port,2=host:port,3=host:port:learner`.
-record InitialCluster() implements ValueType<List<ClusterMember>> {
+final class InitialCluster {
 
-  private static final ValueTypes.Address ADDRESS = new ValueTypes.Address(1);
-  private static final ValueTypes.WholeNumber ID = new ValueTypes.WholeNumber(1, Integer.MAX_VALUE);
+  static final ValueType<List<ClusterMember>> TYPE =
+      new ValueType<>(
+          "an array of { id, address, role, status }, or \"1=host:port,2=host:port:learner\","
+              + " with distinct ids and addresses",
+          InitialCluster::parse,
+          InitialCluster::toml);
+
+  private static final ValueType<HostPort> ADDRESS = ValueTypes.address(1);
+  private static final ValueType<Integer> ID = ValueTypes.wholeNumber(1, Integer.MAX_VALUE);
   private static final Set<String> KEYS = Set.of("id", "address", "role", "status", "name");
   private static final String LEARNER_SUFFIX = ":learner";
 
@@ -24,8 +32,9 @@ record InitialCluster() implements ValueType<List<ClusterMember>> {
   private static final long ROLE_LEARNER = 4;
   private static final long LAST_STATUS = 3;
 
-  @Override
-  public List<ClusterMember> parse(Object raw) throws InvalidValue {
+  private InitialCluster() {}
+
+  private static List<ClusterMember> parse(Object raw) throws InvalidValue {
     List<ClusterMember> members =
         raw instanceof TomlArray array ? fromTables(array) : fromText(ValueType.text(raw));
     if (members.isEmpty()) {
@@ -35,21 +44,14 @@ record InitialCluster() implements ValueType<List<ClusterMember>> {
     return members;
   }
 
-  @Override
-  public String permitted() {
-    return "an array of { id, address, role, status }, or \"1=host:port,2=host:port:learner\", with"
-        + " distinct ids and addresses";
-  }
-
-  @Override
-  public String toml(List<ClusterMember> value) {
+  private static String toml(List<ClusterMember> value) {
     return value.stream()
         .map(
             member ->
                 "{ id = "
                     + member.id()
                     + ", address = "
-                    + ValueType.quoted(member.address().toString())
+                    + ValueType.quoted(member.address())
                     + ", role = "
                     + (member.learner() ? "\"learner\"" : "\"voter\"")
                     + " }")

@@ -1,13 +1,12 @@
 package dengine.server.config;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.tomlj.TomlArray;
 
-/// The value of every setting after merging all layers, and the problems found on the way.
+/// The value of every setting after merging all sources, and the problems found on the way.
 final class ResolvedSettings {
 
   private record Value<T>(T value, Origin origin) {}
@@ -15,23 +14,19 @@ final class ResolvedSettings {
   private final Map<String, Value<?>> values = new HashMap<>();
   private final List<String> problems;
 
-  /// @param layers weakest first
+  /// @param given the strongest value of each key
   /// @param problems receives one line for each invalid value
-  ResolvedSettings(List<Layer> layers, List<String> problems) {
+  ResolvedSettings(Map<String, RawValue> given, List<String> problems) {
     this.problems = problems;
     for (Setting<?> setting : Settings.ALL) {
-      Layer.RawValue strongest = null;
-      for (Layer layer : layers) {
-        Layer.RawValue raw = layer.values().get(setting.key());
-        strongest = raw == null ? strongest : raw;
-      }
-      if (strongest != null) {
-        parse(setting, strongest);
+      RawValue raw = given.get(setting.key());
+      if (raw != null) {
+        parse(setting, raw);
       }
     }
   }
 
-  private <T> void parse(Setting<T> setting, Layer.RawValue raw) {
+  private <T> void parse(Setting<T> setting, RawValue raw) {
     try {
       values.put(setting.key(), new Value<>(setting.type().parse(raw.value()), raw.origin()));
     } catch (ValueType.InvalidValue e) {
@@ -74,11 +69,7 @@ final class ResolvedSettings {
 
   /// All settings as they are in force, in the order of the file.
   List<EffectiveSetting> effective() {
-    List<EffectiveSetting> effective = new ArrayList<>();
-    for (Setting<?> setting : Settings.ALL) {
-      effective.add(effective(setting));
-    }
-    return effective;
+    return Settings.ALL.stream().map(this::effective).toList();
   }
 
   private <T> EffectiveSetting effective(Setting<T> setting) {

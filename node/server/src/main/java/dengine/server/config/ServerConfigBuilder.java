@@ -12,6 +12,7 @@ import dengine.tls.TlsMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -28,9 +29,9 @@ public final class ServerConfigBuilder {
   private static final long BYTES_PER_MEGABIT = 125_000;
 
   private final List<String> problems = new ArrayList<>();
-  private Layer file = new Layer();
-  private Layer environment = new Layer();
-  private final Layer program = new Layer();
+  private Map<String, RawValue> file = new HashMap<>();
+  private Map<String, RawValue> environment = new HashMap<>();
+  private final Map<String, RawValue> program = new HashMap<>();
 
   ServerConfigBuilder() {}
 
@@ -63,7 +64,7 @@ public final class ServerConfigBuilder {
     if (Settings.named(name).isEmpty()) {
       problems.add(UnknownKeys.message(origin, name));
     } else {
-      program.put(name, value.strip(), origin);
+      program.put(name, new RawValue(value.strip(), origin));
     }
     return this;
   }
@@ -72,7 +73,10 @@ public final class ServerConfigBuilder {
   ///
   /// @throws ConfigException if anything is invalid; it lists all problems, not only the first
   public ServerConfig build() {
-    ResolvedSettings values = new ResolvedSettings(List.of(file, environment, program), problems);
+    Map<String, RawValue> given = new HashMap<>(file);
+    given.putAll(environment);
+    given.putAll(program);
+    ResolvedSettings values = new ResolvedSettings(given, problems);
     List<ClusterMember> members = members(values);
     checkCombinations(values, members);
     if (!problems.isEmpty()) {

@@ -8,13 +8,4 @@ import java.util.Optional;
 /// @param type reads and checks its value
 /// @param defaultValue empty if there is none, or if it follows from other settings
 /// @param meaning a description of one line; without a default it says what applies instead
-record Setting<T>(String key, ValueType<T> type, Optional<T> defaultValue, String meaning) {
-
-  static <T> Setting<T> of(String key, ValueType<T> type, T defaultValue, String meaning) {
-    return new Setting<>(key, type, Optional.of(defaultValue), meaning);
-  }
-
-  static <T> Setting<T> optional(String key, ValueType<T> type, String meaning) {
-    return new Setting<>(key, type, Optional.empty(), meaning);
-  }
-}
+record Setting<T>(String key, ValueType<T> type, Optional<T> defaultValue, String meaning) {}

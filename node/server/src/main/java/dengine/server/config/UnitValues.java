@@ -39,62 +39,25 @@ final class UnitValues {
           new Unit("B", 1L));
 
   /// A duration. A number without a unit means milliseconds, as in files of the original.
-  record TimeSpan(Duration min, Duration max) implements ValueType<Duration> {
-    @Override
-    public Duration parse(Object raw) throws InvalidValue {
-      Duration given = Duration.ofNanos(amount(raw, TIMES, 1_000_000L, "ns, us, ms, s, m, h or d"));
-      if (given.compareTo(min) < 0 || given.compareTo(max) > 0) {
-        throw new InvalidValue("out of range");
-      }
-      return given;
-    }
-
-    @Override
-    public String permitted() {
-      return text(min.toNanos(), TIMES)
-          + " to "
-          + text(max.toNanos(), TIMES)
-          + ", for example \"500ms\" or 500 (milliseconds)";
-    }
-
-    @Override
-    public String toml(Duration value) {
-      return ValueType.quoted(text(value));
-    }
+  static ValueType<Duration> timeSpan(Duration min, Duration max) {
+    return new ValueType<>(
+        text(min) + " to " + text(max) + ", for example \"500ms\" or 500 (milliseconds)",
+        raw -> {
+          long nanos = amount(raw, TIMES, 1_000_000L, "ns, us, ms, s, m, h or d");
+          return ValueType.within(Duration.ofNanos(nanos), min, max);
+        },
+        value -> ValueType.quoted(text(value)));
   }
 
   /// A size in bytes. A number without a unit means bytes.
-  record ByteSize(long min, long max) implements ValueType<Long> {
-    @Override
-    public Long parse(Object raw) throws InvalidValue {
-      long given = amount(raw, SIZES, 1L, "B, KiB, MiB, GiB, KB, MB or GB");
-      if (given < min || given > max) {
-        throw new InvalidValue("out of range");
-      }
-      return given;
-    }
-
-    @Override
-    public String permitted() {
-      return text(min, SIZES)
-          + " to "
-          + text(max, SIZES)
-          + ", for example "
-          + ValueType.quoted(text(example(), SIZES))
-          + " or "
-          + example()
-          + " (bytes)";
-    }
-
-    private long example() {
-      long large = 64 << 20;
-      return large <= max ? large : Math.min(max, 1 << 20);
-    }
-
-    @Override
-    public String toml(Long value) {
-      return ValueType.quoted(text(value, SIZES));
-    }
+  static ValueType<Long> byteSize(long min, long max) {
+    long large = 64 << 20;
+    long example = large <= max ? large : Math.min(max, 1 << 20);
+    String range = text(min, SIZES) + " to " + text(max, SIZES);
+    return new ValueType<>(
+        range + ", for example \"" + text(example, SIZES) + "\" or " + example + " (bytes)",
+        raw -> ValueType.within(amount(raw, SIZES, 1L, "B, KiB, MiB, GiB, KB, MB or GB"), min, max),
+        value -> ValueType.quoted(text(value, SIZES)));
   }
 
   /// A duration in the largest unit that divides it.

@@ -1,25 +1,34 @@
 package dengine.server.config;
 
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// The type of a setting's value: reads it, checks it and writes it.
-interface ValueType<T> {
+///
+/// @param permitted describes the permitted values to the user
+record ValueType<T>(String permitted, Parser<T> parser, Function<T, String> writer) {
+
+  /// See [ValueType#parse].
+  interface Parser<T> {
+    T parse(Object raw) throws InvalidValue;
+  }
 
   /// Reads a value from what the TOML parser returns (text, `Long`, `Double`, `Boolean`, array), or
   /// from the text of an environment variable or option.
   ///
   /// @throws InvalidValue if the value is not permitted
-  T parse(Object raw) throws InvalidValue;
-
-  /// Describes the permitted values to the user.
-  String permitted();
+  T parse(Object raw) throws InvalidValue {
+    return parser.parse(raw);
+  }
 
   /// Writes the value in TOML, so that [#parse] can read it.
-  String toml(T value);
+  String toml(T value) {
+    return writer.apply(value);
+  }
 
   /// The setting does not take this value.
-  final class InvalidValue extends Exception {
+  static final class InvalidValue extends Exception {
     private static final long serialVersionUID = 1L;
 
     /// @param reason what is wrong, or empty if the permitted values explain it
@@ -33,9 +42,9 @@ interface ValueType<T> {
     }
   }
 
-  /// Writes a text as a TOML string.
-  static String quoted(String text) {
-    return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+  /// Writes a value's text as a TOML string.
+  static String quoted(Object value) {
+    return '"' + value.toString().replace("\\", "\\\\").replace("\"", "\\\"") + '"';
   }
 
   /// The raw value as text without surrounding blanks.
@@ -53,15 +62,11 @@ interface ValueType<T> {
     return Stream.of(text.split("[,;\\s]+")).filter(part -> !part.isEmpty()).toList();
   }
 
-  /// The raw value as a whole number, given as a number or as text.
-  static long wholeNumber(Object raw) throws InvalidValue {
-    if (raw instanceof Long number) {
-      return number;
+  /// Returns the value if it is between the bounds, which are inclusive.
+  static <T extends Comparable<T>> T within(T value, T min, T max) throws InvalidValue {
+    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+      throw new InvalidValue("out of range");
     }
-    try {
-      return Long.parseLong(text(raw));
-    } catch (NumberFormatException e) {
-      throw new InvalidValue("not a whole number");
-    }
+    return value;
   }
 }

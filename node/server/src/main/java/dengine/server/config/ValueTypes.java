@@ -1,10 +1,12 @@
 package dengine.server.config;
 
 import dengine.server.config.ValueType.InvalidValue;
+import dengine.server.config.ValueType.Parser;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -15,296 +17,185 @@ import org.tomlj.TomlArray;
 /// list of members.
 final class ValueTypes {
 
+  /// A boolean.
+  static final ValueType<Boolean> FLAG =
+      new ValueType<>("true or false", ValueTypes::parseFlag, String::valueOf);
+
+  /// Several addresses: an array in a file, or one text with commas.
+  static final ValueType<List<HostPort>> ADDRESSES =
+      list(
+          "an array of \"host:port\", or \"host:port,host:port\"", address(1)::parse, "no address");
+
+  /// Several names: an array in a file, or one text with commas.
+  static final ValueType<List<String>> NAMES =
+      list("an array of names, or \"name,name\"", ValueType::text, "no name");
+
+  /// A directory; a relative path starts at the working directory of the server.
+  static final ValueType<Path> FOLDER =
+      new ValueType<>(
+          "the path of a folder that exists or can be created",
+          ValueTypes::parsePath,
+          ValueType::quoted);
+
+  /// A file that is read; a relative path starts at the working directory of the server.
+  static final ValueType<Path> EXISTING_FILE =
+      new ValueType<>(
+          "the path of a file that this user may read", ValueTypes::parseFile, ValueType::quoted);
+
+  /// An id of 64 bits in hexadecimal, not 0.
+  static final ValueType<Long> HEX_ID =
+      new ValueType<>(
+          "1 to 16 hexadecimal digits in quotes, not 0, for example \"c0ffee\"",
+          ValueTypes::parseHexId,
+          id -> ValueType.quoted(Long.toHexString(id)));
+
   private ValueTypes() {}
 
   /// A whole number of 32 bits.
-  record WholeNumber(int min, int max) implements ValueType<Integer> {
-    @Override
-    public Integer parse(Object raw) throws InvalidValue {
-      long number = ValueType.wholeNumber(raw);
-      if (number < min || number > max) {
-        throw new InvalidValue("out of range");
-      }
-      return (int) number;
-    }
-
-    @Override
-    public String permitted() {
-      return "a whole number from " + min + " to " + max;
-    }
-
-    @Override
-    public String toml(Integer value) {
-      return value.toString();
-    }
+  static ValueType<Integer> wholeNumber(int min, int max) {
+    ValueType<Long> wide = longNumber(min, max);
+    return new ValueType<>(wide.permitted(), raw -> wide.parse(raw).intValue(), String::valueOf);
   }
 
   /// A whole number of 64 bits.
-  record LongNumber(long min, long max) implements ValueType<Long> {
-    @Override
-    public Long parse(Object raw) throws InvalidValue {
-      long number = ValueType.wholeNumber(raw);
-      if (number < min || number > max) {
-        throw new InvalidValue("out of range");
-      }
-      return number;
-    }
+  static ValueType<Long> longNumber(long min, long max) {
+    return new ValueType<>(
+        "a whole number from " + min + " to " + max,
+        raw -> ValueType.within(parseLong(raw), min, max),
+        String::valueOf);
+  }
 
-    @Override
-    public String permitted() {
-      return "a whole number from " + min + " to " + max;
-    }
-
-    @Override
-    public String toml(Long value) {
-      return value.toString();
+  private static long parseLong(Object raw) throws InvalidValue {
+    try {
+      return raw instanceof Long number ? number : Long.parseLong(ValueType.text(raw));
+    } catch (NumberFormatException e) {
+      throw new InvalidValue("not a whole number");
     }
   }
 
   /// A fraction from `min` to below `below`.
-  record Fraction(double min, double below) implements ValueType<Double> {
-    @Override
-    public Double parse(Object raw) throws InvalidValue {
-      double number;
-      try {
-        number =
-            raw instanceof Number given
-                ? given.doubleValue()
-                : Double.parseDouble(ValueType.text(raw));
-      } catch (NumberFormatException e) {
-        throw new InvalidValue("not a number");
-      }
-      if (!(number >= min && number < below)) {
-        throw new InvalidValue("out of range");
-      }
-      return number;
-    }
-
-    @Override
-    public String permitted() {
-      return "a number from " + min + " to below " + below;
-    }
-
-    @Override
-    public String toml(Double value) {
-      return value.toString();
-    }
+  static ValueType<Double> fraction(double min, double below) {
+    return new ValueType<>(
+        "a number from " + min + " to below " + below,
+        raw -> parseFraction(raw, min, below),
+        String::valueOf);
   }
 
-  /// A boolean.
-  record TrueOrFalse() implements ValueType<Boolean> {
-    @Override
-    public Boolean parse(Object raw) throws InvalidValue {
-      if (raw instanceof Boolean given) {
-        return given;
-      }
-      return switch (ValueType.text(raw).toLowerCase(Locale.ROOT)) {
-        case "true" -> true;
-        case "false" -> false;
-        default -> throw new InvalidValue("");
-      };
+  private static double parseFraction(Object raw, double min, double below) throws InvalidValue {
+    double number;
+    try {
+      number =
+          raw instanceof Number given
+              ? given.doubleValue()
+              : Double.parseDouble(ValueType.text(raw));
+    } catch (NumberFormatException e) {
+      throw new InvalidValue("not a number");
     }
+    if (!(number >= min && number < below)) {
+      throw new InvalidValue("out of range");
+    }
+    return number;
+  }
 
-    @Override
-    public String permitted() {
-      return "true or false";
+  private static boolean parseFlag(Object raw) throws InvalidValue {
+    if (raw instanceof Boolean given) {
+      return given;
     }
-
-    @Override
-    public String toml(Boolean value) {
-      return value.toString();
-    }
+    return switch (ValueType.text(raw).toLowerCase(Locale.ROOT)) {
+      case "true" -> true;
+      case "false" -> false;
+      default -> throw new InvalidValue("");
+    };
   }
 
   /// One of several names, in upper or lower case.
-  record Choice<E extends Enum<E>>(Map<E, String> names) implements ValueType<E> {
-    @Override
-    public E parse(Object raw) throws InvalidValue {
-      String given = ValueType.text(raw);
-      for (Map.Entry<E, String> name : names.entrySet()) {
-        if (name.getValue().equalsIgnoreCase(given)) {
-          return name.getKey();
-        }
+  static <E extends Enum<E>> ValueType<E> choice(Map<E, String> names) {
+    Map<E, String> ordered = new EnumMap<>(names);
+    return new ValueType<>(
+        ordered.values().stream().map(ValueType::quoted).collect(Collectors.joining(", ")),
+        raw -> parseChoice(raw, ordered),
+        value -> ValueType.quoted(ordered.getOrDefault(value, value.name())));
+  }
+
+  private static <E> E parseChoice(Object raw, Map<E, String> names) throws InvalidValue {
+    String given = ValueType.text(raw);
+    for (Map.Entry<E, String> name : names.entrySet()) {
+      if (name.getValue().equalsIgnoreCase(given)) {
+        return name.getKey();
       }
-      throw new InvalidValue("");
     }
-
-    @Override
-    public String permitted() {
-      return names.values().stream().map(ValueType::quoted).collect(Collectors.joining(", "));
-    }
-
-    @Override
-    public String toml(E value) {
-      return ValueType.quoted(names.getOrDefault(value, value.name()));
-    }
+    throw new InvalidValue("");
   }
 
   /// An address `host:port`.
-  record Address(int minPort) implements ValueType<HostPort> {
-    @Override
-    public HostPort parse(Object raw) throws InvalidValue {
-      HostPort parsed;
-      try {
-        parsed = HostPort.parse(ValueType.text(raw));
-      } catch (IllegalArgumentException e) {
-        throw new InvalidValue(String.valueOf(e.getMessage()));
-      }
-      if (parsed.port() < minPort) {
-        throw new InvalidValue("port " + parsed.port() + " is out of range");
-      }
-      return parsed;
-    }
+  static ValueType<HostPort> address(int minPort) {
+    return new ValueType<>(
+        "host:port with a port from " + minPort + " to 65535, for example \"127.0.0.1:9081\"",
+        raw -> parseAddress(raw, minPort),
+        ValueType::quoted);
+  }
 
-    @Override
-    public String permitted() {
-      return "host:port with a port from " + minPort + " to 65535, for example \"127.0.0.1:9081\"";
+  private static HostPort parseAddress(Object raw, int minPort) throws InvalidValue {
+    HostPort parsed;
+    try {
+      parsed = HostPort.parse(ValueType.text(raw));
+    } catch (IllegalArgumentException e) {
+      throw new InvalidValue(String.valueOf(e.getMessage()));
     }
+    if (parsed.port() < minPort) {
+      throw new InvalidValue("port " + parsed.port() + " is out of range");
+    }
+    return parsed;
+  }
 
-    @Override
-    public String toml(HostPort value) {
-      return ValueType.quoted(value.toString());
+  /// @param missing the error for an empty list or an empty element
+  private static <T> ValueType<List<T>> list(String permitted, Parser<T> element, String missing) {
+    return new ValueType<>(
+        permitted,
+        raw -> {
+          List<T> elements = new ArrayList<>();
+          for (Object one :
+              raw instanceof TomlArray array ? array.toList() : ValueType.parts(raw)) {
+            elements.add(element.parse(one));
+          }
+          if (elements.isEmpty() || elements.stream().anyMatch(""::equals)) {
+            throw new InvalidValue(missing);
+          }
+          return elements;
+        },
+        all -> all.stream().map(ValueType::quoted).collect(Collectors.joining(", ", "[", "]")));
+  }
+
+  private static Path parsePath(Object raw) throws InvalidValue {
+    String given = ValueType.text(raw);
+    if (given.isBlank()) {
+      throw new InvalidValue("empty");
+    }
+    try {
+      return Path.of(given);
+    } catch (InvalidPathException e) {
+      throw new InvalidValue(e.getReason());
     }
   }
 
-  /// Several addresses: an array in a file, or one text with commas.
-  record AddressList() implements ValueType<List<HostPort>> {
-
-    private static final Address ADDRESS = new Address(1);
-
-    @Override
-    public List<HostPort> parse(Object raw) throws InvalidValue {
-      List<HostPort> addresses = new ArrayList<>();
-      if (raw instanceof TomlArray array) {
-        for (int i = 0; i < array.size(); i++) {
-          addresses.add(ADDRESS.parse(array.get(i)));
-        }
-      } else {
-        for (String part : ValueType.parts(raw)) {
-          addresses.add(ADDRESS.parse(part));
-        }
-      }
-      if (addresses.isEmpty()) {
-        throw new InvalidValue("no address");
-      }
-      return addresses;
+  private static Path parseFile(Object raw) throws InvalidValue {
+    Path path = parsePath(raw);
+    if (!Files.isReadable(path) || Files.isDirectory(path)) {
+      throw new InvalidValue(Files.exists(path) ? "not a readable file" : "no such file");
     }
-
-    @Override
-    public String permitted() {
-      return "an array of \"host:port\", or \"host:port,host:port\"";
-    }
-
-    @Override
-    public String toml(List<HostPort> value) {
-      return value.stream()
-          .map(address -> ValueType.quoted(address.toString()))
-          .collect(Collectors.joining(", ", "[", "]"));
-    }
+    return path;
   }
 
-  /// A directory; a relative path starts at the working directory of the server.
-  record Folder() implements ValueType<Path> {
-    @Override
-    public Path parse(Object raw) throws InvalidValue {
-      String given = ValueType.text(raw);
-      if (given.isBlank()) {
-        throw new InvalidValue("empty");
-      }
-      try {
-        return Path.of(given);
-      } catch (InvalidPathException e) {
-        throw new InvalidValue(e.getReason());
-      }
+  private static long parseHexId(Object raw) throws InvalidValue {
+    long number;
+    try {
+      number = raw instanceof Long given ? given : Long.parseUnsignedLong(ValueType.text(raw), 16);
+    } catch (NumberFormatException e) {
+      throw new InvalidValue("not hexadecimal");
     }
-
-    @Override
-    public String permitted() {
-      return "the path of a folder that exists or can be created";
+    if (number == 0) {
+      throw new InvalidValue("0 means none");
     }
-
-    @Override
-    public String toml(Path value) {
-      return ValueType.quoted(value.toString());
-    }
-  }
-
-  /// A file that is read; a relative path starts at the working directory of the server.
-  record ExistingFile() implements ValueType<Path> {
-    @Override
-    public Path parse(Object raw) throws InvalidValue {
-      Path path = new Folder().parse(raw);
-      if (!Files.isReadable(path) || Files.isDirectory(path)) {
-        throw new InvalidValue(Files.exists(path) ? "not a readable file" : "no such file");
-      }
-      return path;
-    }
-
-    @Override
-    public String permitted() {
-      return "the path of a file that this user may read";
-    }
-
-    @Override
-    public String toml(Path value) {
-      return ValueType.quoted(value.toString());
-    }
-  }
-
-  /// Several names: an array in a file, or one text with commas.
-  record Names() implements ValueType<List<String>> {
-    @Override
-    public List<String> parse(Object raw) throws InvalidValue {
-      List<String> names = new ArrayList<>();
-      if (raw instanceof TomlArray array) {
-        for (int i = 0; i < array.size(); i++) {
-          names.add(ValueType.text(array.get(i)).strip());
-        }
-      } else {
-        names.addAll(ValueType.parts(raw));
-      }
-      if (names.isEmpty() || names.contains("")) {
-        throw new InvalidValue("no name");
-      }
-      return names;
-    }
-
-    @Override
-    public String permitted() {
-      return "an array of names, or \"name,name\"";
-    }
-
-    @Override
-    public String toml(List<String> value) {
-      return value.stream().map(ValueType::quoted).collect(Collectors.joining(", ", "[", "]"));
-    }
-  }
-
-  /// An id of 64 bits in hexadecimal, not 0.
-  record HexId() implements ValueType<Long> {
-    @Override
-    public Long parse(Object raw) throws InvalidValue {
-      long number;
-      try {
-        number =
-            raw instanceof Long given ? given : Long.parseUnsignedLong(ValueType.text(raw), 16);
-      } catch (NumberFormatException e) {
-        throw new InvalidValue("not hexadecimal");
-      }
-      if (number == 0) {
-        throw new InvalidValue("0 means none");
-      }
-      return number;
-    }
-
-    @Override
-    public String permitted() {
-      return "1 to 16 hexadecimal digits in quotes, not 0, for example \"c0ffee\"";
-    }
-
-    @Override
-    public String toml(Long value) {
-      return ValueType.quoted(Long.toHexString(value));
-    }
+    return number;
   }
 }
