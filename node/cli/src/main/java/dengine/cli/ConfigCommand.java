@@ -56,12 +56,9 @@ final class ConfigCommand extends CliCommand implements Callable<Integer> {
 
   private static Object json(EffectiveSetting setting) {
     return Json.object(
-        "key",
-        setting.key(),
-        "value",
-        setting.toml().isEmpty() ? null : plain(setting.toml()),
-        "from",
-        setting.origin().toString());
+        "key", setting.key(),
+        "value", setting.toml().isEmpty() ? null : plain(setting.toml()),
+        "from", setting.origin().toString());
   }
 
   private static String plain(String toml) {

@@ -207,26 +207,16 @@ public final class LifecycleCommand extends ClusterCommand {
   private static String json(Instant time, int id, NodeState now) {
     return Json.of(
         Json.object(
-            "time",
-            time.toString(),
-            "node",
-            id == 0 ? null : id,
-            "number",
-            isUnknown(now) ? null : now.number(),
-            "phase",
-            lower(now.phase()),
-            "role",
-            now.role().map(LifecycleCommand::lower).orElse(null),
-            "term",
-            isUnknown(now) ? null : now.term(),
-            "leader",
-            now.leader().map(Leader::id).orElse(null),
-            "leader_address",
-            now.leader().map(Leader::address).orElse(null),
-            "first_commit",
-            orNull(now.firstCommit()),
-            "cause",
-            now.cause().orElse(null)));
+            "time", time.toString(),
+            "node", id == 0 ? null : id,
+            "number", isUnknown(now) ? null : now.number(),
+            "phase", lower(now.phase()),
+            "role", now.role().map(LifecycleCommand::lower).orElse(null),
+            "term", isUnknown(now) ? null : now.term(),
+            "leader", now.leader().map(Leader::id).orElse(null),
+            "leader_address", now.leader().map(Leader::address).orElse(null),
+            "first_commit", orNull(now.firstCommit()),
+            "cause", now.cause().orElse(null)));
   }
 
   /// Whether no node has answered yet, so that term and number mean nothing.

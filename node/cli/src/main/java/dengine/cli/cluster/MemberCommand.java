@@ -226,31 +226,22 @@ public final class MemberCommand {
 
   private static Map<String, @Nullable Object> json(ClusterMembership members) {
     return Json.object(
-        "index",
-        members.index(),
-        "committed",
-        members.committed(),
-        "joint",
-        members.isJoint(),
-        "leader",
-        members.leader() == 0 ? null : members.leader(),
-        "members",
-        members.members().stream().map(MemberCommand::json).toList());
+        "index", members.index(),
+        "committed", members.committed(),
+        "joint", members.isJoint(),
+        "leader", members.leader() == 0 ? null : members.leader(),
+        "members", members.members().stream().map(MemberCommand::json).toList());
   }
 
   private static Map<String, @Nullable Object> json(ClusterMember member) {
     Map<String, @Nullable Object> object =
         Json.object(
-            "id",
-            member.id(),
-            "address",
-            member.address(),
-            "standing",
-            member.standing().name().toLowerCase(Locale.ROOT),
-            "read_only",
-            member.readOnly(),
+            "id", member.id(),
+            "address", member.address(),
+            "standing", member.standing().name().toLowerCase(Locale.ROOT),
+            "read_only", member.readOnly(),
             "incarnation",
-            member.incarnation() == 0 ? null : Long.toHexString(member.incarnation()));
+                member.incarnation() == 0 ? null : Long.toHexString(member.incarnation()));
     if (member.replaces() != 0) {
       object.put("replaces", member.replaces());
     }

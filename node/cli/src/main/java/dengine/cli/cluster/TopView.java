@@ -190,17 +190,20 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
     if (report instanceof NodeReport.Answered node) {
       object.put("requests_per_second", rounded(requestsPerSecond(node)));
       object.put("log_entries", logEntries(node).orElse(null));
-      if (node.details().orElse(null) instanceof NodeReport.Details known) {
-        object.put("calls", known.calls());
-        object.put("watches", known.watches());
-        if (known.snapshot().orElse(null) instanceof NodeReport.SnapshotInfo snapshot) {
-          object.put("snapshot_index", snapshot.index());
-          object.put("snapshot_bytes", snapshot.bytes());
-          object.put("snapshot_age_ms", snapshot.age().toMillis());
-        }
-      }
+      node.details().ifPresent(known -> describe(known, object));
     }
     return object;
+  }
+
+  private static void describe(NodeReport.Details details, Map<String, @Nullable Object> object) {
+    object.put("calls", details.calls());
+    object.put("watches", details.watches());
+    if (details.snapshot().isPresent()) {
+      NodeReport.SnapshotInfo snapshot = details.snapshot().get();
+      object.put("snapshot_index", snapshot.index());
+      object.put("snapshot_bytes", snapshot.bytes());
+      object.put("snapshot_age_ms", snapshot.age().toMillis());
+    }
   }
 
   private static @Nullable Long rounded(Optional<Double> rate) {

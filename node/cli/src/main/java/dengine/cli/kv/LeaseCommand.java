@@ -163,12 +163,9 @@ public final class LeaseCommand extends CliCommand {
 
   private static Map<String, @Nullable Object> json(LeaseStatus lease) {
     return Json.object(
-        "lease",
-        LeaseId.text(lease.id()),
-        "ttl_ms",
-        lease.timeToLive().toMillis(),
-        "remaining_ms",
-        lease.remaining().toMillis());
+        "lease", LeaseId.text(lease.id()),
+        "ttl_ms", lease.timeToLive().toMillis(),
+        "remaining_ms", lease.remaining().toMillis());
   }
 
   @Command(

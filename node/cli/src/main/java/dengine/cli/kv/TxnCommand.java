@@ -79,14 +79,10 @@ public final class TxnCommand extends ClusterCommand {
 
   private Object json(TransactionResult result, List<KeyValue> found) {
     return Json.object(
-        "succeeded",
-        result.succeeded(),
-        "revision",
-        result.revision(),
-        "found",
-        found.stream().map(format::json).toList(),
-        "deleted_by_prefix",
-        deleted(result));
+        "succeeded", result.succeeded(),
+        "revision", result.revision(),
+        "found", found.stream().map(format::json).toList(),
+        "deleted_by_prefix", deleted(result));
   }
 
   /// What was read, in the order of the text.

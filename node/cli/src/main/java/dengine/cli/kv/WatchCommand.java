@@ -150,14 +150,10 @@ public final class WatchCommand extends ClusterCommand {
               "canceled",
               last.revision(),
               Json.object(
-                  "type",
-                  "canceled",
-                  "revision",
-                  last.revision(),
-                  "reason",
-                  last.reason().name(),
-                  "oldest_revision",
-                  last.oldest()));
+                  "type", "canceled",
+                  "revision", last.revision(),
+                  "reason", last.reason().name(),
+                  "oldest_revision", last.oldest()));
     }
     return 0;
   }

@@ -136,7 +136,7 @@ public final class FormatOptions {
   public void printWrite(CommandContext context, Bytes key, long revision) {
     Map<String, @Nullable Object> object = json(key);
     object.put("revision", revision);
-    print(
-        context, new Table("KEY", "REVISION").row(encoding.cell(key), revision), object, revision);
+    Table table = new Table("KEY", "REVISION").row(encoding.cell(key), revision);
+    print(context, table, object, revision);
   }
 }

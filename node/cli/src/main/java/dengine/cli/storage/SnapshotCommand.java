@@ -140,18 +140,12 @@ public final class SnapshotCommand {
     private static Map<String, @Nullable Object> description(SnapshotFile file) {
       SnapshotStore.Snapshot snapshot = file.snapshot();
       return Json.object(
-          "cluster_id",
-          Long.toHexString(file.clusterId()),
-          "index",
-          snapshot.point().position().index(),
-          "term",
-          snapshot.point().position().term(),
-          "members",
-          LogCommand.text(snapshot.point().membership()),
-          "bytes",
-          snapshot.bytes(),
-          "created",
-          Instant.ofEpochMilli(snapshot.createdMillis()).toString());
+          "cluster_id", Long.toHexString(file.clusterId()),
+          "index", snapshot.point().position().index(),
+          "term", snapshot.point().position().term(),
+          "members", LogCommand.text(snapshot.point().membership()),
+          "bytes", snapshot.bytes(),
+          "created", Instant.ofEpochMilli(snapshot.createdMillis()).toString());
     }
   }
 
@@ -193,13 +187,9 @@ public final class SnapshotCommand {
     output.print(
         context,
         Json.object(
-            "node",
-            snapshot.nodeId(),
-            "index",
-            snapshot.index(),
-            "term",
-            snapshot.term(),
-            "bytes",
-            snapshot.bytes()));
+            "node", snapshot.nodeId(),
+            "index", snapshot.index(),
+            "term", snapshot.term(),
+            "bytes", snapshot.bytes()));
   }
 }

@@ -170,12 +170,9 @@ final class Settings {
           "raft.read_consistency.default_policy",
           choice(
               Map.of(
-                  ReadPolicy.LINEARIZABLE,
-                  "LinearizableRead",
-                  ReadPolicy.LEASE,
-                  "LeaseRead",
-                  ReadPolicy.EVENTUAL,
-                  "EventualConsistency")),
+                  ReadPolicy.LINEARIZABLE, "LinearizableRead",
+                  ReadPolicy.LEASE, "LeaseRead",
+                  ReadPolicy.EVENTUAL, "EventualConsistency")),
           ReadPolicy.LINEARIZABLE,
           "the consistency of reads that do not ask for one");
   static final Setting<Boolean> ALLOW_CLIENT_OVERRIDE =
@@ -394,14 +391,10 @@ final class Settings {
           "security.tls.mode",
           choice(
               Map.of(
-                  TlsMode.OFF,
-                  "off",
-                  TlsMode.ACCEPT,
-                  "accept",
-                  TlsMode.PREFER,
-                  "prefer",
-                  TlsMode.REQUIRE,
-                  "require")),
+                  TlsMode.OFF, "off",
+                  TlsMode.ACCEPT, "accept",
+                  TlsMode.PREFER, "prefer",
+                  TlsMode.REQUIRE, "require")),
           TlsMode.OFF,
           "what the node speaks: in the clear only; both, and with peers in the clear; both, and"
               + " with peers TLS; TLS only");
