@@ -48,8 +48,12 @@ record AsyncGrpcClient(
 
   private static final CallSpans SPANS = CallSpans.find();
 
+  AsyncGrpcClient withDeadline(Duration longest) {
+    return new AsyncGrpcClient(dispatcher, watches, longest, leastRevision);
+  }
+
   @Override
-  public AsyncClient atLeast(long revision) {
+  public AsyncGrpcClient atLeast(long revision) {
     if (revision < 0) {
       throw new InvalidRequestException("revision", revision, "0 or more");
     }

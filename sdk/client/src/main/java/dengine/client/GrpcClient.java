@@ -6,7 +6,6 @@ import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
-import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Leader;
@@ -63,25 +62,12 @@ import org.jspecify.annotations.Nullable;
 /// futures: these run on the thread that receives the answers.
 public final class GrpcClient implements Client {
 
-  private final CallDispatcher dispatcher;
   private final AsyncGrpcClient async;
   private final AdminRouting servers;
-  private final RemoteWatches watches;
-  private final Duration deadline;
-  private final long leastRevision;
 
-  private GrpcClient(
-      CallDispatcher dispatcher,
-      AdminRouting servers,
-      RemoteWatches watches,
-      Duration deadline,
-      long leastRevision) {
-    this.dispatcher = dispatcher;
+  private GrpcClient(AsyncGrpcClient async, AdminRouting servers) {
+    this.async = async;
     this.servers = servers;
-    this.watches = watches;
-    this.deadline = deadline;
-    this.leastRevision = leastRevision;
-    this.async = new AsyncGrpcClient(dispatcher, watches, deadline, leastRevision);
   }
 
   /// Connects in the background, with the defaults; calls wait for a connection within their
@@ -107,20 +93,17 @@ public final class GrpcClient implements Client {
   @Override
   public Client withDeadline(Duration deadline) {
     return new GrpcClient(
-        dispatcher, servers, watches, ClientOptions.positive("deadline", deadline), leastRevision);
+        async.withDeadline(ClientOptions.positive("deadline", deadline)), servers);
   }
 
   @Override
   public Client atLeast(long revision) {
-    if (revision < 0) {
-      throw new InvalidRequestException("revision", revision, "0 or more");
-    }
-    return new GrpcClient(dispatcher, servers, watches, deadline, revision);
+    return new GrpcClient(async.atLeast(revision), servers);
   }
 
   /// Administration of the cluster, with this client's deadline for each call.
   public Admin admin() {
-    return new GrpcAdmin(servers, deadline);
+    return new GrpcAdmin(servers, async.deadline());
   }
 
   /// The states of the cluster, as one of its nodes sees them. It follows one node as long as that
@@ -128,7 +111,7 @@ public final class GrpcClient implements Client {
   /// [dengine.api.NodeState#nodeId] is the node that a state is from; terms never decrease. While
   /// no server answers, the phase is [dengine.api.NodeState.Phase#UNREACHABLE].
   public Lifecycle lifecycle() {
-    return GrpcLifecycle.ofAny(servers, deadline);
+    return GrpcLifecycle.ofAny(servers, async.deadline());
   }
 
   /// The states of the node at this address only.
@@ -136,7 +119,7 @@ public final class GrpcClient implements Client {
   /// @param address `host:port`
   public Lifecycle lifecycleAt(String address) {
     Builder.check(address);
-    return GrpcLifecycle.ofOne(servers, deadline, address);
+    return GrpcLifecycle.ofOne(servers, async.deadline(), address);
   }
 
   @Override
@@ -250,12 +233,12 @@ public final class GrpcClient implements Client {
   @Override
   public void close() {
     servers.close();
-    watches.close();
-    dispatcher.close();
+    async.watches().close();
+    async.dispatcher().close();
   }
 
   private void refuseInCallback() {
-    if (dispatcher.isOwnThread()) {
+    if (async.dispatcher().isOwnThread()) {
       throw new IllegalStateException(
           "a blocking call in a callback would wait for itself; use async() there");
     }
@@ -394,10 +377,10 @@ public final class GrpcClient implements Client {
       return this;
     }
 
-    private ClientLoop network(ClientOptions options) {
+    private ClientLoop network() {
       NettyLoop network =
           new NettyLoop(
-              options.connectTimeout(), tls == null ? null : new ClientTls(tls), serverName);
+              ClientOptions.CONNECT_TIMEOUT, tls == null ? null : new ClientTls(tls), serverName);
       if (!user.isEmpty()) {
         network.signIn(user, password);
       }
@@ -408,29 +391,14 @@ public final class GrpcClient implements Client {
     ///
     /// @throws dengine.tls.TlsFileException if a file for TLS cannot be used
     public GrpcClient connect() {
-      ClientOptions defaults = ClientOptions.DEFAULT;
       ClientOptions options =
-          new ClientOptions(
-              deadline,
-              unary,
-              numbered,
-              spread,
-              maxInFlight,
-              maxInFlightBytes,
-              defaults.connectTimeout(),
-              defaults.suspicion(),
-              defaults.silence(),
-              defaults.reconnectMin(),
-              defaults.reconnectMax(),
-              defaults.discovery());
-      ClientLoop runsOn = loop == null ? network(options) : loop;
+          new ClientOptions(deadline, unary, numbered, spread, maxInFlight, maxInFlightBytes);
+      ClientLoop runsOn = loop == null ? network() : loop;
       CallDispatcher dispatcher = new CallDispatcher(endpoints, options, runsOn);
+      RemoteWatches watches = new RemoteWatches(dispatcher.routing(), runsOn);
       return new GrpcClient(
-          dispatcher,
-          new AdminRouting(dispatcher.routing(), runsOn),
-          new RemoteWatches(dispatcher.routing(), runsOn),
-          deadline,
-          0);
+          new AsyncGrpcClient(dispatcher, watches, deadline, 0),
+          new AdminRouting(dispatcher.routing(), runsOn));
     }
   }
 }

@@ -11,6 +11,7 @@ import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
+import dengine.client.connection.Backoff;
 import dengine.client.connection.LeaderRouting;
 import dengine.client.connection.WireErrors;
 import dengine.proto.v1.AdminGrpc;
@@ -43,8 +44,7 @@ public final class AdminRouting {
   /// Longest time for a short question to a server.
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final long FIRST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final int MAX_DOUBLINGS = 5;
+  private static final Backoff RETRY = new Backoff(10, 320);
   private static final long LEAST_ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final LeaderRouting routing;
@@ -206,8 +206,7 @@ public final class AdminRouting {
 
   /// Waits for a random time that grows with the number of failures.
   void backOff(int failures, long end) throws InterruptedException {
-    long most = FIRST_WAIT_NANOS << Math.min(failures, MAX_DOUBLINGS);
-    long wait = most / 2 + loop.random(most / 2 + 1);
+    long wait = RETRY.nanos(failures, loop);
     TimeUnit.NANOSECONDS.sleep(Math.max(0, Math.min(wait, end - loop.nanoTime())));
   }
 

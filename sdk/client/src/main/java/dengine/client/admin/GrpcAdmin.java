@@ -35,24 +35,11 @@ import java.util.function.Consumer;
 
 /// Administration over gRPC. Calls go to the leader; those that any node can answer go to another
 /// one if the leader is not found.
-public final class GrpcAdmin implements Admin {
-
-  private final AdminRouting servers;
-  private final Duration deadline;
-
-  public GrpcAdmin(AdminRouting servers, Duration deadline) {
-    this.servers = servers;
-    this.deadline = deadline;
-  }
+public record GrpcAdmin(AdminRouting servers, Duration deadline) implements Admin {
 
   @Override
   public Admin withDeadline(Duration longest) {
     return new GrpcAdmin(servers, ClientOptions.positive("deadline", longest));
-  }
-
-  @Override
-  public Duration deadline() {
-    return deadline;
   }
 
   @Override

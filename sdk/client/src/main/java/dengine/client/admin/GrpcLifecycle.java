@@ -9,6 +9,7 @@ import dengine.api.Member;
 import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
 import dengine.client.ClientLoop;
+import dengine.client.connection.Loops;
 import dengine.proto.v1.LifecycleGrpc;
 import dengine.proto.v1.WatchStateRequest;
 import io.grpc.ManagedChannel;
@@ -29,23 +30,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The states of a node of the cluster, over gRPC.
-public final class GrpcLifecycle implements Lifecycle {
-
-  private final AdminRouting servers;
-  private final Duration deadline;
-  private final LongFunction<List<String>> addresses;
-  private final boolean mayFailOver;
-
-  private GrpcLifecycle(
-      AdminRouting servers,
-      Duration deadline,
-      LongFunction<List<String>> addresses,
-      boolean mayFailOver) {
-    this.servers = servers;
-    this.deadline = deadline;
-    this.addresses = addresses;
-    this.mayFailOver = mayFailOver;
-  }
+public record GrpcLifecycle(
+    AdminRouting servers,
+    Duration deadline,
+    LongFunction<List<String>> addresses,
+    boolean mayFailOver)
+    implements Lifecycle {
 
   /// Follows any node, and another one when that is gone.
   public static Lifecycle ofAny(AdminRouting servers, Duration deadline) {
@@ -211,11 +201,8 @@ public final class GrpcLifecycle implements Lifecycle {
     }
 
     private void cancelLeaving() {
-      Future<?> planned = leaving;
+      Loops.cancel(leaving);
       leaving = null;
-      if (planned != null) {
-        planned.cancel(false);
-      }
     }
 
     @Override

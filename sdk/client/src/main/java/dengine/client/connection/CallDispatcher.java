@@ -26,7 +26,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,15 +37,14 @@ import org.jspecify.annotations.Nullable;
 /// deadline passes.
 ///
 /// Everything except [#submit] and [#close] runs on one event loop, which owns all state.
-public final class CallDispatcher implements Endpoint.Owner {
+public final class CallDispatcher {
 
   private static final long CLOSE_MILLIS = 1000;
 
   /// Longest wait for the end of the session. It ends by itself, so it is not worth more.
   private static final Duration FAREWELL = Duration.ofMillis(250);
 
-  private static final long MIN_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-  private static final int MAX_RETRY_DOUBLINGS = 3;
+  private static final Backoff RETRY = new Backoff(5, 40);
 
   private final ClientOptions options;
   private final ClientLoop loop;
@@ -79,7 +77,6 @@ public final class CallDispatcher implements Endpoint.Owner {
     this.options = options;
     this.loop = loop;
     this.routing = new LeaderRouting(options, loop, this);
-    Duration every = options.discovery();
     this.numbers =
         new WriteNumbers(
             loop,
@@ -87,7 +84,7 @@ public final class CallDispatcher implements Endpoint.Owner {
             this::routeWaiting);
     this.discovery =
         new MemberDiscovery(
-            routing, loop, every, () -> submit(ClientCommand.members(), options.deadline()));
+            routing, loop, () -> submit(ClientCommand.members(), options.deadline()));
     loop.execute(() -> addresses.forEach(routing::addConfigured));
   }
 
@@ -146,14 +143,7 @@ public final class CallDispatcher implements Endpoint.Owner {
   }
 
   private boolean schedule() {
-    if (scheduled.compareAndSet(false, true)) {
-      try {
-        loop.execute(this::takeSubmitted);
-      } catch (RejectedExecutionException e) {
-        return false;
-      }
-    }
-    return true;
+    return !scheduled.compareAndSet(false, true) || Loops.submit(loop, this::takeSubmitted);
   }
 
   private void takeSubmitted() {
@@ -228,38 +218,38 @@ public final class CallDispatcher implements Endpoint.Owner {
     }
   }
 
-  @Override
-  public long answered(PendingCall<?> write) {
+  /// The number up to which the client has the answers of all writes of this one's session.
+  long answered(PendingCall<?> write) {
     return numbers.answered(write);
   }
 
-  @Override
-  public boolean isSameCluster(Endpoint endpoint, Welcome welcome) {
+  /// Whether the server that sent this welcome belongs to the client's cluster.
+  boolean isSameCluster(Endpoint endpoint, Welcome welcome) {
     return routing.isSameCluster(endpoint.address, welcome.getClusterId());
   }
 
-  @Override
-  public void ready(Endpoint endpoint, Welcome welcome) {
+  /// The server accepted the session and takes commands.
+  void ready(Endpoint endpoint, Welcome welcome) {
     routing.welcome(welcome);
     discovery.start();
     routeWaiting();
   }
 
-  @Override
-  public void abandoned(PendingCall<?> call) {
+  /// The caller cancelled the call before it was sent.
+  void abandoned(PendingCall<?> call) {
     release(call);
     if (!unnumbered.isEmpty()) {
       retryBy(loop.nanoTime()); // it may have made room, and no answer may follow
     }
   }
 
-  @Override
-  public void messageHandled() {
+  /// All replies of a message were handled.
+  void messageHandled() {
     flushAll();
   }
 
-  @Override
-  public void replied(Endpoint endpoint, PendingCall<?> call, Reply reply) {
+  /// The server answered a call.
+  void replied(Endpoint endpoint, PendingCall<?> call, Reply reply) {
     DEngineException failure =
         reply.hasFailure()
             ? WireErrors.toException(reply.getFailure(), call.command.isWrite())
@@ -374,19 +364,15 @@ public final class CallDispatcher implements Endpoint.Owner {
   }
 
   private void tryLater(PendingCall<?> call, Duration atLeast) {
-    long most = MIN_RETRY_NANOS << Math.min(call.refusals, MAX_RETRY_DOUBLINGS);
-    long pause = most / 2 + loop.random(most / 2 + 1);
+    long pause = RETRY.nanos(call.refusals, loop);
     call.notBefore = loop.nanoTime() + Math.max(pause, atLeast.toNanos());
     waiting.add(call);
     retryBy(call.notBefore);
   }
 
   private void retryBy(long at) {
-    Future<?> planned = retry;
-    if (planned == null || at - retryAt < 0) {
-      if (planned != null) {
-        planned.cancel(false);
-      }
+    if (retry == null || at - retryAt < 0) {
+      Loops.cancel(retry);
       retryAt = at;
       retry = loop.schedule(this::retry, at - loop.nanoTime());
     }
@@ -414,8 +400,8 @@ public final class CallDispatcher implements Endpoint.Owner {
     flushAll();
   }
 
-  @Override
-  public void suspected(Endpoint endpoint, List<PendingCall<?>> movable) {
+  /// The server has been silent for too long; these calls are safe to send to another one.
+  void suspected(Endpoint endpoint, List<PendingCall<?>> movable) {
     routing.avoid(endpoint);
     List<PendingCall<?>> moving = new ArrayList<>();
     for (PendingCall<?> call : movable) {
@@ -429,8 +415,11 @@ public final class CallDispatcher implements Endpoint.Owner {
     reroute(moving);
   }
 
-  @Override
-  public void broken(
+  /// The connection broke.
+  ///
+  /// @param unsent calls that were not sent
+  /// @param sent calls the server may have received
+  void broken(
       Endpoint endpoint, List<PendingCall<?>> unsent, List<PendingCall<?>> sent, String why) {
     routing.avoid(endpoint);
     List<PendingCall<?>> movable = new ArrayList<>(unsent);
@@ -458,10 +447,7 @@ public final class CallDispatcher implements Endpoint.Owner {
 
   private void sweepBy(long at) {
     if (sweep == null || at - sweepAt < 0) {
-      Future<?> planned = sweep;
-      if (planned != null) {
-        planned.cancel(false);
-      }
+      Loops.cancel(sweep);
       sweepAt = at;
       sweep = loop.schedule(this::sweep, at - loop.nanoTime());
     }
@@ -472,44 +458,26 @@ public final class CallDispatcher implements Endpoint.Owner {
   private void sweep() {
     sweep = null;
     long now = loop.nanoTime();
-    long next = sweepUnnumbered(now);
+    long next = PendingCall.sweep(unnumbered, now, call -> fail(call, call.expiredWithoutNumber()));
     for (Endpoint endpoint : routing.all()) {
-      next =
-          Math.min(
-              next,
-              endpoint.sweep(now, call -> fail(call, call.expired(routing.connectionErrors()))));
+      next = Math.min(next, endpoint.sweep(now, this::expire));
     }
-    for (int number = waiting.size(); number > 0; number--) {
-      PendingCall<?> call = waiting.remove();
-      if (call.deadline - now <= 0) {
-        if (sessionRefusal != null && call.heldBack && call.refusals == 0) {
-          call.refused(sessionRefusal);
-        }
-        fail(call, call.expired(routing.connectionErrors()));
-      } else {
-        waiting.add(call);
-        next = Math.min(next, call.deadline - now);
-      }
-    }
+    next = Math.min(next, PendingCall.sweep(waiting, now, this::expireWaiting));
     if (next != Long.MAX_VALUE) {
       sweepBy(now + next);
     }
     flushAll();
   }
 
-  /// @return nanoseconds until the next deadline, [Long#MAX_VALUE] if nothing waits
-  private long sweepUnnumbered(long now) {
-    long next = Long.MAX_VALUE;
-    for (int number = unnumbered.size(); number > 0; number--) {
-      PendingCall<?> call = unnumbered.remove();
-      if (call.deadline - now <= 0) {
-        fail(call, call.expiredWithoutNumber());
-      } else {
-        unnumbered.add(call);
-        next = Math.min(next, call.deadline - now);
-      }
+  private void expire(PendingCall<?> call) {
+    fail(call, call.expired(routing.connectionErrors()));
+  }
+
+  private void expireWaiting(PendingCall<?> call) {
+    if (sessionRefusal != null && call.heldBack && call.refusals == 0) {
+      call.refused(sessionRefusal);
     }
-    return next;
+    expire(call);
   }
 
   private void fail(PendingCall<?> call, DEngineException failure) {

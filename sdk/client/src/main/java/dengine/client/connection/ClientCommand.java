@@ -331,7 +331,7 @@ public record ClientCommand<T>(
     };
   }
 
-  static Bytes bytes(ByteString content) {
+  public static Bytes bytes(ByteString content) {
     return Bytes.wrap(content.toByteArray());
   }
 

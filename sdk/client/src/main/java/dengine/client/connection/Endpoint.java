@@ -23,42 +23,12 @@ import org.jspecify.annotations.Nullable;
 /// One server: its session, which is reopened whenever it breaks, and the calls sent to it.
 ///
 /// Owned by the client's event loop.
-final class Endpoint implements SessionStream.Owner {
-
-  /// Receives what happens on a server.
-  interface Owner {
-
-    /// The number up to which the client has the answers of all writes of this one's session.
-    long answered(PendingCall<?> write);
-
-    /// Whether the server that sent this welcome belongs to the client's cluster.
-    boolean isSameCluster(Endpoint endpoint, Welcome welcome);
-
-    /// The server accepted the session and takes commands.
-    void ready(Endpoint endpoint, Welcome welcome);
-
-    /// The server answered a call.
-    void replied(Endpoint endpoint, PendingCall<?> call, Reply reply);
-
-    /// The caller cancelled the call before it was sent.
-    void abandoned(PendingCall<?> call);
-
-    /// All replies of a message were handled.
-    void messageHandled();
-
-    /// The server has been silent for too long; these calls are safe to send to another one.
-    void suspected(Endpoint endpoint, List<PendingCall<?>> reads);
-
-    /// The connection broke.
-    ///
-    /// @param unsent calls that were not sent
-    /// @param sent calls the server may have received
-    void broken(
-        Endpoint endpoint, List<PendingCall<?>> unsent, List<PendingCall<?>> sent, String why);
-  }
+final class Endpoint {
 
   private static final System.Logger LOGGER = System.getLogger(Endpoint.class.getName());
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final Backoff RECONNECT = new Backoff(50, 500);
 
   final String address;
 
@@ -70,7 +40,7 @@ final class Endpoint implements SessionStream.Owner {
 
   private final ClientOptions options;
   private final ClientLoop loop;
-  private final Owner owner;
+  private final CallDispatcher owner;
   private final Deque<PendingCall<?>> outgoing = new ArrayDeque<>();
   private final LongObjectMap<PendingCall<?>> inFlight = new LongObjectHashMap<>();
   private @Nullable SessionStream session;
@@ -89,7 +59,7 @@ final class Endpoint implements SessionStream.Owner {
   private int maxValueBytes;
   private long nextId;
 
-  Endpoint(String address, ClientOptions options, ClientLoop loop, Owner owner) {
+  Endpoint(String address, ClientOptions options, ClientLoop loop, CallDispatcher owner) {
     this.address = address;
     this.options = options;
     this.loop = loop;
@@ -126,11 +96,8 @@ final class Endpoint implements SessionStream.Owner {
   }
 
   private void stopTicks() {
-    Future<?> running = ticks;
-    if (running != null) {
-      running.cancel(false);
-      ticks = null;
-    }
+    Loops.cancel(ticks);
+    ticks = null;
   }
 
   /// Why the last connection ended; empty if none did.
@@ -231,28 +198,9 @@ final class Endpoint implements SessionStream.Owner {
   ///
   /// @return nanoseconds until the next deadline, [Long#MAX_VALUE] if nothing waits
   long sweep(long now, Consumer<PendingCall<?>> expired) {
-    List<PendingCall<?>> late = new ArrayList<>();
-    long next = Long.MAX_VALUE;
-    for (Iterator<PendingCall<?>> all = outgoing.iterator(); all.hasNext(); ) {
-      PendingCall<?> call = all.next();
-      if (call.deadline - now <= 0) {
-        all.remove();
-        late.add(call);
-      } else {
-        next = Math.min(next, call.deadline - now);
-      }
-    }
-    for (Iterator<PendingCall<?>> all = inFlight.values().iterator(); all.hasNext(); ) {
-      PendingCall<?> call = all.next();
-      if (call.deadline - now <= 0) {
-        all.remove();
-        late.add(call);
-      } else {
-        next = Math.min(next, call.deadline - now);
-      }
-    }
-    late.forEach(expired);
-    return next;
+    return Math.min(
+        PendingCall.sweep(outgoing, now, expired),
+        PendingCall.sweep(inFlight.values(), now, expired));
   }
 
   /// Waits until the threads and sockets of a closed connection have ended.
@@ -277,11 +225,8 @@ final class Endpoint implements SessionStream.Owner {
   private void disconnect() {
     ready = false;
     suspect = false;
-    Future<?> waiting = retry;
-    if (waiting != null) {
-      waiting.cancel(false);
-      retry = null;
-    }
+    Loops.cancel(retry);
+    retry = null;
     stopTicks();
     SessionStream present = session;
     if (present != null) {
@@ -290,13 +235,13 @@ final class Endpoint implements SessionStream.Owner {
     }
   }
 
-  @Override
-  public long answered(PendingCall<?> write) {
+  /// The number up to which the client has the answers of all writes of this one's session.
+  long answered(PendingCall<?> write) {
     return owner.answered(write);
   }
 
-  @Override
-  public void welcomed(SessionStream from, Welcome welcome) {
+  /// The server accepted the session.
+  void welcomed(SessionStream from, Welcome welcome) {
     if (from != session) {
       return;
     }
@@ -316,8 +261,8 @@ final class Endpoint implements SessionStream.Owner {
     owner.ready(this, welcome);
   }
 
-  @Override
-  public void answered(SessionStream from, SessionResponse response) {
+  /// The server sent a message, with or without replies.
+  void answered(SessionStream from, SessionResponse response) {
     if (from != session) {
       return;
     }
@@ -333,15 +278,15 @@ final class Endpoint implements SessionStream.Owner {
     owner.messageHandled();
   }
 
-  @Override
-  public void writable(SessionStream from) {
+  /// The connection has room for more messages.
+  void writable(SessionStream from) {
     if (from == session) {
       flush();
     }
   }
 
-  @Override
-  public void silent(SessionStream from) {
+  /// The server has not answered a ping for too long.
+  void silent(SessionStream from) {
     if (from == session && !suspect) {
       suspect = true;
       List<PendingCall<?>> movable = takeSent(PendingCall::movesOnSuspicion);
@@ -350,13 +295,13 @@ final class Endpoint implements SessionStream.Owner {
     }
   }
 
-  @Override
-  public void refused(SessionStream from, String why) {
+  /// The server does not let this client in, and will not until somebody changes that.
+  void refused(SessionStream from, String why) {
     broken(from, why, true);
   }
 
-  @Override
-  public void lost(SessionStream from, String why) {
+  /// The connection broke, or could not be made.
+  void lost(SessionStream from, String why) {
     broken(from, why, false);
   }
 
@@ -368,8 +313,9 @@ final class Endpoint implements SessionStream.Owner {
     }
   }
 
-  @Override
-  public void ended(SessionStream from, String why) {
+  /// The server ended the session gracefully: it never began the commands that it has not
+  /// answered.
+  void ended(SessionStream from, String why) {
     if (from == session && !closed) {
       reconnectLater(why);
       List<PendingCall<?>> notBegun = takeSent(call -> true);
@@ -382,16 +328,8 @@ final class Endpoint implements SessionStream.Owner {
     disconnect();
     lastFailure = why;
     LOGGER.log(System.Logger.Level.DEBUG, "no connection address={0} reason=\"{1}\"", address, why);
-    retry = loop.schedule(this::connect, backoffNanos());
+    retry = loop.schedule(this::connect, RECONNECT.nanos(failures, loop));
     failures++;
-  }
-
-  private long backoffNanos() {
-    long most =
-        Math.min(
-            options.reconnectMin().toNanos() << Math.min(failures, 20),
-            options.reconnectMax().toNanos());
-    return most / 2 + loop.random(most / 2 + 1);
   }
 
   List<PendingCall<?>> takeOutgoing() {

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -37,7 +36,7 @@ public final class LeaderRouting {
 
   private final ClientOptions options;
   private final ClientLoop loop;
-  private final Endpoint.Owner owner;
+  private final CallDispatcher owner;
   private final List<Endpoint> endpoints = new ArrayList<>();
   private final Set<String> configured = new HashSet<>();
   private final Set<String> foreignServers = new HashSet<>();
@@ -57,7 +56,7 @@ public final class LeaderRouting {
   /// Index of the server that got the last of the reads that are spread.
   private int readCursor;
 
-  LeaderRouting(ClientOptions options, ClientLoop loop, Endpoint.Owner owner) {
+  LeaderRouting(ClientOptions options, ClientLoop loop, CallDispatcher owner) {
     this.options = options;
     this.loop = loop;
     this.owner = owner;
@@ -260,9 +259,7 @@ public final class LeaderRouting {
   /// Runs a query on the loop; any thread.
   public <T> CompletableFuture<T> query(Function<LeaderRouting, T> question) {
     CompletableFuture<T> answer = new CompletableFuture<>();
-    try {
-      loop.execute(() -> answer.complete(question.apply(this)));
-    } catch (RejectedExecutionException e) {
+    if (!Loops.submit(loop, () -> answer.complete(question.apply(this)))) {
       answer.completeExceptionally(PendingCall.closed());
     }
     return answer;

@@ -14,21 +14,18 @@ import org.jspecify.annotations.Nullable;
 /// client's event loop.
 final class MemberDiscovery {
 
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
   private final LeaderRouting routing;
   private final ClientLoop loop;
-  private final Duration every;
   private final Supplier<CompletableFuture<List<Member>>> question;
   private boolean started;
 
   /// @param question an ordinary call, which fails with [ClosedException] when the client is closed
   MemberDiscovery(
-      LeaderRouting routing,
-      ClientLoop loop,
-      Duration every,
-      Supplier<CompletableFuture<List<Member>>> question) {
+      LeaderRouting routing, ClientLoop loop, Supplier<CompletableFuture<List<Member>>> question) {
     this.routing = routing;
     this.loop = loop;
-    this.every = every;
     this.question = question;
   }
 
@@ -42,7 +39,7 @@ final class MemberDiscovery {
   }
 
   private void schedule() {
-    var ignored = loop.schedule(this::ask, every.toNanos());
+    var ignored = loop.schedule(this::ask, INTERVAL.toNanos());
   }
 
   private void ask() {

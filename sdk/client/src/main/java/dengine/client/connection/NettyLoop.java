@@ -107,7 +107,7 @@ public final class NettyLoop implements ClientLoop {
 
   /// Signs a user in at every server.
   public void signIn(String user, Callable<char[]> password) {
-    signIn = new SignIn(user, password, loop);
+    signIn = new SignIn(user, password, this);
   }
 
   private ManagedChannel channel(InetSocketAddress target, String address) {

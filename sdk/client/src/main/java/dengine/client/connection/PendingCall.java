@@ -7,7 +7,11 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A call that has no result yet: its command, its deadline, and what became of earlier attempts.
@@ -71,6 +75,26 @@ final class PendingCall<T> {
     this.size = command.size();
     this.deadline = now + timeout.toNanos();
     this.notBefore = now;
+  }
+
+  /// Removes the calls whose deadline has passed and hands them to `expired`.
+  ///
+  /// @return nanoseconds until the next deadline, or [Long#MAX_VALUE] if no call is left
+  static long sweep(Collection<PendingCall<?>> calls, long now, Consumer<PendingCall<?>> expired) {
+    List<PendingCall<?>> late = new ArrayList<>();
+    long next = Long.MAX_VALUE;
+    for (PendingCall<?> call : calls) {
+      if (call.deadline - now <= 0) {
+        late.add(call);
+      } else {
+        next = Math.min(next, call.deadline - now);
+      }
+    }
+    if (!late.isEmpty()) {
+      calls.removeIf(call -> call.deadline - now <= 0);
+      late.forEach(expired);
+    }
+    return next;
   }
 
   /// Whether another attempt does no harm although this one may have been carried out.

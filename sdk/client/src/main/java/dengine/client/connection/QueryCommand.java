@@ -80,18 +80,14 @@ public final class QueryCommand {
                 one ->
                     new Entry(
                         new KeyValue(
-                            bytes(one.getKey()),
-                            bytes(one.getValue()),
+                            ClientCommand.bytes(one.getKey()),
+                            ClientCommand.bytes(one.getValue()),
                             one.getCreateRevision(),
                             one.getModRevision(),
                             one.getVersion()),
                         one.getLease()))
             .collect(Collectors.toList());
     return new RangeResult(result.getRevision(), entries, result.getCount(), result.getMore());
-  }
-
-  private static Bytes bytes(com.google.protobuf.ByteString content) {
-    return Bytes.wrap(content.toByteArray());
   }
 
   /// The command for a request about leases.
@@ -162,6 +158,6 @@ public final class QueryCommand {
         lease.getId(),
         Duration.ofMillis(lease.getTtlMs()),
         Duration.ofMillis(lease.getRemainingMs()),
-        lease.getKeysList().stream().map(QueryCommand::bytes).collect(Collectors.toList()));
+        lease.getKeysList().stream().map(ClientCommand::bytes).collect(Collectors.toList()));
   }
 }

@@ -6,15 +6,14 @@ import dengine.proto.v1.Reply;
 import dengine.proto.v1.SessionGrpc;
 import dengine.proto.v1.SessionRequest;
 import dengine.proto.v1.SessionResponse;
-import dengine.proto.v1.Welcome;
 import dengine.tls.TlsProblem;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,35 +22,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the client's event loop.
 final class SessionStream {
-
-  /// Receives the events of the stream, always on the event loop.
-  interface Owner {
-
-    /// The number up to which the client has the answers of all writes of this one's session.
-    long answered(PendingCall<?> write);
-
-    /// The server accepted the session.
-    void welcomed(SessionStream from, Welcome welcome);
-
-    /// The server sent a message, with or without replies.
-    void answered(SessionStream from, SessionResponse response);
-
-    /// The connection has room for more messages.
-    void writable(SessionStream from);
-
-    /// The server has not answered a ping for too long.
-    void silent(SessionStream from);
-
-    /// The connection broke, or could not be made.
-    void lost(SessionStream from, String why);
-
-    /// The server does not let this client in, and will not until somebody changes that.
-    void refused(SessionStream from, String why);
-
-    /// The server ended the session gracefully: it never began the commands that it has not
-    /// answered.
-    void ended(SessionStream from, String why);
-  }
 
   /// A request is sent when it has grown to this many bytes.
   static final int BATCH_BYTES = 256 << 10;
@@ -68,10 +38,18 @@ final class SessionStream {
   /// Looking up a name and signing in, which takes a busy server a while.
   private static final long LONGEST_DIAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /// A server that has calls to answer and is silent this long after a ping is avoided, and its
+  /// reads go to another one.
+  private static final Duration SUSPICION = Duration.ofMillis(400);
+
+  /// A server that is silent this long after a ping is disconnected, and the outcome of its writes
+  /// is unknown.
+  private static final Duration SILENCE = Duration.ofSeconds(2);
+
   private final String address;
   private final ClientOptions options;
   private final ClientLoop loop;
-  private final Owner owner;
+  private final Endpoint owner;
   private SessionRequest.Builder batch = SessionRequest.newBuilder();
   private @Nullable ManagedChannel channel;
   private @Nullable ClientCall<SessionRequest, SessionResponse> call;
@@ -87,7 +65,7 @@ final class SessionStream {
 
   private long pings;
 
-  SessionStream(String address, ClientOptions options, ClientLoop loop, Owner owner) {
+  SessionStream(String address, ClientOptions options, ClientLoop loop, Endpoint owner) {
     this.address = address;
     this.options = options;
     this.loop = loop;
@@ -182,7 +160,7 @@ final class SessionStream {
     }
     owing = owes;
     if (!welcomed) {
-      long most = channel == null ? LONGEST_DIAL_NANOS : options.connectTimeout().toNanos();
+      long most = channel == null ? LONGEST_DIAL_NANOS : ClientOptions.CONNECT_TIMEOUT.toNanos();
       if (now - heardAt > most) {
         owner.lost(
             this, "not accepted within " + TimeUnit.NANOSECONDS.toMillis(now - heardAt) + " ms");
@@ -192,9 +170,9 @@ final class SessionStream {
         askedAt = now;
         ping();
       }
-    } else if (now - askedAt > options.silence().toNanos()) {
-      owner.lost(this, "no sign of life for " + options.silence().toMillis() + " ms");
-    } else if (now - askedAt > options.suspicion().toNanos()) {
+    } else if (now - askedAt > SILENCE.toNanos()) {
+      owner.lost(this, "no sign of life for " + SILENCE.toMillis() + " ms");
+    } else if (now - askedAt > SUSPICION.toNanos()) {
       owner.silent(this);
     }
   }
@@ -254,17 +232,11 @@ final class SessionStream {
   ///
   /// @return false if the loop has ended: the client was closed, and this stream with it
   private boolean onLoop(Runnable step) {
-    if (loop.runsHere()) {
-      step.run();
-      return true;
-    }
-    try {
-      loop.execute(step);
-      return true;
-    } catch (RejectedExecutionException e) {
+    boolean accepted = Loops.runOrSubmit(loop, step);
+    if (!accepted) {
       closed = true;
-      return false;
     }
+    return accepted;
   }
 
   private final class Answers extends ClientCall.Listener<SessionResponse> {

@@ -1,5 +1,6 @@
 package dengine.client.connection;
 
+import dengine.client.ClientLoop;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.SignInResponse;
@@ -23,8 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +54,7 @@ final class SignIn {
 
   private final String user;
   private final Callable<char[]> password;
-  private final Executor loop;
+  private final ClientLoop loop;
   private final Map<String, Server> servers = new ConcurrentHashMap<>();
   private volatile @Nullable Token token;
 
@@ -65,7 +64,7 @@ final class SignIn {
   private boolean closed;
 
   /// @param password asked at each sign-in, so that a file may have a new one
-  SignIn(String user, Callable<char[]> password, Executor loop) {
+  SignIn(String user, Callable<char[]> password, ClientLoop loop) {
     this.user = user;
     this.password = password;
     this.loop = loop;
@@ -89,9 +88,7 @@ final class SignIn {
       ManagedChannel channel,
       Consumer<ManagedChannel> ready,
       Consumer<String> failed) {
-    try {
-      loop.execute(() -> server(address).prepare(channel, ready, failed));
-    } catch (RejectedExecutionException ended) {
+    if (!Loops.submit(loop, () -> server(address).prepare(channel, ready, failed))) {
       channel.shutdownNow();
     }
   }
@@ -186,16 +183,13 @@ final class SignIn {
     }
 
     private void onLoop(Runnable outcome, Runnable done) {
-      try {
-        loop.execute(
-            () -> {
-              signingIn = false;
-              outcome.run();
-              done.run();
-            });
-      } catch (RejectedExecutionException ended) {
-        // The client is closed, and its channels with it.
-      }
+      Loops.submit(
+          loop,
+          () -> {
+            signingIn = false;
+            outcome.run();
+            done.run();
+          });
     }
 
     private void succeeded(SignInResponse answer) {
@@ -224,16 +218,13 @@ final class SignIn {
 
     /// Signs in again over a channel that is in use.
     private void renew(Channel channel) {
-      try {
-        loop.execute(
-            () -> {
-              if (!signingIn && isDue(token) && System.nanoTime() - pausedUntil >= 0) {
-                signIn(channel, () -> {});
-              }
-            });
-      } catch (RejectedExecutionException closed) {
-        // The client is closed.
-      }
+      Loops.submit(
+          loop,
+          () -> {
+            if (!signingIn && isDue(token) && System.nanoTime() - pausedUntil >= 0) {
+              signIn(channel, () -> {});
+            }
+          });
     }
 
     @Override

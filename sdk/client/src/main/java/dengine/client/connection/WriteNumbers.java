@@ -13,7 +13,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -137,18 +136,10 @@ final class WriteNumbers {
     ClientCommand<List<LeaseStatus>> lease =
         QueryCommand.of(new LeaseRequest.Grant(1 + loop.random(Long.MAX_VALUE - 1), LIFETIME));
     beginning = lease;
-    CompletableFuture<Void> unused =
+    var unused =
         submit
             .apply(lease)
-            .handle(
-                (leases, failure) -> {
-                  try {
-                    loop.execute(() -> begun(leases, failure));
-                  } catch (RejectedExecutionException closed) {
-                    // The client was closed meanwhile.
-                  }
-                  return null;
-                });
+            .handle((leases, failure) -> Loops.submit(loop, () -> begun(leases, failure)));
   }
 
   private void begun(@Nullable List<LeaseStatus> leases, @Nullable Throwable failure) {

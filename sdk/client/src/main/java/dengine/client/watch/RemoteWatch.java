@@ -1,7 +1,7 @@
 package dengine.client.watch;
 
-import com.google.protobuf.ByteString;
-import dengine.api.Bytes;
+import static dengine.client.connection.ClientCommand.bytes;
+
 import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
 import dengine.api.DEngineException;
@@ -14,6 +14,8 @@ import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
 import dengine.api.spi.BufferedWatch;
 import dengine.client.ClientLoop;
+import dengine.client.connection.Backoff;
+import dengine.client.connection.Loops;
 import dengine.client.connection.WireErrors;
 import dengine.proto.v1.WatchKeysRequest;
 import dengine.proto.v1.WatchKeysResponse;
@@ -29,7 +31,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +49,7 @@ final class RemoteWatch implements BufferedWatch.Source {
   private static final int BUFFER_SIZE = 256;
 
   private static final long BUFFER_BYTES = 16L << 20;
-  private static final long FIRST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final int MAX_DOUBLINGS = 6;
+  private static final Backoff RETRY = new Backoff(10, 640);
   private static final long FIRST_BEGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final int MAX_BEGIN_TIMEOUT_DOUBLINGS = 3;
 
@@ -210,14 +210,11 @@ final class RemoteWatch implements BufferedWatch.Source {
     compacted.clear();
     BufferedWatch present = watch;
     if (present != null && clusterId != first.getClusterId()) {
-      end();
-      present.cancel(
-          new WatchEvent.Canceled(
-              cursor.completeUpTo(),
-              Reason.COMPACTED,
-              0,
-              "the cluster was replaced, as after the restore of a backup, and its revisions are"
-                  + " others: read the present state and watch from there"));
+      cancel(
+          Reason.COMPACTED,
+          0,
+          "the cluster was replaced, as after the restore of a backup, and its revisions are"
+              + " others: read the present state and watch from there");
       return;
     }
     clusterId = first.getClusterId();
@@ -282,16 +279,12 @@ final class RemoteWatch implements BufferedWatch.Source {
   }
 
   private void endCompacted() {
-    BufferedWatch present = watch;
-    if (present == null) {
+    if (watch == null) {
       fail(new CompactedException(compacted.oldest(), compacted.message()));
-      return;
+    } else {
+      Reason reason = overflowed ? Reason.BUFFER_OVERFLOW : Reason.COMPACTED;
+      cancel(reason, compacted.oldest(), compacted.message());
     }
-    Reason reason = overflowed ? Reason.BUFFER_OVERFLOW : Reason.COMPACTED;
-    end();
-    present.cancel(
-        new WatchEvent.Canceled(
-            cursor.completeUpTo(), reason, compacted.oldest(), compacted.message()));
   }
 
   /// The present stream broke.
@@ -307,7 +300,7 @@ final class RemoteWatch implements BufferedWatch.Source {
     if (why instanceof PermissionDeniedException) {
       deniedBy.add(from.address);
       if (forbidden || deniedBy.containsAll(owner.servers())) {
-        endForbidden(why);
+        cancel(Reason.FORBIDDEN, 0, String.valueOf(why.getMessage()));
         return;
       }
     }
@@ -325,61 +318,42 @@ final class RemoteWatch implements BufferedWatch.Source {
       last = why; // a limit that was reached explains more than another server that is down
     }
     closeStream();
-    long most = FIRST_WAIT_NANOS << Math.min(failures, MAX_DOUBLINGS);
-    failures++;
-    retry = loop.schedule(this::attempt, most / 2 + loop.random(most / 2 + 1));
+    retry = loop.schedule(this::attempt, RETRY.nanos(failures++, loop));
   }
 
   private void fail(DEngineException why) {
     end();
-    completeExceptionally(why);
-  }
-
-  private void completeExceptionally(DEngineException why) {
-    CompletableFuture<Watch> waiting = begun;
-    if (waiting != null) {
-      waiting.completeExceptionally(why);
+    if (begun != null) {
+      begun.completeExceptionally(why);
     }
   }
 
-  private void endForbidden(DEngineException why) {
-    BufferedWatch present = watch;
+  /// Ends a watch that has begun. Its reader gets a last event with the reason.
+  private void cancel(Reason reason, long oldest, String message) {
     end();
-    if (present != null) {
-      present.cancel(
-          new WatchEvent.Canceled(
-              cursor.completeUpTo(), Reason.FORBIDDEN, 0, String.valueOf(why.getMessage())));
+    if (watch != null) {
+      watch.cancel(new WatchEvent.Canceled(cursor.completeUpTo(), reason, oldest, message));
     }
   }
 
   /// The client is closed.
   void stop(DEngineException why) {
-    BufferedWatch present = watch;
     if (over) {
       return;
     }
-    end();
-    if (present == null) {
-      completeExceptionally(why);
+    if (watch == null) {
+      fail(why);
     } else {
-      present.cancel(
-          new WatchEvent.Canceled(
-              cursor.completeUpTo(), Reason.STOPPED, 0, String.valueOf(why.getMessage())));
+      cancel(Reason.STOPPED, 0, String.valueOf(why.getMessage()));
     }
   }
 
   private void end() {
     over = true;
     closeStream();
-    cancel(retry);
-    cancel(expiry);
+    Loops.cancel(retry);
+    Loops.cancel(expiry);
     owner.ended(this);
-  }
-
-  private static void cancel(@Nullable Future<?> planned) {
-    if (planned != null) {
-      planned.cancel(false);
-    }
   }
 
   private void closeStream() {
@@ -392,7 +366,8 @@ final class RemoteWatch implements BufferedWatch.Source {
 
   @Override
   public void hasRoom() {
-    onLoop(
+    Loops.submit(
+        loop,
         () -> {
           if (paused && !over) {
             paused = false;
@@ -403,7 +378,8 @@ final class RemoteWatch implements BufferedWatch.Source {
 
   @Override
   public void closed() {
-    onLoop(
+    Loops.submit(
+        loop,
         () -> {
           if (!over) {
             end();
@@ -414,22 +390,8 @@ final class RemoteWatch implements BufferedWatch.Source {
   /// Runs deliveries to listeners. After the client is closed, the remaining events, the last one
   /// included, are delivered on the thread that requests them.
   private void execute(Runnable delivery) {
-    try {
-      loop.execute(delivery);
-    } catch (RejectedExecutionException closed) {
+    if (!Loops.submit(loop, delivery)) {
       delivery.run();
     }
-  }
-
-  private void onLoop(Runnable step) {
-    try {
-      loop.execute(step);
-    } catch (RejectedExecutionException closed) {
-      // The client is closed, and this watch has ended with it.
-    }
-  }
-
-  private static Bytes bytes(ByteString wire) {
-    return Bytes.wrap(wire.toByteArray());
   }
 }

@@ -6,6 +6,7 @@ import dengine.api.WatchOptions;
 import dengine.api.spi.WatchHandles;
 import dengine.client.ClientLoop;
 import dengine.client.connection.LeaderRouting;
+import dengine.client.connection.Loops;
 import dengine.proto.v1.WatchKeysRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /// The watches of one client, and the channels they share.
@@ -51,21 +51,20 @@ public final class RemoteWatches {
       WatchKeysRequest what, WatchOptions options, Duration deadline) {
     CompletableFuture<Watch> begun = new CompletableFuture<>();
     RemoteWatch watch = new RemoteWatch(this, loop, what, options, deadline, begun);
-    try {
-      loop.execute(
-          () -> {
-            if (closed) {
-              watch.stop(new ClosedException("the client"));
-            } else {
-              watches.add(watch);
-              sweepLater();
-              watch.start();
-            }
-          });
-    } catch (RejectedExecutionException e) {
+    if (!Loops.submit(loop, () -> start(watch))) {
       begun.completeExceptionally(new ClosedException("the client"));
     }
     return begun;
+  }
+
+  private void start(RemoteWatch watch) {
+    if (closed) {
+      watch.stop(new ClosedException("the client"));
+    } else {
+      watches.add(watch);
+      sweepLater();
+      watch.start();
+    }
   }
 
   WatchHandles handles() {
@@ -133,17 +132,13 @@ public final class RemoteWatches {
     loop.dial(
         address,
         dials.merge(address, 1, Integer::sum),
-        channel -> onLoop(() -> fresh.dialled(channel), channel::shutdownNow),
-        why -> onLoop(() -> fresh.failed(why), () -> {}));
+        channel -> {
+          if (!Loops.submit(loop, () -> fresh.dialled(channel))) {
+            channel.shutdownNow();
+          }
+        },
+        why -> Loops.submit(loop, () -> fresh.failed(why)));
     return fresh;
-  }
-
-  private void onLoop(Runnable step, Runnable otherwise) {
-    try {
-      loop.execute(step);
-    } catch (RejectedExecutionException closing) {
-      otherwise.run();
-    }
   }
 
   void release(SharedChannel shared) {
@@ -159,11 +154,11 @@ public final class RemoteWatches {
 
   /// Ends all watches. Any thread; the loop is closed afterwards.
   public void close() {
-    onLoop(
+    Loops.submit(
+        loop,
         () -> {
           closed = true;
           List.copyOf(watches).forEach(watch -> watch.stop(new ClosedException("the client")));
-        },
-        () -> {});
+        });
   }
 }

@@ -1,6 +1,7 @@
 package dengine.client.watch;
 
 import dengine.client.ClientLoop;
+import dengine.client.connection.Loops;
 import dengine.proto.v1.WatchKeysRequest;
 import dengine.proto.v1.WatchKeysResponse;
 import dengine.proto.v1.WatchesGrpc;
@@ -12,7 +13,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /// The stream of a watch from one server.
@@ -75,10 +75,7 @@ final class WatchStream implements StreamObserver<WatchKeysResponse> {
       return;
     }
     closed = true;
-    Future<?> waiting = beginTimeout;
-    if (waiting != null) {
-      waiting.cancel(false);
-    }
+    Loops.cancel(beginTimeout);
     ClientCall<?, ?> present = call;
     if (present != null) {
       present.cancel("the watch no longer needs this stream", null);
@@ -91,13 +88,11 @@ final class WatchStream implements StreamObserver<WatchKeysResponse> {
 
   @Override
   public void onNext(WatchKeysResponse message) {
-    onLoop(
+    Loops.runOrSubmit(
+        loop,
         () -> {
-          Future<?> waiting = beginTimeout;
-          if (waiting != null) {
-            waiting.cancel(false);
-            beginTimeout = null;
-          }
+          Loops.cancel(beginTimeout);
+          beginTimeout = null;
           watch.onMessage(this, message);
         });
   }
@@ -107,23 +102,11 @@ final class WatchStream implements StreamObserver<WatchKeysResponse> {
     Status status = Status.fromThrowable(ended);
     StatusRuntimeException known =
         ended instanceof StatusRuntimeException e ? e : status.asRuntimeException();
-    onLoop(() -> watch.onError(this, known));
+    Loops.runOrSubmit(loop, () -> watch.onError(this, known));
   }
 
   @Override
   public void onCompleted() {
-    onLoop(() -> fail("the server ended the watch"));
-  }
-
-  private void onLoop(Runnable step) {
-    if (loop.runsHere()) {
-      step.run();
-      return;
-    }
-    try {
-      loop.execute(step);
-    } catch (RejectedExecutionException closing) {
-      // The client is closed, and the watch has ended with it.
-    }
+    Loops.runOrSubmit(loop, () -> fail("the server ended the watch"));
   }
 }
