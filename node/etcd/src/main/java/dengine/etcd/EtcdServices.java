@@ -1,5 +1,7 @@
 package dengine.etcd;
 
+import static io.grpc.ServerInterceptors.intercept;
+
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
@@ -9,6 +11,7 @@ import dengine.etcd.auth.SlidingTokens;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.HistoryStart;
 import dengine.etcd.call.LongLivedStreams;
+import dengine.etcd.call.OperatorCalls;
 import dengine.etcd.cluster.ClusterService;
 import dengine.etcd.cluster.LeaderForwarding;
 import dengine.etcd.cluster.MaintenanceService;
@@ -33,8 +36,13 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.request.RequestPipelines;
 import dengine.grpc.service.ClientServices;
 import dengine.proto.etcd.AuthGrpc;
-import io.grpc.BindableService;
+import dengine.proto.etcd.ElectionGrpc;
+import dengine.proto.etcd.KVGrpc;
+import dengine.proto.etcd.LockGrpc;
+import dengine.proto.etcd.MaintenanceGrpc;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -120,25 +128,27 @@ public final class EtcdServices implements AutoCloseable {
             new HistoryStart(engine.node(), engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
     WatchService watches = new WatchService(context, client, transport.maxCallsPerConnection());
-    List<BindableService> guarded =
+    // The last interceptor sees a call first.
+    List<ServerInterceptor> outer =
+        List.of(
+            new EtcdStatusInterceptor(),
+            new SlidingTokens(client::rules, InstantSource.system()),
+            lasting);
+    List<ServerServiceDefinition> guarded =
         Stream.concat(
-                Stream.of(watches.withRefusals()),
-                services(context, client, calls, transport, ownPort))
-            .map(RemoteAddressInterceptor::around)
-            .map(service -> ClientServices.guard(service, client, transport))
-            .map(EtcdStatusInterceptor::around)
-            .map(new SlidingTokens(client::rules, InstantSource.system())::around)
-            .map(lasting::around)
+                Stream.of(watches.withRefusals().bindService()),
+                services(context, client, new OperatorCalls(calls), transport, ownPort))
+            .map(service -> intercept(service, new RemoteAddressInterceptor()))
+            .map(
+                service ->
+                    intercept(ClientServices.guard(service, client, transport.trust()), outer))
             .toList();
-    guarded.forEach(transport::registerDirect);
+    guarded.forEach(transport.server()::registerDirect);
     JsonRoutes routes = new JsonRoutes(guarded);
-    transport.serveHttp(() -> new JsonGateway(routes, new HealthChecks(engine)));
+    transport.server().serveHttp(() -> new JsonGateway(routes, new HealthChecks(engine)));
     client.whenRulesChange(watches::checkRights);
     transport.requestCounter().includeWatches(watches::count);
-    this.timers =
-        transport.executor() instanceof ScheduledExecutorService timer
-            ? timers(engine.config(), lasting, watches, timer)
-            : List.of();
+    this.timers = timers(engine.config(), lasting, watches, transport.timer());
   }
 
   private static List<ScheduledFuture<?>> timers(
@@ -158,28 +168,29 @@ public final class EtcdServices implements AutoCloseable {
     return all;
   }
 
-  private static Stream<BindableService> services(
+  private static Stream<ServerServiceDefinition> services(
       EtcdContext context,
       EmbeddedClient client,
-      AdminCalls calls,
+      OperatorCalls calls,
       GrpcTransport transport,
       Optional<String> ownPort) {
     boolean onePort = ownPort.isEmpty();
     LeaseRights leases = new LeaseRights(context.store(), client::rules);
     BlockingCalls blocking = new BlockingCalls(client::as, context.pipelines());
-    BindableService members =
+    PasswordAuthenticator signIns = new PasswordAuthenticator(System::nanoTime);
+    ServerServiceDefinition members =
         new ClusterService(context, calls, client, ownPort.orElse(transport.address()), onePort)
             .withRoutes();
     return Stream.of(
-        new KvService(context, leases),
-        new LeaseService(context, leases, client.async()),
+        KVGrpc.bindService(new KvService(context, leases)),
+        new LeaseService(context, leases, client.async()).bindService(),
         onePort
-            ? LeaderForwarding.around(members, context.node(), transport, client::rules)
+            ? intercept(members, new LeaderForwarding(context.node(), transport, client::rules))
             : members,
-        new MaintenanceService(context, calls),
-        new EtcdAuthService(context, calls, client, new PasswordAuthenticator(System::nanoTime)),
-        new LockService(context, blocking, leases),
-        new ElectionService(context, blocking, leases));
+        MaintenanceGrpc.bindService(new MaintenanceService(context, calls)),
+        AuthGrpc.bindService(new EtcdAuthService(context, calls, client, signIns)),
+        LockGrpc.bindService(new LockService(context, blocking, leases)),
+        ElectionGrpc.bindService(new ElectionService(context, blocking, leases)));
   }
 
   private static ScheduledFuture<?> every(

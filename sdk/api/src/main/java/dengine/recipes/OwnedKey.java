@@ -15,7 +15,6 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -341,27 +340,9 @@ final class OwnedKey {
 
   private static void remove(Client client, Bytes key) {
     try {
-      awaitEnd(client.async().delete(key));
-    } catch (ExecutionException | RuntimeException e) {
+      var unused = client.async().delete(key).join(); // waits even if the thread is interrupted
+    } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.DEBUG, "event=left-to-expire key={0} cause=\"{1}\"", key, e);
-    }
-  }
-
-  private static void awaitEnd(CompletableFuture<Long> removal) throws ExecutionException {
-    boolean interrupted = false;
-    try {
-      for (; ; ) {
-        try {
-          removal.get();
-          return;
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 }

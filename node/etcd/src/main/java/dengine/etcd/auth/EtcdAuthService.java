@@ -1,5 +1,6 @@
 package dengine.etcd.auth;
 
+import static dengine.etcd.call.EtcdErrors.invalid;
 import static dengine.etcd.call.EtcdErrors.precondition;
 
 import com.google.protobuf.ByteString;
@@ -13,7 +14,6 @@ import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.OperatorCalls;
 import dengine.etcd.kv.KvMessages;
-import dengine.grpc.admin.AdminCalls;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.ProtoValues;
@@ -57,8 +57,6 @@ import dengine.proto.etcd.AuthUserRevokeRoleRequest;
 import dengine.proto.etcd.AuthUserRevokeRoleResponse;
 import dengine.proto.etcd.AuthenticateRequest;
 import dengine.proto.etcd.AuthenticateResponse;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -72,26 +70,11 @@ import java.util.stream.Stream;
 
 /// Users and roles, as etcd's clients manage them. They are the node's own; what etcd calls the
 /// role `root` is our [Role#ADMIN].
-public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
+public record EtcdAuthService(
+    EtcdContext context, OperatorCalls calls, CallerAware engine, PasswordAuthenticator signIns)
+    implements AuthGrpc.AsyncService {
 
   private static final String ROOT = "root";
-
-  private final EtcdContext context;
-  private final OperatorCalls calls;
-  private final CallerAware engine;
-  private final PasswordAuthenticator signIns;
-
-  public EtcdAuthService(
-      EtcdContext context, AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns) {
-    this.context = context;
-    this.calls = new OperatorCalls(calls);
-    this.engine = engine;
-    this.signIns = signIns;
-  }
-
-  private static StatusRuntimeException invalid(String text) {
-    return EtcdErrors.error(Status.INVALID_ARGUMENT, "etcdserver: " + text);
-  }
 
   private static String ours(String role) {
     return role.equals(ROOT) ? Role.ADMIN : role;
@@ -108,13 +91,12 @@ public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
         _ -> {
           engine.changeAuthAs(who, change);
           return response;
-        },
-        done -> done);
+        });
   }
 
   private <R> void read(StreamObserver<R> caller, Function<Auth, R> read) {
     Caller who = CallerInterceptor.ofThisCall();
-    calls.read(caller, _ -> read.apply(engine.authAs(who)), done -> done);
+    calls.read(caller, _ -> read.apply(engine.authAs(who)));
   }
 
   /// Reads what administrators may see, and the users whom it concerns.
@@ -216,13 +198,15 @@ public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
           try {
             char[] password = request.getPassword().toCharArray();
             Caller who = signIns.signIn(request.getName(), password, origin, rules);
-            return Token.issue(who, rules, Instant.now());
+            String token = Token.issue(who, rules, Instant.now());
+            return AuthenticateResponse.newBuilder()
+                .setHeader(context.header())
+                .setToken(token)
+                .build();
           } catch (PermissionDeniedException wrong) {
             throw invalid("authentication failed, invalid user ID or password");
           }
-        },
-        token ->
-            AuthenticateResponse.newBuilder().setHeader(context.header()).setToken(token).build());
+        });
   }
 
   @Override

@@ -1,13 +1,11 @@
 package dengine.etcd.auth;
 
 import dengine.etcd.call.EtcdErrors;
-import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 
 /// Gives refusals that come from our own layers, such as a missing sign-in, the texts by which
@@ -15,12 +13,6 @@ import io.grpc.Status;
 public final class EtcdStatusInterceptor implements ServerInterceptor {
 
   private static final String PREFIX = "etcdserver: ";
-
-  private EtcdStatusInterceptor() {}
-
-  public static BindableService around(BindableService service) {
-    return () -> ServerInterceptors.intercept(service.bindService(), new EtcdStatusInterceptor());
-  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(

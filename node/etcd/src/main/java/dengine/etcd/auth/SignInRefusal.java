@@ -1,5 +1,6 @@
 package dengine.etcd.auth;
 
+import dengine.grpc.call.RequestHeaders;
 import io.grpc.Metadata;
 import io.grpc.Status;
 
@@ -20,7 +21,7 @@ public enum SignInRefusal {
 
   /// The one for a call with these headers.
   public static SignInRefusal of(Metadata headers) {
-    return headers.containsKey(SlidingTokens.TOKEN) ? INVALID_TOKEN : NO_TOKEN;
+    return headers.containsKey(RequestHeaders.TOKEN) ? INVALID_TOKEN : NO_TOKEN;
   }
 
   /// As the end of a call.

@@ -1,13 +1,15 @@
 package dengine.etcd.auth;
 
+import static dengine.grpc.call.RequestHeaders.AUTHORIZATION;
+import static dengine.grpc.call.RequestHeaders.TOKEN;
+
+import dengine.grpc.call.RequestHeaders;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Token;
-import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -19,14 +21,6 @@ import java.util.function.Supplier;
 /// once, and never again. A newer token of the same user takes its place in each call. Any thread.
 public final class SlidingTokens implements ServerInterceptor {
 
-  public static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-
-  /// Where some clients put the token, with [#BEARER] or without.
-  private static final Metadata.Key<String> AUTHORIZATION =
-      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-
-  private static final String BEARER = "Bearer ";
   private static final Duration RENEWAL = Duration.ofMinutes(1);
   private static final int MOST = 10_000;
 
@@ -43,18 +37,14 @@ public final class SlidingTokens implements ServerInterceptor {
     this.clock = clock;
   }
 
-  public BindableService around(BindableService service) {
-    return () -> ServerInterceptors.intercept(service.bindService(), this);
-  }
-
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    // Some clients put the token in the authorization header, with or without `Bearer `.
     String shown = headers.get(headers.containsKey(TOKEN) ? TOKEN : AUTHORIZATION);
     if (shown != null) {
-      boolean bearer = shown.regionMatches(true, 0, BEARER, 0, BEARER.length());
       headers.discardAll(TOKEN);
-      headers.put(TOKEN, successor(bearer ? shown.substring(BEARER.length()).strip() : shown));
+      headers.put(TOKEN, successor(RequestHeaders.bearerToken(shown).orElse(shown)));
     }
     return next.startCall(call, headers);
   }

@@ -16,9 +16,9 @@ import dengine.api.RateLimitedException;
 import dengine.api.SnapshotFailedException;
 import dengine.engine.spi.StorageException;
 import dengine.grpc.call.ResponseUnavailableException;
+import dengine.grpc.call.WireError;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.CompletionException;
 
 /// Failures with etcd's codes and texts, which its clients compare.
 public final class EtcdErrors {
@@ -29,31 +29,19 @@ public final class EtcdErrors {
   private EtcdErrors() {}
 
   public static StatusRuntimeException emptyKey() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: key is not provided");
+    return invalid("key is not provided");
   }
 
   public static StatusRuntimeException keyNotFound() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: key not found");
-  }
-
-  public static StatusRuntimeException valueProvided() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: value is provided");
-  }
-
-  public static StatusRuntimeException leaseProvided() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: lease is provided");
+    return invalid("key not found");
   }
 
   public static StatusRuntimeException tooManyOperations() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: too many operations in txn request");
-  }
-
-  public static StatusRuntimeException duplicateKey() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: duplicate key given in txn request");
+    return invalid("too many operations in txn request");
   }
 
   public static StatusRuntimeException invalidSortOption() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: invalid sort option");
+    return invalid("invalid sort option");
   }
 
   public static StatusRuntimeException futureRevision() {
@@ -68,10 +56,6 @@ public final class EtcdErrors {
     return error(Status.NOT_FOUND, "etcdserver: requested lease not found");
   }
 
-  public static StatusRuntimeException leaseExists() {
-    return error(Status.FAILED_PRECONDITION, "etcdserver: lease already exists");
-  }
-
   public static StatusRuntimeException leaseTooLong() {
     return error(Status.OUT_OF_RANGE, "etcdserver: too large lease TTL");
   }
@@ -80,12 +64,8 @@ public final class EtcdErrors {
     return error(Status.NOT_FOUND, "etcdserver: member not found");
   }
 
-  public static StatusRuntimeException badUrls() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid");
-  }
-
   public static StatusRuntimeException tooLarge() {
-    return error(Status.INVALID_ARGUMENT, "etcdserver: request is too large");
+    return invalid("request is too large");
   }
 
   public static StatusRuntimeException permissionDenied() {
@@ -96,9 +76,14 @@ public final class EtcdErrors {
     return error(Status.FAILED_PRECONDITION, "etcdserver: " + text);
   }
 
+  /// The request is invalid, whatever the state of the store.
+  public static StatusRuntimeException invalid(String text) {
+    return error(Status.INVALID_ARGUMENT, "etcdserver: " + text);
+  }
+
   /// Whether the engine has refused a request for the value of this field.
   public static boolean isAbout(Throwable failure, String field) {
-    return cause(failure) instanceof InvalidRequestException invalid
+    return WireError.unwrap(failure) instanceof InvalidRequestException invalid
         && String.valueOf(invalid.getMessage()).startsWith(field + " = ");
   }
 
@@ -109,7 +94,7 @@ public final class EtcdErrors {
 
   /// The failure of a call as etcd would report it.
   public static StatusRuntimeException of(Throwable failure) {
-    Throwable cause = cause(failure);
+    Throwable cause = WireError.unwrap(failure);
     return switch (cause) {
       case StatusRuntimeException known -> known;
       case DEngineException known -> of(known);
@@ -131,9 +116,7 @@ public final class EtcdErrors {
     return switch (failure) {
       case NotFoundException missing -> missing.isLease() ? leaseNotFound() : keyNotFound();
       case PermissionDeniedException denied ->
-          denied.isSignInNeeded()
-              ? error(Status.INVALID_ARGUMENT, "etcdserver: user name is empty")
-              : error(Status.PERMISSION_DENIED, PERMISSION_DENIED);
+          denied.isSignInNeeded() ? invalid("user name is empty") : permissionDenied();
       case InvalidRequestException _ ->
           isAbout(failure, "request bytes") || isAbout(failure, "value bytes")
               ? tooLarge()
@@ -161,11 +144,5 @@ public final class EtcdErrors {
 
   private static StatusRuntimeException serverStopped() {
     return error(Status.UNAVAILABLE, "etcdserver: server stopped");
-  }
-
-  private static Throwable cause(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 }

@@ -1,6 +1,7 @@
 package dengine.etcd.call;
 
-import io.grpc.BindableService;
+import dengine.grpc.call.Calls;
+import dengine.grpc.call.RequestHeaders;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -8,7 +9,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,9 +22,6 @@ import java.util.function.BooleanSupplier;
 /// A client may require a leader, so as not to wait at a node that is cut off. Its calls are
 /// refused while the node knows none, and its streams end if that lasts.
 public final class LongLivedStreams implements ServerInterceptor {
-
-  public static final Metadata.Key<String> REQUIRE_LEADER =
-      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Checks in a row without a leader after which streams end: an ordinary election ends none.
   private static final int PATIENCE = 4;
@@ -44,17 +41,12 @@ public final class LongLivedStreams implements ServerInterceptor {
     this.hasLeader = hasLeader;
   }
 
-  public BindableService around(BindableService service) {
-    return () -> ServerInterceptors.intercept(service.bindService(), this);
-  }
-
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    boolean requiresLeader = "true".equals(headers.get(REQUIRE_LEADER));
+    boolean requiresLeader = "true".equals(headers.get(RequestHeaders.REQUIRE_LEADER));
     if (requiresLeader && !hasLeader.getAsBoolean()) {
-      call.close(NO_LEADER, new Metadata());
-      return new ServerCall.Listener<>() {};
+      return Calls.reject(call, NO_LEADER);
     }
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     if (method.getType() == MethodDescriptor.MethodType.UNARY

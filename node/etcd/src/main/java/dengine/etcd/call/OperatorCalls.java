@@ -10,14 +10,12 @@ import java.util.function.Function;
 /// [AdminCalls] that fail with etcd's codes and texts, by which clients decide whether to retry.
 public record OperatorCalls(AdminCalls own) {
 
-  public <T, R> void change(
-      StreamObserver<R> caller, Function<Admin, T> operation, Function<T, R> body) {
-    own.change(caller, translated(operation), body);
+  public <R> void change(StreamObserver<R> caller, Function<Admin, R> operation) {
+    own.change(caller, translated(operation));
   }
 
-  public <T, R> void read(
-      StreamObserver<R> caller, Function<Admin, T> operation, Function<T, R> body) {
-    own.read(caller, translated(operation), body);
+  public <R> void read(StreamObserver<R> caller, Function<Admin, R> operation) {
+    own.read(caller, translated(operation));
   }
 
   private static <T> Function<Admin, T> translated(Function<Admin, T> operation) {

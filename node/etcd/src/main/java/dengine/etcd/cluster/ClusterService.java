@@ -11,7 +11,6 @@ import dengine.api.NewMember;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.OperatorCalls;
-import dengine.grpc.admin.AdminCalls;
 import dengine.proto.etcd.ClusterGrpc;
 import dengine.proto.etcd.Member;
 import dengine.proto.etcd.MemberAddRequest;
@@ -25,7 +24,6 @@ import dengine.proto.etcd.MemberRemoveResponse;
 import dengine.proto.etcd.MemberUpdateRequest;
 import dengine.proto.etcd.MemberUpdateResponse;
 import io.grpc.Attributes;
-import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -34,6 +32,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -100,16 +99,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /// @param onePort whether members serve clients where they serve each other. If not, where the
   ///     others serve clients is unknown
   public ClusterService(
-      EtcdContext context, AdminCalls calls, Client engine, String address, boolean onePort) {
+      EtcdContext context, OperatorCalls calls, Client engine, String address, boolean onePort) {
     this.context = context;
-    this.calls = new OperatorCalls(calls);
+    this.calls = calls;
     this.engine = engine;
     this.address = address;
     this.onePort = onePort;
   }
 
   /// The service, which gives each caller URLs that it can use.
-  public BindableService withRoutes() {
+  public ServerServiceDefinition withRoutes() {
     ServerInterceptor routes =
         new ServerInterceptor() {
           @Override
@@ -119,7 +118,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             return Contexts.interceptCall(known, call, headers, next);
           }
         };
-    return () -> ServerInterceptors.intercept(this, routes);
+    return ServerInterceptors.intercept(this, routes);
   }
 
   private List<Member> members(Admin admin, Route route) {
@@ -166,13 +165,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           if (request.getLinearizable()) {
             var _ = engine.get(Bytes.of((byte) 0)); // waits for all that is committed
           }
-          return members(admin, route);
-        },
-        members ->
-            MemberListResponse.newBuilder()
-                .setHeader(context.header())
-                .addAllMembers(members)
-                .build());
+          return MemberListResponse.newBuilder()
+              .setHeader(context.header())
+              .addAllMembers(members(admin, route))
+              .build();
+        });
   }
 
   @Override
@@ -190,8 +187,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
               .setMember(added)
               .addAllMembers(members)
               .build();
-        },
-        done -> done);
+        });
   }
 
   /// Adds a member, and returns its new id.
@@ -234,7 +230,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     } catch (RuntimeException invalid) {
       // Reported below.
     }
-    throw EtcdErrors.badUrls();
+    throw EtcdErrors.invalid("given member URLs are invalid");
   }
 
   private static String unused(Admin admin, int id, String address) {
@@ -274,13 +270,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         caller,
         admin -> {
           var _ = admin.remove(List.of(existing(admin, request.getID())));
-          return members(admin, route);
-        },
-        members ->
-            MemberRemoveResponse.newBuilder()
-                .setHeader(context.header())
-                .addAllMembers(members)
-                .build());
+          return MemberRemoveResponse.newBuilder()
+              .setHeader(context.header())
+              .addAllMembers(members(admin, route))
+              .build();
+        });
   }
 
   @Override
@@ -292,13 +286,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         admin -> {
           int id = existing(admin, request.getID());
           var _ = admin.readdress(id, unused(admin, id, address(request.getPeerURLsList())));
-          return members(admin, route);
-        },
-        members ->
-            MemberUpdateResponse.newBuilder()
-                .setHeader(context.header())
-                .addAllMembers(members)
-                .build());
+          return MemberUpdateResponse.newBuilder()
+              .setHeader(context.header())
+              .addAllMembers(members(admin, route))
+              .build();
+        });
   }
 
   @Override
@@ -309,12 +301,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         caller,
         admin -> {
           promote(admin, existing(admin, request.getID()));
-          return members(admin, route);
-        },
-        members ->
-            MemberPromoteResponse.newBuilder()
-                .setHeader(context.header())
-                .addAllMembers(members)
-                .build());
+          return MemberPromoteResponse.newBuilder()
+              .setHeader(context.header())
+              .addAllMembers(members(admin, route))
+              .build();
+        });
   }
 }

@@ -1,26 +1,24 @@
 package dengine.etcd.cluster;
 
 import dengine.engine.Node;
-import dengine.etcd.auth.SlidingTokens;
 import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.RequestHeaders;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.Token;
-import io.grpc.BindableService;
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -29,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// Passes changes of the members on to the leader: etcd's clients ask any node for them. That takes
 /// an address at which the leader serves clients. It is known if nodes serve each other and their
 /// clients at the same one, as servers do.
-public final class LeaderForwarding implements ServerInterceptor {
+public record LeaderForwarding(Node node, GrpcTransport transport, Supplier<AccessRules> rules)
+    implements ServerInterceptor {
 
   private static final Set<String> CHANGES =
       Set.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote");
@@ -37,25 +36,7 @@ public final class LeaderForwarding implements ServerInterceptor {
   private static final long LONGEST_SECONDS = 30;
 
   /// In a call that was passed on already: the leader may have changed meanwhile.
-  private static final Metadata.Key<String> FORWARDED =
-      Metadata.Key.of("dengine-forwarded", Metadata.ASCII_STRING_MARSHALLER);
-
-  private final Node node;
-  private final GrpcTransport transport;
-  private final Supplier<AccessRules> rules;
-
-  private LeaderForwarding(Node node, GrpcTransport transport, Supplier<AccessRules> rules) {
-    this.node = node;
-    this.transport = transport;
-    this.rules = rules;
-  }
-
-  public static BindableService around(
-      BindableService service, Node node, GrpcTransport transport, Supplier<AccessRules> rules) {
-    return () ->
-        ServerInterceptors.intercept(
-            service.bindService(), new LeaderForwarding(node, transport, rules));
-  }
+  private static final Metadata.Key<String> FORWARDED = RequestHeaders.key("dengine-forwarded");
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -65,18 +46,14 @@ public final class LeaderForwarding implements ServerInterceptor {
         || !CHANGES.contains(String.valueOf(call.getMethodDescriptor().getBareMethodName()))) {
       return next.startCall(call, headers);
     }
-    Optional<String> leader = leader();
+    String leader = node.condition().leaderAddress();
     if (leader.isEmpty()) {
       // The service says that this node does not lead.
       return next.startCall(call, headers);
     }
-    Forwarded<Q, R> forwarded = new Forwarded<>(call, leader.get(), headersToSend());
+    Forwarded<Q, R> forwarded = new Forwarded<>(call, leader, headersToSend());
     call.request(2);
     return forwarded;
-  }
-
-  private Optional<String> leader() {
-    return Optional.of(node.condition().leaderAddress()).filter(address -> !address.isEmpty());
   }
 
   /// The leader sees the certificate of this node, so it gets the caller by a token.
@@ -86,7 +63,7 @@ public final class LeaderForwarding implements ServerInterceptor {
     Caller caller = CallerInterceptor.ofThisCall();
     AccessRules now = rules.get();
     if (now.isEnabled() && !caller.equals(Caller.NOBODY)) {
-      sent.put(SlidingTokens.TOKEN, Token.issue(caller, now, Instant.now()));
+      sent.put(RequestHeaders.TOKEN, Token.issue(caller, now, Instant.now()));
     }
     return sent;
   }
@@ -97,8 +74,10 @@ public final class LeaderForwarding implements ServerInterceptor {
     private final String leader;
     private final Metadata headers;
     private @Nullable Q request;
-    private volatile boolean cancelled;
-    private volatile @Nullable ClientCall<Q, R> started;
+
+    /// Resolves the name and waits for the leader. An interrupt cancels the forwarded call.
+    private final Thread thread =
+        Thread.ofVirtual().name("dengine-forwarding").unstarted(this::pass);
 
     Forwarded(ServerCall<Q, R> call, String leader, Metadata headers) {
       this.call = call;
@@ -113,63 +92,40 @@ public final class LeaderForwarding implements ServerInterceptor {
 
     @Override
     public void onHalfClose() {
-      // Looking up a name takes time.
-      Thread.ofVirtual().name("dengine-forwarding").start(this::pass);
+      thread.start();
     }
 
     private void pass() {
-      ManagedChannel channel;
+      Status status = Status.OK;
       try {
-        channel = transport.dial(leader);
-      } catch (StatusRuntimeException unreachable) {
-        call.close(unreachable.getStatus(), new Metadata());
-        return;
+        R response = askLeader();
+        call.sendHeaders(new Metadata());
+        call.sendMessage(response);
+      } catch (StatusRuntimeException failure) {
+        status = failure.getStatus();
       }
-      MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-      ClientCall<Q, R> passed =
-          channel.newCall(
-              method, CallOptions.DEFAULT.withDeadlineAfter(LONGEST_SECONDS, TimeUnit.SECONDS));
-      passed.start(new Answer<>(call, channel), headers);
-      passed.request(2);
-      passed.sendMessage(request);
-      passed.halfClose();
-      started = passed;
-      if (cancelled) {
-        onCancel();
+      if (!call.isCancelled()) {
+        call.close(status, new Metadata());
+      }
+    }
+
+    private R askLeader() {
+      ManagedChannel channel = transport.dial(leader);
+      try {
+        return ClientCalls.blockingUnaryCall(
+            ClientInterceptors.intercept(
+                channel, MetadataUtils.newAttachHeadersInterceptor(headers)),
+            call.getMethodDescriptor(),
+            CallOptions.DEFAULT.withDeadlineAfter(LONGEST_SECONDS, TimeUnit.SECONDS),
+            request);
+      } finally {
+        channel.shutdown();
       }
     }
 
     @Override
     public void onCancel() {
-      cancelled = true;
-      ClientCall<Q, R> passed = started;
-      if (passed != null) {
-        passed.cancel("the caller has gone", null);
-      }
-    }
-  }
-
-  private static final class Answer<R> extends ClientCall.Listener<R> {
-    private final ServerCall<?, R> call;
-    private final ManagedChannel channel;
-
-    Answer(ServerCall<?, R> call, ManagedChannel channel) {
-      this.call = call;
-      this.channel = channel;
-    }
-
-    @Override
-    public void onMessage(R response) {
-      call.sendHeaders(new Metadata());
-      call.sendMessage(response);
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      channel.shutdown();
-      if (!call.isCancelled()) {
-        call.close(status, new Metadata());
-      }
+      thread.interrupt();
     }
   }
 }

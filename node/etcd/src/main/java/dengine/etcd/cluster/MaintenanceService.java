@@ -11,7 +11,7 @@ import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.OperatorCalls;
 import dengine.etcd.kv.KvMessages;
 import dengine.etcd.kv.RangePages;
-import dengine.grpc.admin.AdminCalls;
+import dengine.grpc.call.Calls;
 import dengine.proto.etcd.AlarmMember;
 import dengine.proto.etcd.AlarmRequest;
 import dengine.proto.etcd.AlarmResponse;
@@ -40,7 +40,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
 /// What operators ask an etcd node for.
-public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+public record MaintenanceService(EtcdContext context, OperatorCalls calls)
+    implements MaintenanceGrpc.AsyncService {
 
   /// Clients decide by it what they may ask for.
   public static final String VERSION = "3.5.0";
@@ -48,17 +49,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// Kubernetes asks for the progress of watches from this release on.
   public static final String RELEASE = "3.5.13";
 
-  private final EtcdContext context;
-  private final OperatorCalls calls;
-
-  public MaintenanceService(EtcdContext context, AdminCalls calls) {
-    this.context = context;
-    this.calls = new OperatorCalls(calls);
-  }
-
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
-    calls.read(caller, _ -> context.node().status(), this::status);
+    calls.read(caller, _ -> status(context.node().status()));
   }
 
   private StatusResponse status(NodeStatus status) {
@@ -122,8 +115,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
               one -> request.getAlarm() == AlarmType.NONE || request.getAlarm() == one.getAlarm())
           .forEach(response::addAlarms);
     }
-    caller.onNext(response.build());
-    caller.onCompleted();
+    Calls.respond(caller, response.build());
   }
 
   /// There is nothing to do: the store compacts itself.
@@ -133,16 +125,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         .log(
             System.Logger.Level.INFO,
             "event=defragment-skipped reason=\"the store frees space by itself\"");
-    caller.onNext(DefragmentResponse.newBuilder().setHeader(context.header()).build());
-    caller.onCompleted();
+    Calls.respond(caller, DefragmentResponse.newBuilder().setHeader(context.header()).build());
   }
 
   @Override
   public void hash(HashRequest request, StreamObserver<HashResponse> caller) {
     calls.read(
-        caller,
-        _ -> hash(),
-        hash -> HashResponse.newBuilder().setHeader(context.header()).setHash(hash).build());
+        caller, _ -> HashResponse.newBuilder().setHeader(context.header()).setHash(hash()).build());
   }
 
   private int hash() {
@@ -151,7 +140,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> caller) {
-    calls.read(caller, _ -> hashAt(request.getRevision()), done -> done);
+    calls.read(caller, _ -> hashAt(request.getRevision()));
   }
 
   /// Of the records at a revision, not of those before: nodes remember more or less of them.
@@ -230,7 +219,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         caller,
         admin -> {
           if (!context.node().isLeading()) {
-            throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: not leader");
+            throw EtcdErrors.precondition("not leader");
           }
           boolean isVoter =
               admin.members().stream()
@@ -239,11 +228,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                           member.id() == request.getTargetID()
                               && member.standing() != ClusterMember.Standing.LEARNER);
           if (!isVoter) {
-            throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: bad leader transferee");
+            throw EtcdErrors.precondition("bad leader transferee");
           }
           admin.transferLeadership((int) request.getTargetID());
           return MoveLeaderResponse.newBuilder().setHeader(context.header()).build();
-        },
-        done -> done);
+        });
   }
 }

@@ -2,9 +2,8 @@ package dengine.etcd.json;
 
 import com.google.protobuf.Message;
 import dengine.etcd.json.JsonRoutes.Route;
+import dengine.grpc.call.Calls;
 import io.grpc.Attributes;
-import io.grpc.Grpc;
-import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -13,7 +12,6 @@ import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -61,14 +59,7 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
     this.method = method;
     this.connection = connection;
     this.answers = answers;
-    Attributes.Builder known =
-        Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress());
-    known.set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.localAddress());
-    SslHandler tls = connection.pipeline().get(SslHandler.class);
-    if (tls != null) {
-      known.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession());
-    }
-    this.attributes = known.build();
+    this.attributes = Calls.attributes(connection);
   }
 
   /// Starts the call with all its requests.
@@ -107,7 +98,7 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
   public void sendMessage(R message) {
     byte[] encoded;
     try (InputStream content = method.getMethodDescriptor().streamResponse(message)) {
-      encoded = content instanceof KnownLength ? readKnown(content) : content.readAllBytes();
+      encoded = Calls.readAll(content);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -118,12 +109,6 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
             () -> JsonResponses.print(route, encoded),
             bytes > SMALL_BYTES ? Thread::startVirtualThread : connection.eventLoop());
     inTurn(json, printed -> pass(printed, bytes));
-  }
-
-  private static byte[] readKnown(InputStream content) throws IOException {
-    byte[] all = new byte[content.available()];
-    int _ = content.readNBytes(all, 0, all.length);
-    return all;
   }
 
   /// Has the event loop take a result, after those before it.

@@ -1,13 +1,15 @@
 package dengine.etcd.json;
 
+import static dengine.grpc.call.RequestHeaders.TOKEN;
+
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonStreamParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import dengine.etcd.call.EtcdErrors;
-import dengine.etcd.call.LongLivedStreams;
 import dengine.etcd.json.JsonRoutes.Route;
+import dengine.grpc.call.RequestHeaders;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.handler.codec.http.FullHttpRequest;
@@ -23,9 +25,6 @@ final class JsonRequests {
   /// are parsed before it is known who asks.
   private static final int MOST_VALUES = 32 << 10;
 
-  private static final String BEARER = "Bearer ";
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
 
   private JsonRequests() {}
@@ -34,9 +33,9 @@ final class JsonRequests {
     Metadata headers = new Metadata();
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (token != null) {
-      headers.put(TOKEN, token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
+      headers.put(TOKEN, RequestHeaders.bearerToken(token).orElse(token));
     }
-    for (Metadata.Key<String> key : List.of(TOKEN, LongLivedStreams.REQUIRE_LEADER)) {
+    for (Metadata.Key<String> key : List.of(TOKEN, RequestHeaders.REQUIRE_LEADER)) {
       String value = request.headers().get("grpc-metadata-" + key.name());
       if (value != null) {
         headers.put(key, value);

@@ -9,10 +9,10 @@ import dengine.proto.etcd.LeaseGrpc;
 import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.MaintenanceGrpc;
 import dengine.proto.etcd.WatchGrpc;
-import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import java.util.HashMap;
 import java.util.List;
@@ -102,11 +102,10 @@ public final class JsonRoutes {
 
   private final Map<String, Route> routes = new HashMap<>();
 
-  public JsonRoutes(List<BindableService> services) {
+  public JsonRoutes(List<ServerServiceDefinition> services) {
     Map<String, ServerMethodDefinition<?, ?>> served = new HashMap<>();
-    for (BindableService service : services) {
+    for (ServerServiceDefinition service : services) {
       service
-          .bindService()
           .getMethods()
           .forEach(one -> served.put(one.getMethodDescriptor().getFullMethodName(), one));
     }

@@ -22,14 +22,19 @@ public final class KvMessages {
 
   private KvMessages() {}
 
-  public static KeyRange range(ByteString key, ByteString end) {
+  /// The key of a request, which must not be empty.
+  public static Bytes key(ByteString key) {
     if (key.isEmpty()) {
       throw EtcdErrors.emptyKey();
     }
+    return ProtoValues.bytes(key);
+  }
+
+  public static KeyRange range(ByteString key, ByteString end) {
+    Bytes from = key(key);
     if (end.isEmpty()) {
-      return KeyRange.only(ProtoValues.bytes(key));
+      return KeyRange.only(from);
     }
-    Bytes from = ProtoValues.bytes(key);
     return end.equals(ZERO) ? KeyRange.from(from) : KeyRange.of(from, ProtoValues.bytes(end));
   }
 

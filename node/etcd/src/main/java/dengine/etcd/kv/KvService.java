@@ -35,15 +35,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Keys and values, as etcd's clients ask for them.
-public final class KvService extends KVGrpc.KVImplBase {
-
-  private final EtcdContext context;
-  private final LeaseRights leases;
-
-  public KvService(EtcdContext context, LeaseRights leases) {
-    this.leases = leases;
-    this.context = context;
-  }
+public record KvService(EtcdContext context, LeaseRights leases) implements KVGrpc.AsyncService {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
@@ -113,11 +105,8 @@ public final class KvService extends KVGrpc.KVImplBase {
   }
 
   private static Request.Put plainPut(PutRequest request) {
-    if (request.getKey().isEmpty()) {
-      throw EtcdErrors.emptyKey();
-    }
     return new Request.Put(
-        ProtoValues.bytes(request.getKey()),
+        KvMessages.key(request.getKey()),
         ProtoValues.bytes(request.getValue()),
         TxnMessages.expiry(request.getLease()));
   }
@@ -187,7 +176,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 CompletableFuture.failedFuture(
                     failure instanceof InvalidRequestException invalid
                             && Limits.isWrittenTwice(invalid)
-                        ? EtcdErrors.duplicateKey()
+                        ? EtcdErrors.invalid("duplicate key given in txn request")
                         : failure));
   }
 

@@ -5,6 +5,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.UnreadAnswers;
@@ -38,12 +39,9 @@ final class RangeStream {
 
   RangeStream(
       EtcdContext context, StreamObserver<RangeStreamResponse> caller, RangeRequest request) {
-    if (!(caller instanceof ServerCallStreamObserver<RangeStreamResponse> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
-    }
     this.context = context;
     this.request = request;
-    this.caller = call;
+    this.caller = Calls.serverSide(caller);
   }
 
   /// Whether the answer comes in the order in which the store has the keys.

@@ -1,6 +1,5 @@
 package dengine.etcd.kv;
 
-import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Condition;
 import dengine.api.Condition.Comparison;
@@ -79,10 +78,7 @@ final class TxnMessages {
           case LESS -> Comparison.LESS;
           case UNRECOGNIZED -> throw EtcdErrors.invalidSortOption();
         };
-    if (compare.getKey().isEmpty()) {
-      throw EtcdErrors.emptyKey();
-    }
-    Bytes key = ProtoValues.bytes(compare.getKey());
+    Bytes key = KvMessages.key(compare.getKey());
     Condition condition =
         switch (compare.getTarget()) {
           case VALUE -> Condition.value(key, comparison, ProtoValues.bytes(compare.getValue()));
@@ -138,12 +134,12 @@ final class TxnMessages {
   }
 
   static List<Operation> put(PutRequest request) {
-    Bytes key = key(request.getKey());
+    Bytes key = KvMessages.key(request.getKey());
     if (request.getIgnoreValue() && !request.getValue().isEmpty()) {
-      throw EtcdErrors.valueProvided();
+      throw EtcdErrors.invalid("value is provided");
     }
     if (request.getIgnoreLease() && request.getLease() != 0) {
-      throw EtcdErrors.leaseProvided();
+      throw EtcdErrors.invalid("lease is provided");
     }
     Operation put = write(request, key);
     return request.getPrevKv()
@@ -166,13 +162,6 @@ final class TxnMessages {
         Transaction.when(Condition.exists(key))
             .then(Operation.put(key, value, TimeToLive.KEEP))
             .otherwise(new Operation.Touch(key, Optional.of(TimeToLive.KEEP))));
-  }
-
-  private static Bytes key(ByteString key) {
-    if (key.isEmpty()) {
-      throw EtcdErrors.emptyKey();
-    }
-    return ProtoValues.bytes(key);
   }
 
   /// @throws io.grpc.StatusRuntimeException for a number that no lease can have

@@ -5,11 +5,11 @@ import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
+import dengine.grpc.call.WireError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -122,7 +122,7 @@ final class LeaseRenewals {
 
   private void failed(
       List<Long> ids, long begun, CompletableFuture<List<LeaseStatus>> answer, Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = WireError.unwrap(failure);
     boolean silent = cause instanceof TimeoutException;
     boolean mayPass =
         silent

@@ -9,6 +9,7 @@ import dengine.api.TimeToLive;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.request.Metering;
 import dengine.grpc.request.Request;
@@ -26,7 +27,6 @@ import dengine.proto.etcd.LeaseRevokeRequest;
 import dengine.proto.etcd.LeaseRevokeResponse;
 import dengine.proto.etcd.LeaseTimeToLiveRequest;
 import dengine.proto.etcd.LeaseTimeToLiveResponse;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Comparator;
@@ -79,7 +79,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 CompletableFuture.failedFuture(
                     // All else about the request has been checked.
                     failure instanceof InvalidRequestException && request.getID() > 0
-                        ? EtcdErrors.leaseExists()
+                        ? EtcdErrors.precondition("lease already exists")
                         : failure))
         .thenApply(List::getFirst);
   }
@@ -104,12 +104,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> caller) {
-    if (!(caller instanceof ServerCallStreamObserver<LeaseKeepAliveResponse> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
-    }
     Caller who = CallerInterceptor.ofThisCall();
     RequestPipeline pipeline = context.pipelines().forCall();
-    return new KeepAliveStream(context, id -> renew(pipeline, who, id), call);
+    return new KeepAliveStream(context, id -> renew(pipeline, who, id), Calls.serverSide(caller));
   }
 
   /// An id below 1 is answered without a log entry, so that request is not a write.

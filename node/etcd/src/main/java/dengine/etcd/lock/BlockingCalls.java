@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.Calls;
 import dengine.grpc.request.Metering;
 import dengine.grpc.request.RequestPipeline.Outcome;
 import dengine.grpc.request.RequestPipelines;
@@ -67,9 +68,7 @@ public final class BlockingCalls {
       StreamObserver<R> caller,
       Outcome outcome,
       BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
-    if (!(caller instanceof ServerCallStreamObserver<R> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
-    }
+    ServerCallStreamObserver<R> call = Calls.serverSide(caller);
     if (!permits.tryAcquire()) {
       var rejection = EtcdErrors.error(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
       outcome.report(rejection);

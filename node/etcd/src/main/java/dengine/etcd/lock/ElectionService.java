@@ -42,17 +42,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /// Elections of etcd's clients.
-public final class ElectionService extends ElectionGrpc.ElectionImplBase {
-
-  private final EtcdContext context;
-  private final BlockingCalls calls;
-  private final LeaseRights leases;
-
-  public ElectionService(EtcdContext context, BlockingCalls calls, LeaseRights leases) {
-    this.leases = leases;
-    this.context = context;
-    this.calls = calls;
-  }
+public record ElectionService(EtcdContext context, BlockingCalls calls, LeaseRights leases)
+    implements ElectionGrpc.AsyncService {
 
   private static StatusRuntimeException notLeader() {
     return EtcdErrors.error(Status.UNKNOWN, "election: not leader");

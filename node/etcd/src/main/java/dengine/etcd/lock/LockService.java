@@ -2,7 +2,7 @@ package dengine.etcd.lock;
 
 import dengine.api.Bytes;
 import dengine.etcd.call.EtcdContext;
-import dengine.etcd.call.EtcdErrors;
+import dengine.etcd.kv.KvMessages;
 import dengine.etcd.lease.LeaseRights;
 import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
@@ -18,17 +18,8 @@ import dengine.proto.etcd.UnlockResponse;
 import io.grpc.stub.StreamObserver;
 
 /// Locks of etcd's clients.
-public final class LockService extends LockGrpc.LockImplBase {
-
-  private final EtcdContext context;
-  private final BlockingCalls calls;
-  private final LeaseRights leases;
-
-  public LockService(EtcdContext context, BlockingCalls calls, LeaseRights leases) {
-    this.leases = leases;
-    this.context = context;
-    this.calls = calls;
-  }
+public record LockService(EtcdContext context, BlockingCalls calls, LeaseRights leases)
+    implements LockGrpc.AsyncService {
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> caller) {
@@ -55,12 +46,7 @@ public final class LockService extends LockGrpc.LockImplBase {
     context.answer(
         caller,
         Metering.WRITE,
-        pipeline -> {
-          if (request.getKey().isEmpty()) {
-            throw EtcdErrors.emptyKey();
-          }
-          return pipeline.submit(new Request.Delete(ProtoValues.bytes(request.getKey())));
-        },
+        pipeline -> pipeline.submit(new Request.Delete(KvMessages.key(request.getKey()))),
         revision -> UnlockResponse.newBuilder().setHeader(context.header(revision)).build());
   }
 }

@@ -2,6 +2,7 @@ package dengine.etcd.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.grpc.call.RequestHeaders;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Account;
 import dengine.kv.access.Caller;
@@ -44,6 +45,6 @@ final class SlidingTokensTest {
 
     var _ = tokens.interceptCall(null, headers, (_, _) -> null);
 
-    assertThat(Token.verify(headers.get(SlidingTokens.TOKEN), RULES, now)).contains(ALICE);
+    assertThat(Token.verify(headers.get(RequestHeaders.TOKEN), RULES, now)).contains(ALICE);
   }
 }

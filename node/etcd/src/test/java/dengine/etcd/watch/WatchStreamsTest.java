@@ -12,7 +12,7 @@ import dengine.api.Role;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.etcd.EtcdServices;
-import dengine.etcd.auth.SlidingTokens;
+import dengine.grpc.call.RequestHeaders;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
@@ -76,8 +76,7 @@ final class WatchStreamsTest {
     Duration time = Duration.ofSeconds(1);
     port =
         GrpcTransport.listen(
-            new TransportOptions(
-                "127.0.0.1:0", 1, 1, 1 << 20, 4 << 20, CALLS, time, time, time, time));
+            new TransportOptions("127.0.0.1:0", 1, 1, 1 << 20, 4 << 20, CALLS, time, time));
     services = EtcdServices.on(port, engine, ServiceOptions.DEFAULT);
     channel = NettyChannelBuilder.forTarget(port.address()).usePlaintext().build();
     var _ = engine.waitReady(Duration.ofSeconds(30));
@@ -118,7 +117,7 @@ final class WatchStreamsTest {
 
   private Stream open(String token) {
     Metadata headers = new Metadata();
-    headers.put(SlidingTokens.TOKEN, token);
+    headers.put(RequestHeaders.TOKEN, token);
     return new Stream(
         WatchGrpc.newBlockingV2Stub(channel)
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
@@ -166,7 +165,7 @@ final class WatchStreamsTest {
 
   private RangeResponse firstPageUpTo(String end, String token) {
     Metadata headers = new Metadata();
-    headers.put(SlidingTokens.TOKEN, token);
+    headers.put(RequestHeaders.TOKEN, token);
     return KVGrpc.newBlockingStub(channel)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
         .rangeStream(

@@ -5,6 +5,7 @@ import dengine.api.Admin;
 import dengine.api.ClusterMembership;
 import dengine.api.RateLimitedException;
 import dengine.api.Snapshot;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.WireError;
 import dengine.proto.v1.SaveSnapshotResponse;
@@ -70,35 +71,22 @@ public final class AdminCalls implements AutoCloseable {
   /// Runs an operation that changes the cluster, and answers with its result or its failure.
   ///
   /// @param operation receives an admin with the deadline of the call
-  public <T, R> void change(
-      StreamObserver<R> caller, Function<Admin, T> operation, Function<T, R> body) {
-    run(caller, changes, operation, body);
+  public <R> void change(StreamObserver<R> caller, Function<Admin, R> operation) {
+    run(caller, changes, operation);
   }
 
   /// The same for an operation that changes nothing.
-  public <T, R> void read(
-      StreamObserver<R> caller, Function<Admin, T> operation, Function<T, R> body) {
-    run(caller, reads, operation, body);
+  public <R> void read(StreamObserver<R> caller, Function<Admin, R> operation) {
+    run(caller, reads, operation);
   }
 
-  private <T, R> void run(
-      StreamObserver<R> caller,
-      Semaphore permits,
-      Function<Admin, T> operation,
-      Function<T, R> body) {
+  private <R> void run(StreamObserver<R> caller, Semaphore permits, Function<Admin, R> operation) {
     if (caller instanceof ServerCallStreamObserver<R> call) {
       // Without a handler, answering a caller that has gone away would throw.
       call.setOnCancelHandler(() -> {});
     }
     Admin within = admin.withDeadline(timeLeft());
-    start(
-        caller,
-        permits,
-        () -> {
-          R response = body.apply(operation.apply(within));
-          caller.onNext(response);
-          caller.onCompleted();
-        });
+    start(caller, permits, () -> Calls.respond(caller, operation.apply(within)));
   }
 
   /// Whether the node was taken out of service.
@@ -119,13 +107,7 @@ public final class AdminCalls implements AutoCloseable {
     Admin within = admin.withDeadline(Duration.ofNanos(left));
     Thread thread =
         prepare(
-            caller,
-            snapshots,
-            () -> {
-              R response = body.apply(within.createSnapshot());
-              caller.onNext(response);
-              caller.onCompleted();
-            });
+            caller, snapshots, () -> Calls.respond(caller, body.apply(within.createSnapshot())));
     if (thread == null) {
       return;
     }
@@ -175,9 +157,7 @@ public final class AdminCalls implements AutoCloseable {
   /// @param response makes the response with a piece
   public <R> void save(
       StreamObserver<R> caller, Function<ByteString, R> response, Download<R> file) {
-    if (!(caller instanceof ServerCallStreamObserver<R> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
-    }
+    ServerCallStreamObserver<R> call = Calls.serverSide(caller);
     SnapshotOutputStream<R> pieces =
         new SnapshotOutputStream<>(call, options.maxDeadline(), response);
     start(

@@ -9,7 +9,7 @@ import dengine.engine.NodeStatus;
 import dengine.engine.ReplicaStatus;
 import dengine.grpc.call.ServiceActivity;
 import dengine.proto.v1.AddMember;
-import dengine.proto.v1.AdminGrpc.AdminImplBase;
+import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.ChangeMembersRequest;
 import dengine.proto.v1.ChangeMembersResponse;
 import dengine.proto.v1.CreateSnapshotRequest;
@@ -35,36 +35,22 @@ import java.util.function.Supplier;
 
 /// The service `dengine.v1.Admin`: reports how this node sees itself and its peers, and carries out
 /// what operators ask for.
-public final class AdminService extends AdminImplBase {
-
-  private final AdminCalls calls;
-  private final Supplier<NodeStatus> status;
-  private final Supplier<ReplicaStatus> replicas;
-  private final Supplier<ServiceActivity> activity;
-  private final Consumer<Boolean> drained;
-  private final Supplier<List<String>> warnings;
-
-  /// @param activity requests served so far
-  /// @param drained learns whether the node was taken out of service, or back into it
-  /// @param warnings what an operator should change
-  public AdminService(
-      AdminCalls calls,
-      Supplier<NodeStatus> status,
-      Supplier<ReplicaStatus> replicas,
-      Supplier<ServiceActivity> activity,
-      Consumer<Boolean> drained,
-      Supplier<List<String>> warnings) {
-    this.calls = calls;
-    this.status = status;
-    this.replicas = replicas;
-    this.activity = activity;
-    this.drained = drained;
-    this.warnings = warnings;
-  }
+///
+/// @param activity requests served so far
+/// @param drained learns whether the node was taken out of service, or back into it
+/// @param warnings what an operator should change
+public record AdminService(
+    AdminCalls calls,
+    Supplier<NodeStatus> status,
+    Supplier<ReplicaStatus> replicas,
+    Supplier<ServiceActivity> activity,
+    Consumer<Boolean> drained,
+    Supplier<List<String>> warnings)
+    implements AdminGrpc.AsyncService {
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
-    calls.read(caller, _ -> now(), this::response);
+    calls.read(caller, _ -> response(now()));
   }
 
   private NodeStatus now() {
@@ -77,7 +63,7 @@ public final class AdminService extends AdminImplBase {
 
   @Override
   public void listMembers(ListMembersRequest request, StreamObserver<Membership> caller) {
-    calls.read(caller, Admin::listMembers, AdminMessages::membership);
+    calls.read(caller, admin -> AdminMessages.membership(admin.listMembers()));
   }
 
   @Override
@@ -90,8 +76,7 @@ public final class AdminService extends AdminImplBase {
       ChangeMembersRequest request, StreamObserver<ChangeMembersResponse> caller) {
     calls.change(
         caller,
-        admin -> change(admin, request),
-        index -> ChangeMembersResponse.newBuilder().setIndex(index).build());
+        admin -> ChangeMembersResponse.newBuilder().setIndex(change(admin, request)).build());
   }
 
   private static long change(Admin admin, ChangeMembersRequest request) {
@@ -124,9 +109,8 @@ public final class AdminService extends AdminImplBase {
         caller,
         admin -> {
           admin.transferLeadership(request.getTo());
-          return true;
-        },
-        _ -> TransferLeadershipResponse.getDefaultInstance());
+          return TransferLeadershipResponse.getDefaultInstance();
+        });
   }
 
   @Override
@@ -136,17 +120,14 @@ public final class AdminService extends AdminImplBase {
         admin -> {
           admin.drain(!request.getEnd());
           drained.accept(!request.getEnd());
-          return true;
-        },
-        _ -> DrainResponse.getDefaultInstance());
+          return DrainResponse.getDefaultInstance();
+        });
   }
 
   @Override
   public void upgrade(UpgradeRequest request, StreamObserver<UpgradeResponse> caller) {
     calls.change(
-        caller,
-        Admin::upgrade,
-        version -> UpgradeResponse.newBuilder().setClusterVersion(version).build());
+        caller, admin -> UpgradeResponse.newBuilder().setClusterVersion(admin.upgrade()).build());
   }
 
   @Override

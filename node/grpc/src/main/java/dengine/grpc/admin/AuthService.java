@@ -7,7 +7,7 @@ import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
 import dengine.kv.access.Token;
-import dengine.proto.v1.AuthGrpc.AuthImplBase;
+import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.ChangeUsersResponse;
 import dengine.proto.v1.ListUsersRequest;
@@ -18,28 +18,19 @@ import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 
 /// The service `dengine.v1.Auth`: signs users in, and lets administrators change them.
-public final class AuthService extends AuthImplBase {
-
-  private final AdminCalls calls;
-  private final CallerAware engine;
-  private final PasswordAuthenticator signIns;
-
-  /// @param signIns those of the node, however users reach it
-  public AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns) {
-    this.calls = calls;
-    this.engine = engine;
-    this.signIns = signIns;
-  }
+///
+/// @param signIns those of the node, however users reach it
+public record AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns)
+    implements AuthGrpc.AsyncService {
 
   @Override
   public void signIn(SignInRequest request, StreamObserver<SignInResponse> caller) {
     String origin = RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall());
     calls.read(
         caller,
-        _ -> signIn(request, origin),
-        token ->
+        _ ->
             SignInResponse.newBuilder()
-                .setToken(token)
+                .setToken(signIn(request, origin))
                 .setValidMs(Token.VALIDITY.toMillis())
                 .build());
   }
@@ -57,7 +48,7 @@ public final class AuthService extends AuthImplBase {
   @Override
   public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
-    calls.read(caller, _ -> engine.authAs(who), AuthMessages::list);
+    calls.read(caller, _ -> AuthMessages.list(engine.authAs(who)));
   }
 
   @Override
@@ -68,7 +59,6 @@ public final class AuthService extends AuthImplBase {
         _ -> {
           AuthMessages.change(engine.authAs(who), request);
           return ChangeUsersResponse.getDefaultInstance();
-        },
-        done -> done);
+        });
   }
 }

@@ -1,6 +1,5 @@
 package dengine.grpc.admin;
 
-import dengine.api.Admin;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.Leader;
@@ -10,7 +9,7 @@ import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.request.RequestPipelines;
 import dengine.proto.cluster.ClusterConfChangeRequest;
 import dengine.proto.cluster.ClusterConfUpdateResponse;
-import dengine.proto.cluster.ClusterManagementServiceGrpc.ClusterManagementServiceImplBase;
+import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.cluster.ClusterMembership;
 import dengine.proto.cluster.JoinRequest;
 import dengine.proto.cluster.JoinResponse;
@@ -23,28 +22,17 @@ import java.util.concurrent.CompletableFuture;
 
 /// The cluster service of the original d-engine, by package, name and numbers. Every node answers,
 /// learners too.
-public final class ClusterManagementService extends ClusterManagementServiceImplBase {
-
-  private final RequestPipelines pipelines;
-  private final UnaryResponder responder;
-  private final AdminCalls calls;
-  private final JoinRequests joinRequests;
-
-  public ClusterManagementService(
-      RequestPipelines pipelines,
-      UnaryResponder responder,
-      AdminCalls calls,
-      JoinRequests joinRequests) {
-    this.pipelines = pipelines;
-    this.responder = responder;
-    this.calls = calls;
-    this.joinRequests = joinRequests;
-  }
+public record ClusterManagementService(
+    RequestPipelines pipelines,
+    UnaryResponder responder,
+    AdminCalls calls,
+    JoinRequests joinRequests)
+    implements ClusterManagementServiceGrpc.AsyncService {
 
   @Override
   public void getClusterMetadata(
       MetadataRequest request, StreamObserver<ClusterMembership> caller) {
-    calls.read(caller, Admin::listMembers, AdminMessages::metadata);
+    calls.read(caller, admin -> AdminMessages.metadata(admin.listMembers()));
   }
 
   @Override
@@ -87,6 +75,6 @@ public final class ClusterManagementService extends ClusterManagementServiceImpl
 
   @Override
   public void joinCluster(JoinRequest request, StreamObserver<JoinResponse> caller) {
-    calls.change(caller, admin -> joinRequests.join(admin, request), response -> response);
+    calls.change(caller, admin -> joinRequests.join(admin, request));
   }
 }

@@ -27,22 +27,13 @@ import java.util.function.Supplier;
 /// would otherwise pass it to and fro.
 ///
 /// Blocks; any thread.
-public final class JoinRequests {
-
-  private final MetaStore.Identity identity;
-  private final Supplier<ClusterVersion> version;
-  private final Function<String, ManagedChannel> dial;
-
-  /// @param version the cluster's current version
-  /// @param dial connects to another member at `host:port`
-  public JoinRequests(
-      MetaStore.Identity identity,
-      Supplier<ClusterVersion> version,
-      Function<String, ManagedChannel> dial) {
-    this.identity = identity;
-    this.version = version;
-    this.dial = dial;
-  }
+///
+/// @param version the cluster's current version
+/// @param dial connects to another member at `host:port`
+public record JoinRequests(
+    MetaStore.Identity identity,
+    Supplier<ClusterVersion> version,
+    Function<String, ManagedChannel> dial) {
 
   /// Handles a request to join.
   JoinResponse join(Admin admin, JoinRequest request) {

@@ -7,6 +7,7 @@ import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
 import dengine.engine.spi.MetaStore;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.server.GrpcServer;
 import dengine.proto.v1.LifecycleGrpc.LifecycleImplBase;
 import dengine.proto.v1.WatchStateRequest;
 import io.grpc.stub.StreamObserver;
@@ -56,7 +57,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
 
   /// Keeps the health service of the transport up to date.
   public void publishHealth(GrpcTransport transport) {
-    HealthUpdater updater = new HealthUpdater(transport, lifecycle);
+    HealthUpdater updater = new HealthUpdater(transport.server(), lifecycle);
     health = updater;
     Admin.Watching watching = lifecycle.watch(updater::show);
     // A node can fall behind, and catch up, without any change of its state.
@@ -84,7 +85,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   /// Updates the health service. An update that is under way at the end must not follow the last
   /// one: it could say that the node serves.
   private static final class HealthUpdater {
-    private final GrpcTransport transport;
+    private final GrpcServer server;
     private final Lifecycle lifecycle;
 
     /// The last state that was delivered. Asking for it while holding this lock could deadlock.
@@ -93,9 +94,9 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
     private boolean over;
     private boolean drained;
 
-    HealthUpdater(GrpcTransport transport, Lifecycle lifecycle) {
+    HealthUpdater(GrpcServer server, Lifecycle lifecycle) {
       this.lifecycle = lifecycle;
-      this.transport = transport;
+      this.server = server;
     }
 
     synchronized void show(NodeState state) {
@@ -106,7 +107,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
     synchronized void update() {
       if (!over && now != null) {
         boolean ready = now.isServing() && !drained && lifecycle.notReadyReason().isEmpty();
-        transport.setHealth(!now.isEnding(), ready);
+        server.setHealth(!now.isEnding(), ready);
       }
     }
 
@@ -117,7 +118,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
 
     synchronized void end() {
       over = true;
-      transport.setHealth(false, false);
+      server.setHealth(false, false);
     }
   }
 

@@ -2,6 +2,7 @@ package dengine.grpc.admin;
 
 import dengine.api.Admin;
 import dengine.api.RateLimitedException;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.WireError;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -31,7 +32,7 @@ final class StateFeed<S> implements AutoCloseable {
   private final Predicate<S> last;
   private final Supplier<Optional<S>> lastState;
   private final Semaphore free;
-  private final Set<Stream<S, ?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<Stream<?>> open = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   /// @param most number of callers at a time
@@ -55,9 +56,7 @@ final class StateFeed<S> implements AutoCloseable {
 
   /// Streams the present state and every change of it, until either side ends the call.
   <R> void open(StreamObserver<R> caller, Function<S, R> body) {
-    if (!(caller instanceof ServerCallStreamObserver<R> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
-    }
+    ServerCallStreamObserver<R> call = Calls.serverSide(caller);
     if (!free.tryAcquire()) {
       caller.onError(
           WireError.of(
@@ -66,29 +65,19 @@ final class StateFeed<S> implements AutoCloseable {
               .asDetailedStatus());
       return;
     }
-    Stream<S, R> stream = new Stream<>(call, body, last, stopping(), this::ended);
+    Stream<R> stream = new Stream<>(call, body);
     open.add(stream);
     if (closed) {
-      stream.end(lastState.get(), stopping());
+      stream.end(lastState.get());
     }
-    Thread.startVirtualThread(() -> stream.begin(source));
-  }
-
-  private void ended(Stream<S, ?> stream) {
-    if (open.remove(stream)) {
-      free.release();
-    }
-  }
-
-  private static Status stopping() {
-    return Status.UNAVAILABLE.withDescription("the node is stopping");
+    Thread.startVirtualThread(stream::begin);
   }
 
   /// Ends all streams.
   @Override
   public void close() {
     closed = true;
-    open.forEach(stream -> stream.end(lastState.get(), stopping()));
+    open.forEach(stream -> stream.end(lastState.get()));
   }
 
   /// The stream of one caller. States that the caller does not read yet wait here; when there are
@@ -96,42 +85,27 @@ final class StateFeed<S> implements AutoCloseable {
   ///
   /// The engine reports states on one thread, and the network on another that there is room. The
   /// lock is held only while waiting states are handed over.
-  private static final class Stream<S, R> {
+  private final class Stream<R> {
 
     /// Most states that wait for one caller.
     static final int MAX_WAITING = 64;
 
     private final ServerCallStreamObserver<R> caller;
     private final Function<S, R> body;
-    private final Predicate<S> last;
-    private final Status afterLast;
-    private final Consumer<Stream<S, ?>> ended;
     private final Deque<S> waiting = new ArrayDeque<>();
     private Admin.@Nullable Watching watching;
     private boolean isOver;
 
     /// Must be created while the call's handler runs: only then handlers may be set.
-    ///
-    /// @param last whether a state is the last one
-    /// @param afterLast status that ends the call after it
-    /// @param ended called at least once when the stream has ended
-    Stream(
-        ServerCallStreamObserver<R> caller,
-        Function<S, R> body,
-        Predicate<S> last,
-        Status afterLast,
-        Consumer<Stream<S, ?>> ended) {
+    Stream(ServerCallStreamObserver<R> caller, Function<S, R> body) {
       this.caller = caller;
       this.body = body;
-      this.last = last;
-      this.afterLast = afterLast;
-      this.ended = ended;
       caller.setOnCancelHandler(this::stop);
       caller.setOnReadyHandler(this::drain);
     }
 
     /// Subscribes to the state; may block.
-    void begin(Function<Consumer<S>, Admin.Watching> source) {
+    void begin() {
       Admin.Watching begun;
       try {
         begun = source.apply(this::accept);
@@ -151,7 +125,7 @@ final class StateFeed<S> implements AutoCloseable {
 
     private void accept(S now) {
       if (last.test(now)) {
-        end(Optional.of(now), afterLast);
+        end(Optional.of(now));
       } else {
         add(now);
       }
@@ -174,8 +148,9 @@ final class StateFeed<S> implements AutoCloseable {
     /// Ends the call with a status.
     ///
     /// @param last sent before, even to a caller that is behind
-    void end(Optional<S> last, Status status) {
-      endWith(last, status.asRuntimeException());
+    void end(Optional<S> last) {
+      endWith(
+          last, Status.UNAVAILABLE.withDescription("the node is stopping").asRuntimeException());
     }
 
     /// In one step: between two, a waiting state could follow the last one.
@@ -200,7 +175,9 @@ final class StateFeed<S> implements AutoCloseable {
       if (begun != null) {
         begun.close();
       }
-      ended.accept(this);
+      if (open.remove(this)) {
+        free.release();
+      }
     }
   }
 }

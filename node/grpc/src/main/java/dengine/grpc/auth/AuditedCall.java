@@ -9,7 +9,6 @@ import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.DrainRequest;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.TransferLeadershipRequest;
-import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -19,6 +18,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 
 /// A call that is written down when it ends. Those about keys are, key by key, where they are
@@ -44,19 +44,18 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   /// Wraps a service so that the lines say what is asked of it. This has to be where requests are
   /// parsed, behind everything that refuses calls.
-  public static BindableService around(BindableService service) {
-    return () ->
-        ServerInterceptors.intercept(
-            service,
-            new ServerInterceptor() {
-              @Override
-              public <T, U> ServerCall.Listener<T> interceptCall(
-                  ServerCall<T, U> call, Metadata headers, ServerCallHandler<T, U> next) {
-                AuditedCall<?, ?> audited = CURRENT.get();
-                ServerCall.Listener<T> listener = next.startCall(call, headers);
-                return audited == null ? listener : audited.looking(listener);
-              }
-            });
+  public static ServerServiceDefinition around(ServerServiceDefinition service) {
+    return ServerInterceptors.intercept(
+        service,
+        new ServerInterceptor() {
+          @Override
+          public <T, U> ServerCall.Listener<T> interceptCall(
+              ServerCall<T, U> call, Metadata headers, ServerCallHandler<T, U> next) {
+            AuditedCall<?, ?> audited = CURRENT.get();
+            ServerCall.Listener<T> listener = next.startCall(call, headers);
+            return audited == null ? listener : audited.looking(listener);
+          }
+        });
   }
 
   private <T> ServerCall.Listener<T> looking(ServerCall.Listener<T> service) {

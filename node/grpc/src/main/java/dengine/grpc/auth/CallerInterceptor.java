@@ -2,14 +2,15 @@ package dengine.grpc.auth;
 
 import dengine.api.DEngineException;
 import dengine.api.NotLeaderException;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestHeaders;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
 import dengine.kv.access.Token;
 import dengine.proto.client.RaftClientServiceGrpc;
-import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -18,7 +19,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.security.cert.Certificate;
@@ -37,29 +37,13 @@ import org.jspecify.annotations.Nullable;
 public final class CallerInterceptor implements ServerInterceptor {
 
   private static final Context.Key<Caller> CALLER = Context.key("dengine-caller");
-  private static final Metadata.Key<String> AUTHORIZATION =
-      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-  private static final String BEARER = "Bearer ";
-
-  /// Where etcd's clients put what we put behind [#BEARER].
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   private final CallerAware engine;
   private final ConnectionTrust trust;
 
-  private CallerInterceptor(CallerAware engine, ConnectionTrust trust) {
+  public CallerInterceptor(CallerAware engine, ConnectionTrust trust) {
     this.engine = engine;
     this.trust = trust;
-  }
-
-  /// Guards a service.
-  ///
-  /// @param trust whose connections these are
-  public static BindableService around(
-      BindableService service, CallerAware engine, ConnectionTrust trust) {
-    return () ->
-        ServerInterceptors.intercept(service.bindService(), new CallerInterceptor(engine, trust));
   }
 
   /// Who makes the call that is being handled; nobody while users do not have to sign in.
@@ -75,7 +59,8 @@ public final class CallerInterceptor implements ServerInterceptor {
       // Clients of the original ask the next node only after the status of a missing leader.
       return isOfTheOriginal(call.getMethodDescriptor())
           ? end(call, new NotLeaderException(0, ""))
-          : end(call, Status.UNAVAILABLE.withDescription("the node is starting; try again"));
+          : Calls.reject(
+              call, Status.UNAVAILABLE.withDescription("the node is starting; try again"));
     }
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (!trust.isAdmitted(session)) {
@@ -83,7 +68,7 @@ public final class CallerInterceptor implements ServerInterceptor {
           "",
           RemoteAddressInterceptor.host(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
           call.getMethodDescriptor().getFullMethodName());
-      return end(
+      return Calls.reject(
           call,
           Status.PERMISSION_DENIED.withDescription(
               "the certificate comes from the authority of nodes, not from that of clients"));
@@ -116,12 +101,12 @@ public final class CallerInterceptor implements ServerInterceptor {
     Optional<MethodPermission> right = MethodPermission.of(method);
     if (right.filter(MethodPermission::isForAdministrators).isPresent()) {
       if (engine.isNewLeader()) {
-        return end(
+        return Calls.reject(
             call, Status.UNAVAILABLE.withDescription("the node has just been elected; try again"));
       }
       // A node that joins gets all data, so with TLS that takes a node's certificate in any case.
       if (!now.isEnabled() && right.get().peers() && !trust.isPeer(session)) {
-        return end(
+        return Calls.reject(
             call,
             Status.PERMISSION_DENIED.withDescription("only a node of the cluster may call it"));
       }
@@ -148,19 +133,16 @@ public final class CallerInterceptor implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  private static <Q> ServerCall.Listener<Q> end(ServerCall<Q, ?> call, Status status) {
-    call.close(status, new Metadata());
-    return new ServerCall.Listener<>() {};
-  }
-
   private Caller caller(Metadata headers, @Nullable SSLSession session, AccessRules rules) {
-    String ofEtcd = headers.get(TOKEN);
-    String authorization = ofEtcd == null ? headers.get(AUTHORIZATION) : BEARER + ofEtcd;
+    String ofEtcd = headers.get(RequestHeaders.TOKEN);
+    if (ofEtcd != null) {
+      return Token.verify(ofEtcd.strip(), rules, Instant.now()).orElse(Caller.NOBODY);
+    }
+    String authorization = headers.get(RequestHeaders.AUTHORIZATION);
     if (authorization != null) {
-      return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
-          ? Token.verify(authorization.substring(BEARER.length()).strip(), rules, Instant.now())
-              .orElse(Caller.NOBODY)
-          : Caller.NOBODY;
+      return RequestHeaders.bearerToken(authorization)
+          .flatMap(token -> Token.verify(token, rules, Instant.now()))
+          .orElse(Caller.NOBODY);
     }
     return session == null || !trust.isClient(session)
         ? Caller.NOBODY

@@ -7,25 +7,6 @@ import org.jspecify.annotations.Nullable;
 /// connection in the clear.
 public interface ConnectionTrust {
 
-  /// Without certificates anyone may be a peer.
-  ConnectionTrust OPEN =
-      new ConnectionTrust() {
-        @Override
-        public boolean isPeer(@Nullable SSLSession session) {
-          return true;
-        }
-
-        @Override
-        public boolean isClient(@Nullable SSLSession session) {
-          return true;
-        }
-
-        @Override
-        public boolean isAdmitted(@Nullable SSLSession session) {
-          return true;
-        }
-      };
-
   /// Whether a node of the cluster has opened the connection. Without TLS, anyone may be one.
   boolean isPeer(@Nullable SSLSession session);
 

@@ -2,6 +2,7 @@ package dengine.grpc.auth;
 
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
+import dengine.grpc.call.RequestHeaders;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.Token;
@@ -17,7 +18,6 @@ import java.util.function.Supplier;
 public final class HttpCallers {
 
   private static final String BASIC = "Basic ";
-  private static final String BEARER = "Bearer ";
 
   private final Supplier<AccessRules> rules;
   private final PasswordAuthenticator signIns;
@@ -41,9 +41,9 @@ public final class HttpCallers {
   /// @throws RateLimitedException after too many of them
   public Caller caller(Optional<String> authorization, String origin, AccessRules now) {
     String header = authorization.orElse("");
-    if (header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-      Optional<Caller> caller =
-          Token.verify(header.substring(BEARER.length()).strip(), now, Instant.now());
+    Optional<String> token = RequestHeaders.bearerToken(header);
+    if (token.isPresent()) {
+      Optional<Caller> caller = Token.verify(token.get(), now, Instant.now());
       if (caller.isEmpty()) {
         AuditLog.refused("", origin, "http-sign-in");
       }

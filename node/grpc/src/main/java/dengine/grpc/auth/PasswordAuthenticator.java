@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -64,28 +65,12 @@ public final class PasswordAuthenticator {
   private final ReentrantLock processor = new ReentrantLock(true);
 
   /// By address and name; forgets the oldest.
-  private final Map<String, Failures> failures =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Failures> eldest) {
-          return size() > MOST_REMEMBERED;
-        }
-      };
+  private final SequencedMap<String, Failures> failures = new LinkedHashMap<>();
 
   /// Browsers and metric scrapers send their password with every request, and checking it takes a
   /// tenth of a second. So those that were right are known for a while: by a digest with a secret
   /// of this process, with the generation of the account.
-  private final Map<String, Long> known =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-          return size() > MOST_KNOWN;
-        }
-      };
+  private final SequencedMap<String, Long> known = new LinkedHashMap<>();
 
   private final byte[] secret = new byte[32];
 
@@ -123,6 +108,9 @@ public final class PasswordAuthenticator {
     Caller caller = account.map(one -> new Caller(one.name(), one.generation())).orElseThrow();
     synchronized (known) {
       known.put(digest, caller.generation());
+      if (known.size() > MOST_KNOWN) {
+        known.pollFirstEntry();
+      }
     }
     return caller;
   }
@@ -194,6 +182,9 @@ public final class PasswordAuthenticator {
                   LONGEST_PAUSE.toNanos(),
                   TimeUnit.SECONDS.toNanos(1) << Math.min(count - free, 10));
       failures.put(who, new Failures(count, nanoTime.getAsLong() + pause));
+      if (failures.size() > MOST_REMEMBERED) {
+        failures.pollFirstEntry();
+      }
       return count;
     }
   }

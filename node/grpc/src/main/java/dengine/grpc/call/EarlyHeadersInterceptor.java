@@ -1,6 +1,5 @@
 package dengine.grpc.call;
 
-import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -8,7 +7,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 
 /// Lets a service send its response headers before the first message. Clients of the original
@@ -17,12 +15,6 @@ import io.grpc.Status;
 public final class EarlyHeadersInterceptor implements ServerInterceptor {
 
   private static final Context.Key<Runnable> SEND = Context.key("dengine-early-headers");
-
-  private EarlyHeadersInterceptor() {}
-
-  public static BindableService around(BindableService service) {
-    return () -> ServerInterceptors.intercept(service.bindService(), new EarlyHeadersInterceptor());
-  }
 
   /// Sends the headers of the call that is being handled, unless they were sent.
   public static Runnable ofThisCall() {

@@ -7,8 +7,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Starts the unary calls of one event loop together, and answers them together.
@@ -27,10 +25,11 @@ final class LoopCalls {
   private List<Runnable> starting = new ArrayList<>();
 
   private final Queue<Runnable> answers = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean answering = new AtomicBoolean();
+  private final EventLoopTask answering;
 
   private LoopCalls(EventExecutor loop) {
     this.loop = loop;
+    this.answering = new EventLoopTask(loop, this::answerAll);
   }
 
   /// The calls of the event loop whose thread this is; null on any other thread.
@@ -65,22 +64,10 @@ final class LoopCalls {
   /// Answers a call soon. Any thread.
   void answer(Runnable answer) {
     answers.add(answer);
-    requestAnswers();
-  }
-
-  private void requestAnswers() {
-    if (answering.compareAndSet(false, true)) {
-      try {
-        loop.execute(this::answerAll);
-      } catch (RejectedExecutionException e) {
-        // The transport was closed, and its connections with it.
-      }
-    }
+    answering.request();
   }
 
   private void answerAll() {
-    // Cleared first: this run may miss a later answer.
-    answering.set(false);
     for (int i = 0; i < MOST_ANSWERS; i++) {
       Runnable next = answers.poll();
       if (next == null) {
@@ -88,6 +75,6 @@ final class LoopCalls {
       }
       next.run();
     }
-    requestAnswers();
+    answering.request();
   }
 }

@@ -1,6 +1,5 @@
 package dengine.grpc.call;
 
-import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -9,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
@@ -35,11 +35,9 @@ public final class ParseErrorInterceptor implements ServerInterceptor {
   private ParseErrorInterceptor() {}
 
   /// Wraps a service so that its parse errors are reported.
-  public static BindableService around(BindableService service) {
-    return () ->
-        ServerInterceptors.intercept(
-            ServerInterceptors.useMarshalledMessages(service.bindService(), RAW),
-            new ParseErrorInterceptor());
+  public static ServerServiceDefinition around(ServerServiceDefinition service) {
+    return ServerInterceptors.intercept(
+        ServerInterceptors.useMarshalledMessages(service, RAW), new ParseErrorInterceptor());
   }
 
   @Override

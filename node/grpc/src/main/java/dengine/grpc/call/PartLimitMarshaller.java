@@ -5,7 +5,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
-import io.grpc.BindableService;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
@@ -15,7 +14,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -39,11 +37,7 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
   private static final int BYTES_PER_PART = 16;
 
   /// Wraps a service so that its requests are checked.
-  public static BindableService around(BindableService service) {
-    return () -> bounded(service.bindService());
-  }
-
-  private static ServerServiceDefinition bounded(ServerServiceDefinition service) {
+  public static ServerServiceDefinition around(ServerServiceDefinition service) {
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
             .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
@@ -81,22 +75,12 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
         return delegate.parse(stream);
       }
       // The length was checked against the server's maximum before.
-      byte[] message = readAll(stream);
+      byte[] message = Calls.readAll(stream);
       requireFewParts(message, type);
       return delegate.parse(new WholeMessage(message));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  /// Of a stream without a known length, the JDK and protobuf each collect pieces and join them.
-  private static byte[] readAll(InputStream stream) throws IOException {
-    if (!(stream instanceof KnownLength)) {
-      return stream.readAllBytes();
-    }
-    byte[] message = new byte[stream.available()];
-    new DataInputStream(stream).readFully(message);
-    return message;
   }
 
   private static final class WholeMessage extends ByteArrayInputStream implements KnownLength {

@@ -1,6 +1,5 @@
 package dengine.grpc.call;
 
-import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -8,7 +7,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -17,13 +15,6 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteAddressInterceptor implements ServerInterceptor {
 
   private static final Context.Key<SocketAddress> REMOTE = Context.key("dengine-origin");
-
-  private RemoteAddressInterceptor() {}
-
-  public static BindableService around(BindableService service) {
-    return () ->
-        ServerInterceptors.intercept(service.bindService(), new RemoteAddressInterceptor());
-  }
 
   /// The remote address of the call that is being handled; null if it has none.
   static @Nullable public SocketAddress ofThisCall() {

@@ -50,18 +50,6 @@ public record ServiceOptions(
     require(maxValueBytes >= 0, "maxValueBytes", maxValueBytes, ">= 0");
   }
 
-  /// The same with this policy for reads.
-  public ServiceOptions withReads(ReadPolicy policy, boolean clientMayOverride) {
-    return new ServiceOptions(
-        policy,
-        clientMayOverride,
-        defaultDeadline,
-        maxDeadline,
-        maxInFlight,
-        maxInFlightBytes,
-        maxValueBytes);
-  }
-
   /// The same with these bounds for each session.
   public ServiceOptions withSessionBounds(int commands, long bytes) {
     return new ServiceOptions(
@@ -72,18 +60,6 @@ public record ServiceOptions(
         commands,
         bytes,
         maxValueBytes);
-  }
-
-  /// The same for a store that accepts values of this size.
-  public ServiceOptions withMaxValueBytes(int bytes) {
-    return new ServiceOptions(
-        defaultPolicy,
-        allowClientOverride,
-        defaultDeadline,
-        maxDeadline,
-        maxInFlight,
-        maxInFlightBytes,
-        bytes);
   }
 
   /// The policy of a read that names one. An unknown number, from a later version, counts as

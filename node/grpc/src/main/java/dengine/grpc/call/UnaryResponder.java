@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,24 +40,8 @@ public final class UnaryResponder {
       StreamObserver<R> caller,
       Supplier<CompletableFuture<T>> operation,
       Function<T, R> body,
-      FailureStatus failures) {
-    start(
-        caller,
-        operation,
-        (result, failure) -> {
-          if (failure == null) {
-            succeed(caller, body.apply(result));
-          } else {
-            caller.onError(failures.of(failure));
-          }
-        });
-  }
-
-  /// How a protocol reports failures.
-  @FunctionalInterface
-  public interface FailureStatus {
-    /// The status of a call that failed like this.
-    StatusRuntimeException of(Throwable failure);
+      Function<Throwable, StatusRuntimeException> failures) {
+    start(caller, operation, body, failure -> caller.onError(failures.apply(failure)));
   }
 
   /// The same for responses that have an error field.
@@ -67,22 +52,22 @@ public final class UnaryResponder {
       Supplier<CompletableFuture<T>> operation,
       Function<T, R> body,
       Function<WireError, @Nullable R> failureBody) {
-    start(
-        caller,
-        operation,
-        (result, failure) -> {
-          if (failure == null) {
-            succeed(caller, body.apply(result));
-          } else {
-            fail(caller, WireError.of(failure), failureBody);
-          }
-        });
+    start(caller, operation, body, failure -> fail(caller, WireError.of(failure), failureBody));
   }
 
   private <T, R> void start(
       StreamObserver<R> caller,
       Supplier<CompletableFuture<T>> operation,
-      BiConsumer<T, @Nullable Throwable> finish) {
+      Function<T, R> body,
+      Consumer<Throwable> failed) {
+    BiConsumer<T, @Nullable Throwable> finish =
+        (result, failure) -> {
+          if (failure == null) {
+            Calls.respond(caller, body.apply(result));
+          } else {
+            failed.accept(failure);
+          }
+        };
     Supplier<CompletableFuture<T>> counted =
         caller instanceof ServerCallStreamObserver<R> call ? counted(call, operation) : operation;
     LoopCalls calls = ofThisLoop.get();
@@ -140,18 +125,13 @@ public final class UnaryResponder {
     }
   }
 
-  private static <R> void succeed(StreamObserver<R> caller, R response) {
-    caller.onNext(response);
-    caller.onCompleted();
-  }
-
   private static <R> void fail(
       StreamObserver<R> caller, WireError wireError, Function<WireError, @Nullable R> failureBody) {
     R response = wireError.inBody() ? failureBody.apply(wireError) : null;
     if (response == null) {
       caller.onError(wireError.asDetailedStatus());
     } else {
-      succeed(caller, response);
+      Calls.respond(caller, response);
     }
   }
 }

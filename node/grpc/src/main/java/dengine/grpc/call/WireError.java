@@ -24,29 +24,16 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The failure of a call, in every form the wire has for it. `docs/wire.md` has the table.
 ///
-/// @param code the error's number
-/// @param rejected whether the call certainly has no effect and never will
+/// @param failure what happened and whether the call may have had an effect, with hints such as the
+///     leader or when to retry
 /// @param inBody whether a response with an error field reports it there; otherwise the status does
 /// @param status the gRPC status for calls without an error field, or when it must not be used
-/// @param metadata hints: the leader, when to try again
-/// @param message what happened, for people
-/// @param leaseMissing whether the lease of the request has ended
-/// @param sessionEnded whether the session of a numbered write has ended
-/// @param oldestRevision that can be read, if the request was for an older one
-public record WireError(
-    ErrorCode code,
-    boolean rejected,
-    boolean inBody,
-    Status.Code status,
-    ErrorMetadata metadata,
-    String message,
-    boolean leaseMissing,
-    boolean sessionEnded,
-    long oldestRevision) {
+public record WireError(Failure failure, boolean inBody, Status.Code status) {
 
   /// The trailer in which clients of the original d-engine look for the leader.
   public static final Metadata.Key<String> LEADER_TRAILER =
@@ -57,10 +44,7 @@ public record WireError(
       Metadata.Key.of("dengine-failure-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   public static WireError of(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = unwrap(failure);
     if (cause instanceof StorageException) {
       System.getLogger(WireError.class.getName())
           .log(System.Logger.Level.ERROR, "a call could not read the node's state", cause);
@@ -68,6 +52,13 @@ public record WireError(
       return of(new EngineStoppedException("the node cannot read its state", cause));
     }
     return cause instanceof DEngineException known ? of(known) : unexpected(cause);
+  }
+
+  /// The exception that a dependent future has wrapped, or else `failure` itself.
+  public static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
   }
 
   private static WireError of(DEngineException failure) {
@@ -85,7 +76,7 @@ public record WireError(
       case PermissionDeniedException e -> denied(e, hints);
       case NotFoundException e ->
           rejected(ErrorCode.KEY_NOT_EXIST, false, Status.Code.NOT_FOUND, hints)
-              .withMissing(e.isLease(), e.isSession());
+              .with(details -> details.setLeaseMissing(e.isLease()).setSessionEnded(e.isSession()));
       case InvalidRequestException e ->
           rejected(ErrorCode.INVALID_REQUEST, false, Status.Code.INVALID_ARGUMENT, hints);
       case QuotaExceededException e ->
@@ -100,7 +91,7 @@ public record WireError(
           rejected(ErrorCode.CLUSTER_UNAVAILABLE, true, Status.Code.UNAVAILABLE, hints);
       case CompactedException e ->
           rejected(ErrorCode.STALE_OPERATION, false, Status.Code.OUT_OF_RANGE, hints)
-              .withOldestRevision(e.oldestRevision());
+              .with(details -> details.setOldestRevision(e.oldestRevision()));
       case MembershipChangeRefusedException e ->
           switch (e.reason()) {
             case CHANGE_IN_PROGRESS ->
@@ -140,28 +131,35 @@ public record WireError(
   private static WireError rejected(
       ErrorCode code, boolean inBody, Status.Code status, ErrorMetadata.Builder hints) {
     return new WireError(
-        code, true, inBody, status, hints.build(), hints.getDebugMessage(), false, false, 0);
-  }
-
-  private WireError withMissing(boolean lease, boolean session) {
-    return new WireError(code, rejected, inBody, status, metadata, message, lease, session, 0);
-  }
-
-  private WireError withOldestRevision(long oldest) {
-    return new WireError(code, rejected, inBody, status, metadata, message, false, false, oldest);
+        failure(Failure.Outcome.OUTCOME_REJECTED, code, status, hints), inBody, status);
   }
 
   private static WireError unknown(
       ErrorCode code, Status.Code status, ErrorMetadata.Builder hints) {
     return new WireError(
-        code, false, false, status, hints.build(), hints.getDebugMessage(), false, false, 0);
+        failure(Failure.Outcome.OUTCOME_UNKNOWN, code, status, hints), false, status);
+  }
+
+  private static Failure failure(
+      Failure.Outcome outcome, ErrorCode code, Status.Code status, ErrorMetadata.Builder hints) {
+    return Failure.newBuilder()
+        .setOutcome(outcome)
+        .setCode(code)
+        .setMetadata(hints)
+        .setMessage(hints.getDebugMessage())
+        .setSignInNeeded(status == Status.Code.UNAUTHENTICATED)
+        .build();
+  }
+
+  private WireError with(UnaryOperator<Failure.Builder> details) {
+    return new WireError(details.apply(failure.toBuilder()).build(), inBody, status);
   }
 
   /// As a gRPC status, with a [Failure] and, if it is known, the leader in the trailers.
   public StatusRuntimeException asDetailedStatus() {
     Metadata trailers = leaderTrailer();
-    trailers.put(FAILURE_TRAILER, asFailure().toByteArray());
-    return status.toStatus().withDescription(message).asRuntimeException(trailers);
+    trailers.put(FAILURE_TRAILER, failure.toByteArray());
+    return status.toStatus().withDescription(failure.getMessage()).asRuntimeException(trailers);
   }
 
   /// The trailers of another node's answer that may be passed on. The others belong to its
@@ -176,6 +174,7 @@ public record WireError(
 
   private Metadata leaderTrailer() {
     Metadata trailers = new Metadata();
+    ErrorMetadata metadata = failure.getMetadata();
     if (metadata.hasLeaderId()) {
       JsonObject leader = new JsonObject();
       leader.addProperty("leader_id", Long.parseLong(metadata.getLeaderId()));
@@ -183,19 +182,5 @@ public record WireError(
       trailers.put(LEADER_TRAILER, leader.toString());
     }
     return trailers;
-  }
-
-  /// As a reply of the session stream.
-  public Failure asFailure() {
-    return Failure.newBuilder()
-        .setOutcome(rejected ? Failure.Outcome.OUTCOME_REJECTED : Failure.Outcome.OUTCOME_UNKNOWN)
-        .setCode(code)
-        .setMetadata(metadata)
-        .setMessage(message)
-        .setSignInNeeded(status == Status.Code.UNAUTHENTICATED)
-        .setLeaseMissing(leaseMissing)
-        .setSessionEnded(sessionEnded)
-        .setOldestRevision(oldestRevision)
-        .build();
   }
 }

@@ -4,8 +4,6 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
-import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
-import io.netty.channel.ChannelHandler;
 import io.netty.util.AsciiString;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,25 +44,9 @@ public final class DirectMethods {
     }
   }
 
-  /// Serves these methods on each new connection. All other calls are left to gRPC.
-  public ProtocolNegotiator negotiator(ProtocolNegotiator next) {
-    return new ProtocolNegotiator() {
-      @Override
-      public AsciiString scheme() {
-        return next.scheme();
-      }
-
-      @Override
-      public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
-        connection.decoder().frameListener(new RequestFrames(DirectMethods.this, connection));
-        return next.newHandler(connection);
-      }
-
-      @Override
-      public void close() {
-        next.close();
-      }
-    };
+  /// Serves these methods on a new connection. All other calls are left to gRPC.
+  public void install(GrpcHttp2ConnectionHandler connection) {
+    connection.decoder().frameListener(new RequestFrames(this, connection));
   }
 
   /// @param path of a request, with its leading slash

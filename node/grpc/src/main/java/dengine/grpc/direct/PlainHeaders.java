@@ -1,5 +1,6 @@
 package dengine.grpc.direct;
 
+import dengine.grpc.call.RequestHeaders;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -50,13 +51,6 @@ record PlainHeaders(
           AsciiString.of("te"),
           AsciiString.of("grpc-accept-encoding"),
           AsciiString.of("client-api-version"));
-
-  static final Metadata.Key<String> AUTHORIZATION_KEY =
-      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Metadata.Key<String> HAS_LEADER_KEY =
-      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Metadata.Key<String> TOKEN_KEY =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Null if there is anything else among the headers, such as a trace or a compression, or
   /// anything wrong with them.
@@ -135,13 +129,13 @@ record PlainHeaders(
   Metadata metadata() {
     Metadata metadata = new Metadata();
     if (authorization != null) {
-      metadata.put(AUTHORIZATION_KEY, authorization.toString());
+      metadata.put(RequestHeaders.AUTHORIZATION, authorization.toString());
     }
     if (token != null) {
-      metadata.put(TOKEN_KEY, token.toString());
+      metadata.put(RequestHeaders.TOKEN, token.toString());
     }
     if (hasLeader != null) {
-      metadata.put(HAS_LEADER_KEY, hasLeader.toString());
+      metadata.put(RequestHeaders.REQUIRE_LEADER, hasLeader.toString());
     }
     return metadata;
   }

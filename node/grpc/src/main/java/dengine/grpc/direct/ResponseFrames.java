@@ -1,8 +1,8 @@
 package dengine.grpc.direct;
 
+import dengine.grpc.call.Calls;
 import io.grpc.Attributes;
 import io.grpc.Drainable;
-import io.grpc.Grpc;
 import io.grpc.InternalMetadata;
 import io.grpc.InternalStatus;
 import io.grpc.Metadata;
@@ -20,7 +20,6 @@ import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.io.IOException;
 import java.io.InputStream;
@@ -82,14 +81,7 @@ final class ResponseFrames {
   ResponseFrames of(ChannelHandlerContext opened) {
     if (context == null) {
       context = opened;
-      Attributes.Builder known = Attributes.newBuilder();
-      known.set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, opened.channel().remoteAddress());
-      known.set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, opened.channel().localAddress());
-      SslHandler tls = opened.pipeline().get(SslHandler.class);
-      if (tls != null) {
-        known.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession());
-      }
-      attributes = known.build();
+      attributes = Calls.attributes(opened.channel());
     }
     return this;
   }

@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.grpc.call.EventLoopTask;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;

@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import com.google.common.base.Throwables;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
@@ -11,12 +12,10 @@ import dengine.grpc.server.GrpcServer;
 import dengine.raft.Message;
 import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
-import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -39,7 +38,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// The gRPC transport of a node: carries messages to its peers, and serves clients at the same
@@ -49,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 /// sender's stream. Messages may be lost, but sending never blocks: when a peer does not read,
 /// messages beyond a bound are dropped and the peer is reported unreachable.
 ///
-/// The health service answers `NOT_SERVING` for every service until [#setHealth] is called.
-public final class GrpcTransport implements Transport, ConnectionTrust {
+/// The health service reports `NOT_SERVING` until [GrpcServer#setHealth] is called.
+public final class GrpcTransport implements Transport {
 
   private static final System.Logger LOGGER = System.getLogger(GrpcTransport.class.getName());
   private static final long CLOSE_GRACE_MILLIS = 1000;
@@ -151,19 +149,11 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
               "cannot listen on "
                   + options.listen()
                   + " ("
-                  + rootMessage(e)
+                  + Throwables.getRootCause(e).getMessage()
                   + "); choose another listen address, or stop the program that uses this one");
       failure.initCause(e);
       throw failure;
     }
-  }
-
-  private static String rootMessage(Throwable failure) {
-    Throwable root = failure;
-    for (Throwable t = failure; t != null; t = t.getCause()) {
-      root = t;
-    }
-    return String.valueOf(root.getMessage());
   }
 
   /// The memory that requests of clients take. Services count there what they process.
@@ -176,29 +166,20 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     return requestCounter;
   }
 
-  /// Whether connections with large requests are held back at present, because memory is scarce.
-  public boolean isPacing() {
-    return server.isPacing();
+  /// The server on this transport's port, with which services are registered. The transport starts
+  /// and stops it.
+  public GrpcServer server() {
+    return server;
+  }
+
+  /// Tells the connections of peers from those of clients.
+  public ConnectionTrust trust() {
+    return security;
   }
 
   /// The node's certificates; empty if it speaks in the clear only.
   public Optional<NodeCertificates> certificates() {
     return security.certificates();
-  }
-
-  @Override
-  public boolean isPeer(@Nullable SSLSession session) {
-    return security.refusal(session).isEmpty();
-  }
-
-  @Override
-  public boolean isClient(@Nullable SSLSession session) {
-    return security.isClient(session);
-  }
-
-  @Override
-  public boolean isAdmitted(@Nullable SSLSession session) {
-    return security.isAdmitted(session);
   }
 
   /// What an operator should change about the security of this node, a sentence each.
@@ -276,38 +257,10 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
     missingAddresses.resolved(id);
   }
 
-  /// Adds a service to the running server. The health service answers for it by its name.
-  ///
-  /// @param leaderNeeded whether the service is useless while no leader is known
-  public void register(BindableService service, boolean leaderNeeded) {
-    server.register(service.bindService(), leaderNeeded);
-  }
-
-  /// Adds a service that needs a leader, and serves its unary methods as `DirectMethods`.
-  public void registerDirect(BindableService service) {
-    server.registerDirect(service.bindService());
-  }
-
-  /// Serves connections that speak HTTP/1.1, in the clear or by TLS.
-  ///
-  /// @param handler of one connection; gets whole requests
-  public void serveHttp(Supplier<ChannelHandler> handler) {
-    server.serveHttp(handler);
-  }
-
   /// Sets whether calls of unknown services get "the node is starting; try again" instead of "not
   /// implemented".
   public void expectServices(boolean more) {
     server.expectServices(more);
-  }
-
-  /// Sets what the health service answers. The server as a whole, and services that need a leader,
-  /// are `SERVING` while a leader is known; other services while the node is up.
-  ///
-  /// @param nowUp whether the node runs and is not about to stop
-  /// @param nowServing whether it knows a leader
-  public void setHealth(boolean nowUp, boolean nowServing) {
-    server.setHealth(nowUp, nowServing);
   }
 
   /// Connects to another member for a call or two. The caller closes the channel. Looks the name
@@ -386,11 +339,6 @@ public final class GrpcTransport implements Transport, ConnectionTrust {
             new PeerConnection(target, security.tls(failures), handshake, options, loop, owner);
     return new PeerLink(
         id, address, () -> fallbacks.get(id), options, loop, factory, messages, log);
-  }
-
-  /// Closes the connection of a client with this remote address.
-  public void disconnect(SocketAddress client) {
-    server.disconnect(client);
   }
 
   private void exempt(SocketAddress peer) {

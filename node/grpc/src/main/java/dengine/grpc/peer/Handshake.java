@@ -1,5 +1,8 @@
 package dengine.grpc.peer;
 
+import static dengine.grpc.call.RequestHeaders.key;
+
+import dengine.grpc.call.Calls;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -116,10 +119,6 @@ record Handshake(long cluster, int from, int to, int version) {
     return value == null ? "" : value;
   }
 
-  private static Metadata.Key<String> key(String name) {
-    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
-  }
-
   private static final class RawBytes implements MethodDescriptor.Marshaller<byte[]> {
 
     @Override
@@ -131,9 +130,7 @@ record Handshake(long cluster, int from, int to, int version) {
     public byte[] parse(InputStream stream) {
       try {
         // The length was checked against the server's and the channel's maximum before.
-        return stream instanceof KnownLength known
-            ? stream.readNBytes(known.available())
-            : stream.readAllBytes();
+        return Calls.readAll(stream);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

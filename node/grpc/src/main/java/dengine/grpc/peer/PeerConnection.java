@@ -10,7 +10,6 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A [Connection] that looks its peer up, opens a [PacketStream] and checks that it stays alive.
@@ -62,11 +61,25 @@ final class PeerConnection implements Connection {
     long now = System.nanoTime();
     checkedAt = now;
     echoAskedAt = now;
-    NameLookup.start(
-        address,
-        attempt,
-        found -> onLoop(() -> connect(found)),
-        why -> onLoop(() -> owner.lost(this, why)));
+    NodeAddress peer = NodeAddress.parse(address);
+    if (NetUtil.isValidIpV4Address(peer.host()) || peer.host().startsWith("[")) {
+      resolve(peer, attempt);
+    } else {
+      Thread.ofVirtual().name("dengine-lookup").start(() -> resolve(peer, attempt));
+    }
+  }
+
+  /// Names are resolved at each attempt, because a node may return at another address, and on their
+  /// own thread, because a lookup can take many seconds. gRPC's resolver would log a warning with a
+  /// stack trace for every attempt. Successive attempts use the addresses of a name in turn.
+  private void resolve(NodeAddress peer, int attempt) {
+    try {
+      InetAddress[] all = InetAddress.getAllByName(peer.host());
+      var target = new InetSocketAddress(all[Math.floorMod(attempt, all.length)], peer.port());
+      onLoop(() -> connect(target));
+    } catch (UnknownHostException e) {
+      onLoop(() -> owner.lost(this, "no such host: " + peer.host()));
+    }
   }
 
   private void connect(InetSocketAddress target) {
@@ -212,40 +225,6 @@ final class PeerConnection implements Connection {
     @Override
     public void ended(String why) {
       onLoop(() -> owner.lost(PeerConnection.this, why));
-    }
-  }
-
-  /// Resolves `host:port`. Names are resolved at each attempt, because a node may return at another
-  /// address, and on a thread of their own, because a lookup can take many seconds. gRPC's own
-  /// resolver would log a warning with a stack trace for every attempt.
-  private static final class NameLookup {
-
-    private NameLookup() {}
-
-    /// @param address `host:port`, IPv6 as `[address]:port`
-    /// @param attempt number of the attempt: a name with several addresses gives one after the
-    ///     other
-    /// @param found receives the address, on any thread
-    /// @param failed receives the reason if there is no address, on any thread
-    static void start(
-        String address, int attempt, Consumer<InetSocketAddress> found, Consumer<String> failed) {
-      int colon = address.lastIndexOf(':');
-      String host = address.substring(0, colon);
-      int port = Integer.parseInt(address.substring(colon + 1));
-      Runnable lookup =
-          () -> {
-            try {
-              InetAddress[] all = InetAddress.getAllByName(host);
-              found.accept(new InetSocketAddress(all[Math.floorMod(attempt, all.length)], port));
-            } catch (UnknownHostException e) {
-              failed.accept("no such host: " + host);
-            }
-          };
-      if (NetUtil.isValidIpV4Address(host) || host.startsWith("[")) {
-        lookup.run();
-      } else {
-        Thread.ofVirtual().name("dengine-lookup").start(lookup);
-      }
     }
   }
 }

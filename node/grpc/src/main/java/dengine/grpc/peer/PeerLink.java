@@ -22,10 +22,13 @@ final class PeerLink implements Connection.Owner {
 
   private static final long CHECK_MILLIS = 500;
 
+  // The delay before a reconnection doubles from the first to the second value.
+  private static final long RECONNECT_MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long RECONNECT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final int peer;
   private final Supplier<@Nullable String> addressNow;
   private final Supplier<@Nullable String> fallback;
-  private final TransportOptions options;
   private final ScheduledExecutorService loop;
   private final Connection.Factory factory;
   private final Receiver receiver;
@@ -68,7 +71,6 @@ final class PeerLink implements Connection.Owner {
     this.peer = peer;
     this.addressNow = addressNow;
     this.fallback = fallback;
-    this.options = options;
     this.loop = loop;
     this.factory = factory;
     this.receiver = receiver;
@@ -225,10 +227,7 @@ final class PeerLink implements Connection.Owner {
   }
 
   private long backoffNanos() {
-    long most =
-        Math.min(
-            options.reconnectMin().toNanos() << Math.min(failures, 20),
-            options.reconnectMax().toNanos());
+    long most = Math.min(RECONNECT_MIN_NANOS << Math.min(failures, 20), RECONNECT_MAX_NANOS);
     return most / 2 + ThreadLocalRandom.current().nextLong(most / 2 + 1);
   }
 

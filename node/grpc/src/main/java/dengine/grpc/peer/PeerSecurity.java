@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.grpc.auth.ConnectionTrust;
 import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFileException;
@@ -16,7 +17,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// How a node connects to its peers, and whom it takes for one. For any thread.
-public final class PeerSecurity implements AutoCloseable {
+public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
 
   /// Time enough to get a new certificate.
   private static final Duration SOON = Duration.ofDays(30);
@@ -62,17 +63,22 @@ public final class PeerSecurity implements AutoCloseable {
     return plain ? null : certificates.forPeers();
   }
 
-  /// See [dengine.grpc.auth.ConnectionTrust#isClient].
-  boolean isClient(@Nullable SSLSession session) {
+  @Override
+  public boolean isClient(@Nullable SSLSession session) {
     return certificates == null || session == null || certificates.isOfClient(session);
   }
 
-  /// See [dengine.grpc.auth.ConnectionTrust#isAdmitted].
-  boolean isAdmitted(@Nullable SSLSession session) {
+  @Override
+  public boolean isAdmitted(@Nullable SSLSession session) {
     return certificates == null
         || !certificates.requiresClientCertificates()
         || isClient(session)
-        || refusal(session).isEmpty();
+        || isPeer(session);
+  }
+
+  @Override
+  public boolean isPeer(@Nullable SSLSession session) {
+    return refusal(session).isEmpty();
   }
 
   /// Why the other end of a connection is no peer; empty for a peer.

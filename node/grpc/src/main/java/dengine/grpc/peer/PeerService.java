@@ -2,6 +2,7 @@ package dengine.grpc.peer;
 
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Transport.Receiver;
+import dengine.grpc.call.Calls;
 import dengine.raft.Message;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -96,10 +97,8 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     }
     Receiver messages = receiver;
     if (messages == null) {
-      call.close(
-          Status.UNAVAILABLE.withDescription("node " + options.nodeId() + " is starting"),
-          new Metadata());
-      return new ServerCall.Listener<>() {};
+      return Calls.reject(
+          call, Status.UNAVAILABLE.withDescription("node " + options.nodeId() + " is starting"));
     }
     Incoming incoming = new Incoming(call, handshake.from(), messages);
     incoming.begin();
@@ -124,8 +123,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
             + "\" reason=\""
             + status.getDescription()
             + "\"");
-    call.close(status, new Metadata());
-    return new ServerCall.Listener<>() {};
+    return Calls.reject(call, status);
   }
 
   /// One accepted connection. Its event loop uses the call, and [#close] ends it from another

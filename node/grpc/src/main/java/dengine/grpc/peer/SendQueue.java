@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.grpc.call.EventLoopTask;
 import dengine.raft.Message;
 import java.util.ArrayList;
 import java.util.List;

@@ -16,9 +16,6 @@ import java.time.Duration;
 /// @param connectTimeout longest time until a peer must have accepted a connection
 /// @param silenceTimeout longest time until a connected peer must have answered a check, before the
 ///     connection is given up
-/// @param reconnectMin wait before the first attempt to reconnect to a peer; each wait is drawn
-///     from the upper half of its range
-/// @param reconnectMax longest wait between attempts
 public record TransportOptions(
     String listen,
     long clusterId,
@@ -27,9 +24,7 @@ public record TransportOptions(
     int maxMessageBytes,
     int maxCallsPerConnection,
     Duration connectTimeout,
-    Duration silenceTimeout,
-    Duration reconnectMin,
-    Duration reconnectMax) {
+    Duration silenceTimeout) {
 
   // Bytes of a message beside keys and values: ids, lengths, headers.
   private static final int ENVELOPE_BYTES = 64 << 10;
@@ -41,12 +36,6 @@ public record TransportOptions(
     require(maxCallsPerConnection >= 1, "maxCallsPerConnection", maxCallsPerConnection, ">= 1");
     require(connectTimeout.toMillis() >= 1, "connectTimeout", connectTimeout, ">= 1 ms");
     require(silenceTimeout.toMillis() >= 1, "silenceTimeout", silenceTimeout, ">= 1 ms");
-    require(reconnectMin.toMillis() >= 1, "reconnectMin", reconnectMin, ">= 1 ms");
-    require(
-        reconnectMax.compareTo(reconnectMin) >= 0,
-        "reconnectMax",
-        reconnectMax,
-        ">= reconnectMin (" + reconnectMin + ")");
   }
 
   /// The defaults for this node.
@@ -59,9 +48,7 @@ public record TransportOptions(
         4 << 20,
         4096,
         Duration.ofSeconds(1),
-        Duration.ofSeconds(2),
-        Duration.ofMillis(50),
-        Duration.ofSeconds(1));
+        Duration.ofSeconds(2));
   }
 
   /// The same with another bound on the bytes that wait for one peer.
@@ -74,24 +61,7 @@ public record TransportOptions(
         maxMessageBytes,
         maxCallsPerConnection,
         connectTimeout,
-        silenceTimeout,
-        reconnectMin,
-        reconnectMax);
-  }
-
-  /// The same with another bound on a received message.
-  public TransportOptions withMaxMessageBytes(int bytes) {
-    return new TransportOptions(
-        listen,
-        clusterId,
-        nodeId,
-        maxQueuedBytes,
-        bytes,
-        maxCallsPerConnection,
-        connectTimeout,
-        silenceTimeout,
-        reconnectMin,
-        reconnectMax);
+        silenceTimeout);
   }
 
   /// The same with a bound on a received message that no message of the core and no request
@@ -101,7 +71,15 @@ public record TransportOptions(
   /// @param request most bytes of one request, and so of a single entry that exceeds `message`
   public TransportOptions withRoomFor(int message, int request) {
     int largest = Math.addExact(Math.addExact(message, ENVELOPE_BYTES), request);
-    return largest > maxMessageBytes ? withMaxMessageBytes(largest) : this;
+    return new TransportOptions(
+        listen,
+        clusterId,
+        nodeId,
+        maxQueuedBytes,
+        Math.max(largest, maxMessageBytes),
+        maxCallsPerConnection,
+        connectTimeout,
+        silenceTimeout);
   }
 
   /// The largest command that fits into a message which peers with these options accept in any
@@ -126,9 +104,7 @@ public record TransportOptions(
         maxMessageBytes,
         maxCallsPerConnection,
         connect,
-        silence,
-        reconnectMin,
-        reconnectMax);
+        silence);
   }
 
   private static void require(boolean holds, String name, Object value, String range) {

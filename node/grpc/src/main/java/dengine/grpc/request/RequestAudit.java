@@ -8,11 +8,11 @@ import dengine.api.LeaseRequest;
 import dengine.api.Operation;
 import dengine.api.Transaction;
 import dengine.grpc.auth.AuditLog;
+import dengine.grpc.call.WireError;
 import dengine.kv.access.Caller;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -99,10 +99,7 @@ record RequestAudit(Caller caller, String origin) {
   }
 
   private static String outcome(@Nullable Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = failure == null ? null : WireError.unwrap(failure);
     return switch (cause) {
       case null -> "ok";
       case StatusRuntimeException error -> error.getStatus().getCode().name();

@@ -8,6 +8,7 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.NettyServerBuilder;
@@ -15,6 +16,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoopGroup;
+import io.netty.util.AsciiString;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -25,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The server behind a node's port. It accepts gRPC, the framed peer protocol and HTTP/1.1, and
 /// lets services register while it runs. Thread-safe.
@@ -81,14 +84,11 @@ public final class GrpcServer {
     this.pacer = new InboundPacer(memory, loops, options.patience());
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
     ProtocolNegotiator negotiator =
-        options
-            .certificates()
-            .<ProtocolNegotiator>map(certificates -> new PlainOrTls(certificates, detector))
-            .orElse(detector);
+        new Negotiator(
+            options.certificates().map(own -> new PlainOrTls(own, detector)).orElse(null));
     this.server =
         NettyServerBuilder.forAddress(
-                options.address(),
-                InternalNettyServerCredentials.create(direct.negotiator(negotiator)))
+                options.address(), InternalNettyServerCredentials.create(negotiator))
             .channelFactory(() -> new InboundPacer.PacedServerChannel(pacer))
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(loops)
@@ -157,7 +157,8 @@ public final class GrpcServer {
     services.expectMore(more);
   }
 
-  /// Sets what the health service reports.
+  /// Sets what the health service reports. The server as a whole, and services that need a leader,
+  /// are `SERVING` while a leader is known; other services while the node is up.
   ///
   /// @param nowUp whether the node is running and not about to stop
   /// @param nowServing whether it knows a leader
@@ -208,5 +209,28 @@ public final class GrpcServer {
       server.shutdownNow();
       throw e;
     }
+  }
+
+  /// Sets up each new connection.
+  private final class Negotiator implements ProtocolNegotiator {
+    private final @Nullable PlainOrTls tls;
+
+    Negotiator(@Nullable PlainOrTls tls) {
+      this.tls = tls;
+    }
+
+    @Override
+    public AsciiString scheme() {
+      return AsciiString.of(tls == null ? "http" : "https");
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+      direct.install(grpc);
+      return tls == null ? detector.newHandler(grpc) : tls.newHandler(grpc);
+    }
+
+    @Override
+    public void close() {}
   }
 }

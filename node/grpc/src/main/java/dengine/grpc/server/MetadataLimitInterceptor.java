@@ -1,5 +1,6 @@
 package dengine.grpc.server;
 
+import dengine.grpc.call.Calls;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -20,11 +21,10 @@ final class MetadataLimitInterceptor implements ServerInterceptor {
     if (bytes <= MOST_BYTES) {
       return next.startCall(call, headers);
     }
-    call.close(
+    return Calls.reject(
+        call,
         Status.RESOURCE_EXHAUSTED.withDescription(
-            "request metadata bytes = " + bytes + ", permitted: 0 to " + MOST_BYTES),
-        new Metadata());
-    return new ServerCall.Listener<>() {};
+            "request metadata bytes = " + bytes + ", permitted: 0 to " + MOST_BYTES));
   }
 
   private static int size(Metadata headers) {

@@ -4,17 +4,15 @@ import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.tls.NodeCertificates;
 import dengine.tls.TlsDetector;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
-import io.grpc.netty.InternalProtocolNegotiator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.AsciiString;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Serves by TLS, and in the clear as well while the node permits that. Each connection gets
 /// the certificates that are current when it is made.
-final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator {
+final class PlainOrTls {
 
   private static final int MOST_HANDSHAKES = 1000;
 
@@ -25,27 +23,18 @@ final class PlainOrTls implements InternalProtocolNegotiator.ProtocolNegotiator 
   /// seconds.
   private final ConnectionLimit handshakes = new ConnectionLimit(MOST_HANDSHAKES);
 
-  private final InternalProtocolNegotiator.ProtocolNegotiator inTheClear;
+  private final ProtocolDetector inTheClear;
 
   /// @param inTheClear gets the bytes of a connection, decrypted if it speaks TLS
-  PlainOrTls(
-      NodeCertificates certificates, InternalProtocolNegotiator.ProtocolNegotiator inTheClear) {
+  PlainOrTls(NodeCertificates certificates, ProtocolDetector inTheClear) {
     this.inTheClear = inTheClear;
     this.certificates = certificates;
   }
 
-  @Override
-  public AsciiString scheme() {
-    return AsciiString.of("https");
-  }
-
-  @Override
-  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+  /// The first handler of a new connection.
+  ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
     return new Detector(grpc);
   }
-
-  @Override
-  public void close() {}
 
   private final class Detector extends TlsDetector {
 

@@ -1,10 +1,9 @@
 package dengine.grpc.server;
 
+import dengine.grpc.call.Calls;
 import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
-import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
@@ -14,8 +13,6 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
-import io.netty.handler.ssl.SslHandler;
-import io.netty.util.AsciiString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -24,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Detects the protocol of a plaintext or decrypted connection from its first bytes: gRPC, the
 /// framed peer protocol, or HTTP/1.1 if a handler is registered for it.
-final class ProtocolDetector implements ProtocolNegotiator {
+final class ProtocolDetector {
 
   /// How every connection of HTTP/2 begins (RFC 9113, 3.4).
   private static final byte[] PREFACE = "PRI ".getBytes(StandardCharsets.US_ASCII);
@@ -51,18 +48,10 @@ final class ProtocolDetector implements ProtocolNegotiator {
     http = handler;
   }
 
-  @Override
-  public AsciiString scheme() {
-    return AsciiString.of("http");
-  }
-
-  @Override
-  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+  /// The first handler of a new connection.
+  ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
     return new Detector(grpc);
   }
-
-  @Override
-  public void close() {}
 
   /// gRPC's own handlers, which stay behind this one, wait for a connection of HTTP/2 for some
   /// seconds, and then close it.
@@ -92,10 +81,7 @@ final class ProtocolDetector implements ProtocolNegotiator {
       Supplier<ChannelHandler> served = http;
       if (framed) {
         in.skipBytes(peerPreface.length);
-        Attributes origin =
-            attributes(context).toBuilder()
-                .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, context.channel().remoteAddress())
-                .build();
+        Attributes origin = Calls.attributes(context.channel());
         context.pipeline().addAfter(context.name(), null, new CloseGuard());
         context.pipeline().addAfter(context.name(), null, peers.framed().apply(origin));
       } else if (served == null || agrees(in, PREFACE)) {
@@ -107,7 +93,8 @@ final class ProtocolDetector implements ProtocolNegotiator {
         // it; these were not there yet.
         context.fireUserEventTriggered(
             InternalProtocolNegotiationEvent.withAttributes(
-                InternalProtocolNegotiationEvent.getDefault(), attributes(context)));
+                InternalProtocolNegotiationEvent.getDefault(),
+                Calls.attributes(context.channel())));
       } else {
         int maxRequestBytes = 2 * maxMessageBytes; // JSON is longer
         PacedConnection paced = context.pipeline().get(PacedConnection.class);
@@ -123,16 +110,6 @@ final class ProtocolDetector implements ProtocolNegotiator {
         context.pipeline().addAfter(context.name(), null, new HttpServerCodec());
       }
       context.pipeline().remove(this);
-    }
-
-    /// Services learn from the session whose certificate the connection has.
-    private static Attributes attributes(ChannelHandlerContext context) {
-      SslHandler tls = context.pipeline().get(SslHandler.class);
-      return tls == null
-          ? Attributes.EMPTY
-          : Attributes.newBuilder()
-              .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.engine().getSession())
-              .build();
     }
 
     /// Whether the bytes that have come so far agree with a preface.

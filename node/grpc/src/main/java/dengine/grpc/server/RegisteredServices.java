@@ -1,11 +1,10 @@
 package dengine.grpc.server;
 
 import com.google.protobuf.Empty;
+import dengine.grpc.call.Calls;
 import io.grpc.HandlerRegistry;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
-import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -54,11 +53,8 @@ final class RegisteredServices extends HandlerRegistry {
             .build();
     return ServerMethodDefinition.create(
         method,
-        (call, _) -> {
-          call.close(
-              Status.UNAVAILABLE.withDescription("the node is starting; try again"),
-              new Metadata());
-          return new ServerCall.Listener<>() {};
-        });
+        (call, _) ->
+            Calls.reject(
+                call, Status.UNAVAILABLE.withDescription("the node is starting; try again")));
   }
 }

@@ -1,5 +1,7 @@
 package dengine.grpc.service;
 
+import static io.grpc.ServerInterceptors.intercept;
+
 import dengine.api.Admin;
 import dengine.api.Client;
 import dengine.api.Lifecycle;
@@ -27,11 +29,18 @@ import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
+import dengine.proto.client.RaftClientServiceGrpc;
+import dengine.proto.cluster.ClusterManagementServiceGrpc;
+import dengine.proto.v1.AdminGrpc;
+import dengine.proto.v1.AuthGrpc;
+import dengine.tls.NodeTls;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +53,7 @@ import java.util.stream.Stream;
 
 /// All gRPC services of a node except the peer protocol: the client and cluster services of the
 /// original d-engine, sessions, watches, the lifecycle and the admin service, on top of one
-/// [Client] and one [Admin]. Register them with [GrpcTransport#register].
+/// [Client] and one [Admin]. [#on] registers them with a transport.
 ///
 /// Handlers run on the threads of the network and never block. [#close] lets calls under way finish
 /// and refuses new ones. The client stays open: its owner closes it.
@@ -56,8 +65,8 @@ public final class ClientServices implements AutoCloseable {
   private final HttpCallers httpCallers;
   private final LifecycleService lifecycleService;
   private final RequestCounter requests;
-  private final List<BindableService> forMembers;
-  private final List<BindableService> forClients;
+  private final List<ServerServiceDefinition> forMembers;
+  private final List<ServerServiceDefinition> forClients;
 
   /// @param identity the node's cluster and id
   /// @param client the engine's; its asynchronous form must not block
@@ -99,7 +108,7 @@ public final class ClientServices implements AutoCloseable {
         () -> false,
         connection -> {},
         List::of,
-        ConnectionTrust.OPEN);
+        PeerSecurity.of(NodeTls.OFF));
   }
 
   private ClientServices(
@@ -138,51 +147,49 @@ public final class ClientServices implements AutoCloseable {
             network,
             memory,
             pacing);
-    Function<BindableService, BindableService> access =
-        client instanceof CallerAware engine
-            ? service -> CallerInterceptor.around(service, engine, trust)
-            : service -> service;
-    List<BindableService> members = new ArrayList<>();
-    JoinRequests joins = new JoinRequests(identity, () -> replicas.get().version(), dial);
-    members.add(new ClusterManagementService(pipelines, responder, calls, joins));
-    members.add(
-        new AdminService(
-            calls, status, replicas, this::activity, lifecycleService::drained, warnings));
-    members.add(lifecycleService);
     PasswordAuthenticator signIns = new PasswordAuthenticator(System::nanoTime);
     this.httpCallers = new HttpCallers(() -> rulesOf(client), signIns);
+    var joins = new JoinRequests(identity, () -> replicas.get().version(), dial);
+    var cluster = new ClusterManagementService(pipelines, responder, calls, joins);
+    var operators =
+        new AdminService(
+            calls, status, replicas, this::activity, lifecycleService::drained, warnings);
+    List<ServerServiceDefinition> members = new ArrayList<>();
+    members.add(ClusterManagementServiceGrpc.bindService(cluster));
+    members.add(AdminGrpc.bindService(operators));
+    members.add(lifecycleService.bindService());
     if (client instanceof CallerAware engine) {
-      members.add(RemoteAddressInterceptor.around(new AuthService(calls, engine, signIns)));
+      members.add(withOrigin(AuthGrpc.bindService(new AuthService(calls, engine, signIns))));
       engine.whenRulesChange(() -> sessions.rulesChanged(engine::rules));
     }
     this.forMembers =
-        guarded(access, members.stream().map(AuditedCall::around).toArray(BindableService[]::new));
+        members.stream().map(one -> guard(AuditedCall.around(one), client, trust)).toList();
+    var original = new RaftClientService(pipelines, options, responder, calls, watches);
     this.forClients =
-        guarded(
-            access,
-            RemoteAddressInterceptor.around(
-                EarlyHeadersInterceptor.around(
-                    new RaftClientService(pipelines, options, responder, calls, watches))),
-            RemoteAddressInterceptor.around(new WatchesService(pipelines, watches, identity)),
-            RemoteAddressInterceptor.around(sessions));
+        Stream.of(
+                intercept(
+                    RaftClientServiceGrpc.bindService(original), new EarlyHeadersInterceptor()),
+                new WatchesService(pipelines, watches, identity).bindService(),
+                sessions.bindService())
+            .map(one -> guard(withOrigin(one), client, trust))
+            .toList();
   }
 
-  private static List<BindableService> guarded(
-      Function<BindableService, BindableService> access, BindableService... services) {
-    return Stream.of(services)
-        .map(PartLimitMarshaller::around)
-        .map(ParseErrorInterceptor::around)
-        .map(access)
-        .toList();
+  private static ServerServiceDefinition withOrigin(ServerServiceDefinition service) {
+    return intercept(service, new RemoteAddressInterceptor());
   }
 
-  /// A service of another protocol, open to those who may use it.
+  /// Adds to a service of any protocol the checks of its callers and of their requests.
   ///
-  /// @param engine knows who may do what
+  /// @param client knows who may do what, if it is [CallerAware]
   /// @param trust whose connections these are
-  public static BindableService guard(
-      BindableService service, CallerAware engine, ConnectionTrust trust) {
-    return guarded(one -> CallerInterceptor.around(one, engine, trust), service).getFirst();
+  public static ServerServiceDefinition guard(
+      ServerServiceDefinition service, Client client, ConnectionTrust trust) {
+    ServerServiceDefinition parsed =
+        ParseErrorInterceptor.around(PartLimitMarshaller.around(service));
+    return client instanceof CallerAware engine
+        ? intercept(parsed, new CallerInterceptor(engine, trust))
+        : parsed;
   }
 
   /// Creates all services and registers them with a transport.
@@ -196,7 +203,7 @@ public final class ClientServices implements AutoCloseable {
       ServiceOptions options) {
     ClientServices services =
         forMembers(transport, client, admin, lifecycle, status, replicas, options);
-    services.forClients.forEach(transport::registerDirect);
+    services.forClients.forEach(transport.server()::registerDirect);
     return services;
   }
 
@@ -225,18 +232,20 @@ public final class ClientServices implements AutoCloseable {
             transport::dial,
             transport.requestMemory(),
             transport.requestCounter(),
-            transport::isPacing,
-            transport::disconnect,
+            transport.server()::isPacing,
+            transport.server()::disconnect,
             transport::warnings,
-            transport);
-    services.forMembers.forEach(service -> transport.register(service, false));
+            transport.trust());
+    services.forMembers.forEach(service -> transport.server().register(service, false));
     services.lifecycleService.publishHealth(transport);
     return services;
   }
 
   /// All services, to be registered.
   public List<BindableService> services() {
-    return Stream.concat(forMembers.stream(), forClients.stream()).toList();
+    return Stream.concat(forMembers.stream(), forClients.stream())
+        .<BindableService>map(one -> () -> one)
+        .toList();
   }
 
   /// Finds out who asks over HTTP.

@@ -1,10 +1,11 @@
 package dengine.grpc.service;
 
-import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.RateLimitedException;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
+import dengine.api.spi.BufferedWatch;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.EarlyHeadersInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.WireError;
@@ -14,10 +15,8 @@ import io.grpc.stub.StreamObserver;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
@@ -48,9 +47,6 @@ final class KeyWatches implements AutoCloseable {
   }
 
   private static final System.Logger LOGGER = System.getLogger(KeyWatches.class.getName());
-
-  /// What an event takes besides keys and values.
-  private static final int EVENT_BYTES = 64;
 
   /// gRPC does not tell whether the last bytes that it took have left, so the budget cannot count
   /// them. A new watch may have this many, divided by the number of watches.
@@ -102,9 +98,7 @@ final class KeyWatches implements AutoCloseable {
       StreamObserver<R> caller,
       Supplier<CompletableFuture<Watch>> beginning,
       EventFormat<R> format) {
-    if (!(caller instanceof ServerCallStreamObserver<R> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
-    }
+    ServerCallStreamObserver<R> call = Calls.serverSide(caller);
     call.setOnReadyThreshold(Math.clamp(UNCOUNTED_BYTES / (open.size() + 1), 1 << 10, 32 << 10));
     SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     EventStream<R> stream =
@@ -166,10 +160,7 @@ final class KeyWatches implements AutoCloseable {
   }
 
   private static <R> void refuse(EventStream<R> stream, Throwable failure, EventFormat<R> format) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = WireError.unwrap(failure);
     if (cause instanceof CompactedException gone) {
       stream.endWithMessage(
           format.event(
@@ -312,7 +303,7 @@ final class KeyWatches implements AutoCloseable {
 
     /// Sends the event when there is memory for it. Until then no other is requested.
     private void send(WatchEvent event) {
-      long bytes = sizeOf(event);
+      long bytes = event instanceof WatchEvent.Change ? BufferedWatch.bytesOf(event) : 0;
       if (isOver()) {
         budget.wakeOne();
         return;
@@ -361,20 +352,6 @@ final class KeyWatches implements AutoCloseable {
 
     private synchronized boolean isOver() {
       return over;
-    }
-
-    private static long sizeOf(WatchEvent event) {
-      return switch (event) {
-        case WatchEvent.Put put ->
-            EVENT_BYTES + put.key().length() + put.value().length() + sizeOf(put.previous());
-        case WatchEvent.Delete delete ->
-            EVENT_BYTES + delete.key().length() + sizeOf(delete.previous());
-        case WatchEvent.Progress _, WatchEvent.Canceled _ -> 0;
-      };
-    }
-
-    private static int sizeOf(Optional<Bytes> value) {
-      return value.map(Bytes::length).orElse(0);
     }
 
     @Override

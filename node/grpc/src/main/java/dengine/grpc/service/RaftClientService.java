@@ -29,7 +29,7 @@ import dengine.proto.client.ClientResult;
 import dengine.proto.client.ClientWriteRequest;
 import dengine.proto.client.KvEntry;
 import dengine.proto.client.MembershipSnapshot;
-import dengine.proto.client.RaftClientServiceGrpc.RaftClientServiceImplBase;
+import dengine.proto.client.RaftClientServiceGrpc;
 import dengine.proto.client.ReadResults;
 import dengine.proto.client.ScanRequest;
 import dengine.proto.client.ScanResponse;
@@ -47,26 +47,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The client service of the original d-engine, by package, name and numbers. Handlers start an
 /// operation and return; they never block.
-final class RaftClientService extends RaftClientServiceImplBase {
-
-  private final RequestPipelines pipelines;
-  private final ServiceOptions options;
-  private final UnaryResponder responder;
-  private final AdminCalls calls;
-  private final KeyWatches watches;
-
-  RaftClientService(
-      RequestPipelines pipelines,
-      ServiceOptions options,
-      UnaryResponder responder,
-      AdminCalls calls,
-      KeyWatches watches) {
-    this.pipelines = pipelines;
-    this.options = options;
-    this.responder = responder;
-    this.calls = calls;
-    this.watches = watches;
-  }
+record RaftClientService(
+    RequestPipelines pipelines,
+    ServiceOptions options,
+    UnaryResponder responder,
+    AdminCalls calls,
+    KeyWatches watches)
+    implements RaftClientServiceGrpc.AsyncService {
 
   @Override
   public void handleClientWrite(ClientWriteRequest request, StreamObserver<ClientResponse> caller) {
@@ -126,8 +113,8 @@ final class RaftClientService extends RaftClientServiceImplBase {
 
   private static ClientResponse failed(WireError wireError) {
     return ClientResponse.newBuilder()
-        .setError(wireError.code())
-        .setMetadata(wireError.metadata())
+        .setError(wireError.failure().getCode())
+        .setMetadata(wireError.failure().getMetadata())
         .build();
   }
 

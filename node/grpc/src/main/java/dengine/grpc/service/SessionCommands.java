@@ -106,9 +106,11 @@ record SessionCommands(ServiceOptions options) {
           pipeline.deduplicated(
               new WriteNumber(command.getSession(), command.getNumber(), command.getAnswered()));
     }
-    boolean isRead =
-        command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
-    return command.getAnyNode() && isRead ? pipeline.viaLeader() : pipeline;
+    return command.getAnyNode() && isRead(command) ? pipeline.viaLeader() : pipeline;
+  }
+
+  static boolean isRead(Command command) {
+    return command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
   }
 
   private static Request.Put put(Put put) {

@@ -2,6 +2,7 @@ package dengine.grpc.service;
 
 import dengine.api.Leader;
 import dengine.engine.spi.MetaStore;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.Request;
@@ -79,9 +80,7 @@ final class SessionService extends SessionImplBase {
 
   @Override
   public StreamObserver<SessionRequest> open(StreamObserver<SessionResponse> caller) {
-    if (!(caller instanceof ServerCallStreamObserver<SessionResponse> call)) {
-      throw new IllegalStateException("not a server's stream: " + caller);
-    }
+    ServerCallStreamObserver<SessionResponse> call = Calls.serverSide(caller);
     RequestPipelines own = pipelines.ofThisCaller();
     SessionStream session =
         new SessionStream(call, own, commands, options, network, memory, open::remove);

@@ -1,5 +1,7 @@
 package dengine.grpc.service;
 
+import static dengine.grpc.service.SessionCommands.isRead;
+
 import dengine.api.ClusterUnavailableException;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestMemory;
@@ -258,10 +260,6 @@ final class SessionStream implements StreamObserver<SessionRequest> {
         && inFlightBytes + completedBytes.get() < options.maxInFlightBytes();
   }
 
-  private static boolean isRead(Command command) {
-    return command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
-  }
-
   private long charge(Command command) {
     return command.getSerializedSize() + readSizes.expected(command);
   }
@@ -448,7 +446,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       } else {
         Throwable problem =
             failure != null ? failure : new IllegalStateException("a result is missing");
-        reply.setFailure(WireError.of(problem).asFailure());
+        reply.setFailure(WireError.of(problem).failure());
       }
       return reply.build();
     }

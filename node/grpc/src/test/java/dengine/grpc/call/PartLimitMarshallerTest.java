@@ -22,8 +22,7 @@ class PartLimitMarshallerTest {
   @SuppressWarnings("unchecked") // the method's own
   private final Marshaller<SessionRequest> bounded =
       (Marshaller<SessionRequest>)
-          PartLimitMarshaller.around(new SessionGrpc.SessionImplBase() {})
-              .bindService()
+          PartLimitMarshaller.around(new SessionGrpc.SessionImplBase() {}.bindService())
               .getMethod("dengine.v1.Session/Open")
               .getMethodDescriptor()
               .getRequestMarshaller();

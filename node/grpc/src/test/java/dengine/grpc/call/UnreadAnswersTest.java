@@ -16,6 +16,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
@@ -100,12 +101,14 @@ final class UnreadAnswersTest {
     ServerCalls.UnaryMethod<BytesValue, BytesValue> get =
         (_, caller) ->
             responder.answer(caller, () -> CompletableFuture.supplyAsync(() -> READ), _ -> LARGE);
-    server.registerDirect(
-        RemoteAddressInterceptor.around(
-            () ->
+    server
+        .server()
+        .registerDirect(
+            ServerInterceptors.intercept(
                 ServerServiceDefinition.builder("test.Large")
                     .addMethod(GET, ServerCalls.asyncUnaryCall(get))
-                    .build()));
+                    .build(),
+                new RemoteAddressInterceptor()));
     return server;
   }
 

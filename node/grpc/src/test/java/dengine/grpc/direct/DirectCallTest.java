@@ -72,8 +72,9 @@ final class DirectCallTest {
 
   DirectCallTest() throws IOException {
     transport = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 7, 1));
-    transport.registerDirect(
-        () ->
+    transport
+        .server()
+        .registerDirect(
             ServerInterceptors.intercept(
                 ServerServiceDefinition.builder("test.Direct")
                     .addMethod(METHOD, ServerCalls.asyncUnaryCall(this::serve))

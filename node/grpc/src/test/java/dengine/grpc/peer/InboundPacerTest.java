@@ -15,6 +15,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
@@ -66,14 +67,14 @@ final class InboundPacerTest {
     serve(LONG);
     memory.hold(3 * MIB);
     var large = Stream.generate(() -> put(connect(), LARGE)).limit(10).toList();
-    await().until(server::isPacing);
+    await().until(server.server()::isPacing);
 
     assertThat(put(connect(), SMALL).get().isOk()).isTrue();
     assertThat(served).hasValue(1);
 
     memory.hold(-3 * MIB);
     assertThat(large).allMatch(end -> end.join().isOk());
-    assertThat(server.isPacing()).isFalse();
+    assertThat(server.server().isPacing()).isFalse();
   }
 
   @Test
@@ -83,7 +84,7 @@ final class InboundPacerTest {
     server.start(received);
     memory.hold(3 * MIB);
     var _ = put(connect(), LARGE);
-    await().until(server::isPacing);
+    await().until(server.server()::isPacing);
     Message large = new Message.Forward.Propose(1, 1, 1, new byte[MIB]);
 
     var call = connect().newCall(Handshake.LINK, CallOptions.DEFAULT);
@@ -126,12 +127,12 @@ final class InboundPacerTest {
   @Test
   void aClientThatStopsWithinARequestLosesItsTurn() throws Exception {
     serve(Duration.ofSeconds(1));
-    server.serveHttp(ChannelInboundHandlerAdapter::new);
+    server.server().serveHttp(ChannelInboundHandlerAdapter::new);
     try (Socket stopped = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       memory.hold(3 * MIB);
       String half = "POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\n" + "x".repeat(20_000);
       stopped.getOutputStream().write(half.getBytes(US_ASCII));
-      await().until(server::isPacing);
+      await().until(server.server()::isPacing);
       memory.hold(-3 * MIB);
 
       assertThat(put(connect(), LARGE).get().isOk()).isTrue();
@@ -159,7 +160,7 @@ final class InboundPacerTest {
     serve(Duration.ofHours(1));
     memory.hold(3 * MIB);
     var _ = put(connect(), LARGE);
-    await().until(server::isPacing);
+    await().until(server.server()::isPacing);
     channels.forEach(ManagedChannel::shutdownNow);
 
     memory.hold(-3 * MIB);
@@ -198,12 +199,14 @@ final class InboundPacerTest {
             PeerSecurity.of(NodeTls.OFF),
             memory,
             patience);
-    server.registerDirect(
-        RemoteAddressInterceptor.around(
-            () ->
+    server
+        .server()
+        .registerDirect(
+            ServerInterceptors.intercept(
                 ServerServiceDefinition.builder("test.Large")
                     .addMethod(PUT, ServerCalls.asyncUnaryCall(put))
-                    .build()));
+                    .build(),
+                new RemoteAddressInterceptor()));
   }
 
   private ManagedChannel connect() {

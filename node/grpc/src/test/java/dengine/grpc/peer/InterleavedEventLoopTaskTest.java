@@ -2,6 +2,7 @@ package dengine.grpc.peer;
 
 import dengine.fixtures.interleaving.ModelEventLoop;
 import dengine.fixtures.interleaving.ModelThreads;
+import dengine.grpc.call.EventLoopTask;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;

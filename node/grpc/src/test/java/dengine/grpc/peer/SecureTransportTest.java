@@ -234,8 +234,8 @@ final class SecureTransportTest {
   void aDirectlyServedCallShowsTheCertificateOfItsClient() throws Exception {
     AtomicReference<SSLSession> session = new AtomicReference<>();
     GrpcTransport node = listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME));
-    node.registerDirect(
-        () ->
+    node.server()
+        .registerDirect(
             ServerInterceptors.intercept(
                 new RaftClientServiceGrpc.RaftClientServiceImplBase() {}.bindService(),
                 new ServerInterceptor() {

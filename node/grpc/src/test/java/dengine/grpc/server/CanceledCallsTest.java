@@ -57,19 +57,10 @@ final class CanceledCallsTest {
     Duration patience = Duration.ofSeconds(60);
     server =
         GrpcTransport.listen(
-            new TransportOptions(
-                "127.0.0.1:0",
-                7,
-                1,
-                32L << 20,
-                4 << 20,
-                4,
-                patience,
-                patience,
-                patience,
-                patience));
-    server.register(
-        () ->
+            new TransportOptions("127.0.0.1:0", 7, 1, 32L << 20, 4 << 20, 4, patience, patience));
+    server
+        .server()
+        .register(
             ServerServiceDefinition.builder("test.Canceled")
                 .addMethod(
                     STREAM,
@@ -78,7 +69,7 @@ final class CanceledCallsTest {
                       return new ServerCall.Listener<>() {};
                     })
                 .build(),
-        false);
+            false);
     channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().disableRetry().build();
     lasting = new Call();
     arrival.join().sendHeaders(new Metadata());
@@ -105,8 +96,9 @@ final class CanceledCallsTest {
 
   @Test
   void callsThatAreAnsweredPastGrpcDoNotCountAsCanceled() {
-    server.registerDirect(
-        () ->
+    server
+        .server()
+        .registerDirect(
             ServerServiceDefinition.builder("test.Answered")
                 .addMethod(
                     UNARY,

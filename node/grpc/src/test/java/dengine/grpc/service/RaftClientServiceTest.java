@@ -98,7 +98,15 @@ final class RaftClientServiceTest {
   @Test
   void aServerThatAllowsNoOverrideDecidesItself() throws Exception {
     try (FakeNode strict =
-        new FakeNode(ServiceOptions.DEFAULT.withReads(ReadPolicy.LINEARIZABLE, false))) {
+        new FakeNode(
+            new ServiceOptions(
+                ReadPolicy.LINEARIZABLE,
+                false,
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(60),
+                8192,
+                32L << 20,
+                0))) {
       RaftClientServiceGrpc.newBlockingStub(strict.channel)
           .handleClientRead(
               read("a").toBuilder()

@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.grpc.call.EventLoopTask;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.openjdk.jcstress.annotations.Actor;

@@ -1,4 +1,4 @@
-package dengine.grpc.peer;
+package dengine.grpc.call;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -9,19 +9,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 ///
 /// Requests made during a run lead to another one behind the loop's waiting tasks. It must not
 /// follow at once: busy senders would keep the loop from its sockets.
-final class EventLoopTask {
+public final class EventLoopTask {
 
   private final Executor loop;
   private final Runnable task;
   private final AtomicBoolean queued = new AtomicBoolean();
   private final Runnable run = this::run;
 
-  EventLoopTask(Executor loop, Runnable task) {
+  public EventLoopTask(Executor loop, Runnable task) {
     this.loop = loop;
     this.task = task;
   }
 
-  void request() {
+  /// Schedules a run unless one is already queued.
+  public void request() {
     if (queued.compareAndSet(false, true)) {
       try {
         loop.execute(run);
