@@ -1,5 +1,6 @@
 package dengine.storage;
 
+import dengine.engine.replica.EntryBatch;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.StateMachine;
 import dengine.raft.ClusterVersion;
@@ -130,14 +131,14 @@ final class SurvivorData implements AutoCloseable {
         while (last + 1 < entries.size() && entries.get(last).kind() != Entry.Kind.MEMBERSHIP) {
           last++;
         }
-        Batch batch = new Batch(entries.subList(from, last + 1));
-        if (batch.entries.stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
+        EntryBatch batch = new EntryBatch(entries.subList(from, last + 1));
+        if (batch.entries().stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
           supported.requireNotRetired(version);
         }
         machine.apply(batch);
-        position = batch.entries.getLast().position();
-        time = batch.entries.getLast().time();
-        reach(SupportedVersions.versionIn(batch.entries));
+        position = batch.entries().getLast().position();
+        time = batch.entries().getLast().time();
+        reach(SupportedVersions.versionIn(batch.entries()));
         from += batch.size();
       }
     }
@@ -146,57 +147,6 @@ final class SurvivorData implements AutoCloseable {
       version = version.max(next);
       supported.requireKnown(version);
       machine.setVersion(version.stateMachine());
-    }
-  }
-
-  private static final class Batch implements StateMachine.Batch {
-
-    private static final byte[] EMPTY = {};
-
-    private List<Entry> entries;
-
-    Batch(List<Entry> entries) {
-      this.entries = entries;
-    }
-
-    @Override
-    public int size() {
-      return entries.size();
-    }
-
-    @Override
-    public long index(int i) {
-      return entries.get(i).index();
-    }
-
-    @Override
-    public long term(int i) {
-      return entries.get(i).term();
-    }
-
-    @Override
-    public long time(int i) {
-      return entries.get(i).time();
-    }
-
-    @Override
-    public boolean isCommand(int i) {
-      return entries.get(i).kind() == Entry.Kind.COMMAND;
-    }
-
-    @Override
-    public byte[] command(int i) {
-      return isCommand(i) ? entries.get(i).payload() : EMPTY;
-    }
-
-    @Override
-    public void complete(int i, Object result) {
-      // No caller is waiting.
-    }
-
-    @Override
-    public void endAfter(int i) {
-      entries = entries.subList(0, i + 1);
     }
   }
 }

@@ -5,6 +5,7 @@ import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.SerialExecutor;
 import dengine.engine.replica.Checkpoint;
+import dengine.engine.replica.EntryBatch;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Clock;
@@ -30,7 +31,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Owns the state machine. Applies committed entries in order, then completes the calls that wait
 /// for them. Between two batches it takes views of the state for snapshots, or restores one. One
@@ -400,8 +400,8 @@ public final class Applier {
         return;
       }
       end = done < end ? end : endOfBatch(entries, done);
-      AppliedBatch batch =
-          new AppliedBatch(end - done == entries.size() ? entries : entries.subList(done, end));
+      EntryBatch batch =
+          new EntryBatch(end - done == entries.size() ? entries : entries.subList(done, end));
       if (applyBatch(batch)) {
         int first = answered;
         answered = countApplied(calls, first);
@@ -444,10 +444,10 @@ public final class Applier {
     return (state.time() / CHECKPOINT_MILLIS + 1) * CHECKPOINT_MILLIS;
   }
 
-  private boolean applyBatch(AppliedBatch batch) {
+  private boolean applyBatch(EntryBatch batch) {
     ClusterVersion version = state.version();
     if (versions.isRetired(version)
-        && batch.entries.stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
+        && batch.entries().stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
       versions.requireNotRetired(version);
     }
     long start = clock.nanoTime();
@@ -458,17 +458,17 @@ public final class Applier {
     } catch (RuntimeException | Error failure) {
       if (!paused) {
         broken = true;
-        String where = batch.entries.getFirst() + ".." + batch.entries.getLast();
+        String where = batch.entries().getFirst() + ".." + batch.entries().getLast();
         loop.fail(new IllegalStateException("the state machine failed in " + where, failure));
       }
       return false;
     }
     long checkpointTime = nextCheckpointTime();
-    state.advance(batch.entries);
+    state.advance(batch.entries());
     if (!state.version().equals(version)) {
       stateMachine.setVersion(state.version().stateMachine());
     }
-    applied = batch.entries.getLast().index();
+    applied = batch.entries().getLast().index();
     progress.applied(applied, state.totalBytes());
     if (state.time() >= checkpointTime) {
       checkpoint();
@@ -483,7 +483,7 @@ public final class Applier {
     }
   }
 
-  private void report(List<PendingCall.Write> calls, AppliedBatch batch) {
+  private void report(List<PendingCall.Write> calls, EntryBatch batch) {
     long last = applied;
     if (calls.isEmpty()) {
       loop.post(new Event.Applied(last), mayRunLoop());
@@ -579,9 +579,9 @@ public final class Applier {
     waited.forEach(entries -> applyNow(entries, List.of()));
   }
 
-  private static void succeed(List<PendingCall.Write> calls, AppliedBatch batch) {
+  private static void succeed(List<PendingCall.Write> calls, EntryBatch batch) {
     for (PendingCall.Write call : calls) {
-      call.succeed(batch.results[(int) (call.index() - batch.index(0))]);
+      call.succeed(batch.result((int) (call.index() - batch.index(0))));
     }
   }
 
@@ -589,56 +589,6 @@ public final class Applier {
     for (Ticket reader : readers) {
       PendingCall.Read read = (PendingCall.Read) reader;
       read.succeed(read.term());
-    }
-  }
-
-  private static final class AppliedBatch implements StateMachine.Batch {
-    private List<Entry> entries;
-    private final @Nullable Object[] results;
-
-    AppliedBatch(List<Entry> entries) {
-      this.entries = entries;
-      this.results = new @Nullable Object[entries.size()];
-    }
-
-    @Override
-    public int size() {
-      return entries.size();
-    }
-
-    @Override
-    public long index(int i) {
-      return entries.get(i).index();
-    }
-
-    @Override
-    public long term(int i) {
-      return entries.get(i).term();
-    }
-
-    @Override
-    public long time(int i) {
-      return entries.get(i).time();
-    }
-
-    @Override
-    public boolean isCommand(int i) {
-      return entries.get(i).kind() == Entry.Kind.COMMAND;
-    }
-
-    @Override
-    public byte[] command(int i) {
-      return entries.get(i).payload();
-    }
-
-    @Override
-    public void complete(int i, Object result) {
-      results[i] = result;
-    }
-
-    @Override
-    public void endAfter(int i) {
-      entries = entries.subList(0, i + 1);
     }
   }
 
