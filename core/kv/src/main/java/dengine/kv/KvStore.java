@@ -43,9 +43,8 @@ public final class KvStore implements KeyValueStore {
   private final ExpiryBudget budget;
   private final long seed;
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
-  private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
+  private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
-  private volatile long limitBytes;
 
   /// Null while a snapshot is restored for which the old state had to go.
   private volatile @Nullable MvccState state;
@@ -84,11 +83,10 @@ public final class KvStore implements KeyValueStore {
     this.limits = limits;
     this.budget = budget;
     this.seed = seed;
-    this.limitBytes = dataLimit(limits, memory);
     state = new MvccState(seed, budget);
   }
 
-  private static long dataLimit(Limits limits, MemoryBudget memory) {
+  private long limitBytes() {
     return limits.maxDataBytes() == 0 ? MemoryShare.DATA.of(memory) : limits.maxDataBytes();
   }
 
@@ -100,7 +98,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public void apply(Batch batch) {
-    present().apply(batch);
+    present().apply(batch, changes, history, memory);
   }
 
   @Override
@@ -121,14 +119,14 @@ public final class KvStore implements KeyValueStore {
     Footprint size = now.footprint();
     long needed = size.liveBytes() + size.indexBytes();
     long excess = excess(now, size);
-    return new Capacity(needed + excess, limitBytes, excess);
+    return new Capacity(needed + excess, limitBytes(), excess);
   }
 
   /// Bytes of superseded records beyond what the limit leaves room for. Without a view they do not
   /// count: only further batches free them, so they must not cause writes to be rejected.
   private long excess(MvccState now, Footprint size) {
     long superseded = now.hasOpenView() ? size.heldBytes() - size.liveBytes() : 0;
-    return Math.max(0, superseded - limitBytes / 2 - SUPERSEDED_BYTES);
+    return Math.max(0, superseded - limitBytes() / 2 - SUPERSEDED_BYTES);
   }
 
   @Override
@@ -165,9 +163,6 @@ public final class KvStore implements KeyValueStore {
     makeRoom(index);
     MvccState fresh = new MvccState(seed, budget);
     fresh.load(new StateInput(snapshot, index, time), index, term, time);
-    fresh.recordTo(changes);
-    fresh.keepHistory(history);
-    fresh.setMemoryBudget(memory);
     history.restart(index, time);
     state = fresh;
     changes.replaced(index);
@@ -201,14 +196,11 @@ public final class KvStore implements KeyValueStore {
   @Override
   public void tell(ChangeRecorder recorder) {
     changes = recorder;
-    present().recordTo(recorder);
   }
 
   @Override
   public void setMemoryBudget(MemoryBudget available) {
     memory = available;
-    limitBytes = dataLimit(limits, available);
-    present().setMemoryBudget(available);
   }
 
   @Override
@@ -265,7 +257,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public RangeResult collect(RangeCollector collector) {
-    return present().collect(collector);
+    return present().collect(collector, history);
   }
 
   @Override
@@ -294,7 +286,6 @@ public final class KvStore implements KeyValueStore {
   @Override
   public void keepHistory(VersionHistory versions) {
     history = versions;
-    present().keepHistory(history);
   }
 
   @Override

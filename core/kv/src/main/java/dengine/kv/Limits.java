@@ -175,10 +175,7 @@ public record Limits(
   ///
   /// @throws InvalidRequestException if either is too long
   public void checkScan(Scan scan) {
-    if (scan.prefix().length() > maxKeyBytes) {
-      throw new InvalidRequestException(
-          "prefix bytes", scan.prefix().length(), "0 to " + maxKeyBytes + KEY_SETTING);
-    }
+    checkKeyLength("prefix bytes", scan.prefix(), maxKeyBytes);
     scan.from().ifPresent(this::checkFrom);
   }
 
@@ -190,10 +187,7 @@ public record Limits(
     if (keys.from().length() > maxKeyBytes + 1) {
       checkFrom(keys.from());
     }
-    if (keys.to().isPresent() && keys.to().get().length() > maxKeyBytes + 1) {
-      throw new InvalidRequestException(
-          "bytes of the end", keys.to().get().length(), "0 to " + (maxKeyBytes + 1) + KEY_SETTING);
-    }
+    keys.to().ifPresent(end -> checkKeyLength("bytes of the end", end, maxKeyBytes + 1));
   }
 
   /// Checks the length of a prefix to watch; [dengine.kv.watch.Watched] checks its form.
@@ -227,9 +221,12 @@ public record Limits(
   }
 
   private void checkFrom(Bytes from) {
-    if (from.length() > maxKeyBytes) {
-      throw new InvalidRequestException(
-          "from bytes", from.length(), "0 to " + maxKeyBytes + KEY_SETTING);
+    checkKeyLength("from bytes", from, maxKeyBytes);
+  }
+
+  private static void checkKeyLength(String field, Bytes key, int most) {
+    if (key.length() > most) {
+      throw new InvalidRequestException(field, key.length(), "0 to " + most + KEY_SETTING);
     }
   }
 

@@ -18,9 +18,6 @@ public final class PageBuilder {
   /// Most expired records that one page skips.
   private static final int MOST_SKIPPED = 10_000;
 
-  /// The least key that a request can name: the empty one has the rules of access.
-  private static final Bytes FIRST = Bytes.of((byte) 0);
-
   private final Bytes prefix;
   private final Bytes from;
   private final int limit;
@@ -34,7 +31,7 @@ public final class PageBuilder {
   public PageBuilder(Scan scan, Limits limits) {
     prefix = scan.prefix();
     Bytes first = scan.from().filter(key -> key.compareTo(prefix) > 0).orElse(prefix);
-    from = first.length() == 0 ? FIRST : first;
+    from = first.length() == 0 ? RangeCollector.FIRST : first;
     limit = scan.limit();
     maxBytes = limits.maxResponseBytes();
   }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class RangeCollector implements RecordVisitor {
 
   /// The least key that a request can name: the empty one has the rules of access.
-  private static final Bytes FIRST = Bytes.of((byte) 0);
+  static final Bytes FIRST = Bytes.of((byte) 0);
 
   /// What an entry takes in an answer besides key and value, at most.
   private static final int ENTRY_BYTES = 64;

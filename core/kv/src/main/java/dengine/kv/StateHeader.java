@@ -16,7 +16,7 @@ public record StateHeader(long revision, long time) {
   /// Reads the header; empty if the stream holds the state of another state machine.
   public static Optional<StateHeader> read(InputStream state) throws IOException {
     byte[] bytes = state.readNBytes(StateOutput.HEADER_BYTES);
-    if (bytes.length < StateOutput.HEADER_BYTES || !StateOutput.hasMagic(bytes, 0)) {
+    if (bytes.length < StateOutput.HEADER_BYTES || !StateOutput.hasMagic(bytes)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -55,7 +55,7 @@ public final class StateInput {
     this.in = in;
     this.revision = revision;
     require(StateOutput.HEADER_BYTES, "the header");
-    if (!StateOutput.hasMagic(buffer, 0)) {
+    if (!StateOutput.hasMagic(buffer)) {
       throw malformed(0, "no key-value state begins like this");
     }
     byte format = buffer[VERSION_AT];

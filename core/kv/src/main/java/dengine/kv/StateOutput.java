@@ -4,6 +4,7 @@ import dengine.kv.encoding.BigEndian;
 import dengine.kv.lease.LeaseTable;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.List;
 
 /// Writes the records of a key-value store as the stream that a snapshot holds; [StateInput] reads
@@ -147,13 +148,8 @@ public final class StateOutput {
     out.flush();
   }
 
-  static boolean hasMagic(byte[] header, int at) {
-    for (int i = 0; i < MAGIC.length; i++) {
-      if (header[at + i] != MAGIC[i]) {
-        return false;
-      }
-    }
-    return true;
+  static boolean hasMagic(byte[] header) {
+    return Arrays.equals(header, 0, MAGIC.length, MAGIC, 0, MAGIC.length);
   }
 
   private void makeRoom(int bytes) throws IOException {

@@ -9,7 +9,6 @@ import dengine.api.expiry.Expiry;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
 import dengine.kv.BatchWork;
-import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.DistinctDeadlines;
 import dengine.kv.ExpiryBudget;
@@ -18,6 +17,7 @@ import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
 import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
+import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
@@ -42,17 +42,6 @@ import org.rocksdb.WriteBatch;
 /// with the new [AppliedPosition] in one write. For one batch, on the writer thread.
 final class BatchWriter {
 
-  /// The record of a key as the next command of the batch finds it.
-  ///
-  /// @param deadline cluster time at which the record expires, 0 for never
-  /// @param stored header and value
-  private record Found(long create, long mod, long version, long deadline, byte[] stored) {
-
-    Due due() {
-      return new Due(deadline, mod);
-    }
-  }
-
   private final Database database;
   private final AppliedPosition.Owner owner;
   private final ChangeRecorder changes;
@@ -60,8 +49,8 @@ final class BatchWriter {
   private final LeaseTable leases;
   private final RecordSum sum;
 
-  /// The records that this batch has written so far; null for a deleted key.
-  private final Map<Bytes, @Nullable Found> changed = new HashMap<>();
+  /// The records that this batch has written so far, see [RecordFormat]; null for a deleted key.
+  private final Map<Bytes, byte @Nullable []> changed = new HashMap<>();
 
   /// The entries that the database's [DeadlineIndex] has for changed keys.
   private final Map<Bytes, Due> outdatedDues = new HashMap<>();
@@ -185,49 +174,43 @@ final class BatchWriter {
     if (LeaseCommand.is(encoded)) {
       return leases.apply(encoded, revision, time, keysOfLeases(revision));
     }
-    Command command;
-    try {
-      command = Command.decode(encoded);
-    } catch (MalformedCommandException malformed) {
-      return malformed.result(revision);
+    EncodedCommand command = new EncodedCommand();
+    String fault = command.parse(encoded);
+    if (fault != null) {
+      return EncodedCommand.malformed(revision, fault);
     }
-    Expiry expiry =
-        switch (command) {
-          case Command.Put put -> Expiry.decode(put.ttlMillis());
-          case Command.CompareAndSwap swap -> Expiry.decode(swap.ttlMillis());
-          case Command.Delete _ -> Expiry.NEVER;
-        };
-    if (expiry instanceof Expiry.WithLease(long lease)
+    if (command.expiry instanceof Expiry.WithLease(long lease)
         && !leases.has(lease, time, keysOfLeases(revision))) {
       return NotFoundException.lease(lease);
     }
+    Bytes key = command.key();
     if (someAreLeft) {
-      expire(command.key(), time, revision);
+      expire(key, time, revision);
     }
-    return change(command, expiry, revision, time);
+    return change(command, key, revision, time);
   }
 
-  private Object change(Command command, Expiry expiry, long revision, long time) {
-    return switch (command) {
-      case Command.Put put -> {
-        Found now = read(put.key());
-        store(put.key(), put.value(), now, revision, deadline(expiry, time, now));
-        yield revision;
-      }
-      case Command.Delete delete -> {
-        delete(delete.key(), read(delete.key()), revision, false);
-        yield revision;
-      }
-      case Command.CompareAndSwap swap -> {
-        Found now = read(swap.key());
-        boolean expected =
-            swap.expected().isPresent() ? holds(now, swap.expected().get()) : now == null;
-        if (expected) {
-          store(swap.key(), swap.value(), now, revision, deadline(expiry, time, now));
-        }
-        yield new Swap(expected, revision);
-      }
-    };
+  private Object change(EncodedCommand command, Bytes key, long revision, long time) {
+    byte[] now = read(key);
+    if (command.kind == EncodedCommand.DELETE) {
+      delete(key, now, revision, false);
+      return revision;
+    }
+    boolean expected =
+        switch (command.kind) {
+          case EncodedCommand.SWAP_IF_ABSENT -> now == null;
+          case EncodedCommand.SWAP_IF_EQUAL -> holds(now, command.expected());
+          default -> true;
+        };
+    if (expected) {
+      store(
+          key,
+          command.value(),
+          now,
+          revision,
+          StoredDeadline.of(command.expiry, time, deadline(now)));
+    }
+    return command.kind == EncodedCommand.PUT ? revision : new Swap(expected, revision);
   }
 
   private Object transact(byte[] encoded, long revision, long time, boolean someAreLeft) {
@@ -254,8 +237,8 @@ final class BatchWriter {
         if (someAreLeft) {
           expire(key, time, revision);
         }
-        Found now = read(key);
-        return now == null ? null : RecordFormat.entry(key, now.stored(), true);
+        byte[] now = read(key);
+        return now == null ? null : RecordFormat.entry(key, now, true);
       }
 
       @Override
@@ -278,7 +261,7 @@ final class BatchWriter {
   /// Passes the records of a range as the batch has left them: its own, and between them those that
   /// it has not touched.
   private void visit(KeyRange keys, boolean values, RecordVisitor visitor, long time) {
-    TreeMap<Bytes, @Nullable Found> own = new TreeMap<>();
+    TreeMap<Bytes, byte @Nullable []> own = new TreeMap<>();
     changed.forEach(
         (key, found) -> {
           if (key.length() > 0 && keys.contains(key)) {
@@ -293,20 +276,20 @@ final class BatchWriter {
           break;
         }
         while (!own.isEmpty() && own.firstKey().compareTo(key) < 0) {
-          Map.Entry<Bytes, @Nullable Found> next = own.pollFirstEntry();
+          Map.Entry<Bytes, byte @Nullable []> next = own.pollFirstEntry();
           if (!pass(next.getKey(), next.getValue(), values, visitor, time)) {
             return;
           }
         }
         byte[] stored = records.value();
-        Found found = own.containsKey(key) ? own.remove(key) : found(stored);
+        byte[] found = own.containsKey(key) ? own.remove(key) : checked(stored);
         if (!pass(key, found, values, visitor, time)) {
           return;
         }
       }
       database.check(records);
     }
-    for (Map.Entry<Bytes, @Nullable Found> left : own.entrySet()) {
+    for (Map.Entry<Bytes, byte @Nullable []> left : own.entrySet()) {
       if (!pass(left.getKey(), left.getValue(), values, visitor, time)) {
         return;
       }
@@ -314,26 +297,22 @@ final class BatchWriter {
   }
 
   private static boolean pass(
-      Bytes key, @Nullable Found found, boolean values, RecordVisitor visitor, long time) {
-    if (found == null || StoredDeadline.hasExpired(found.deadline(), time)) {
-      return true;
-    }
-    return visitor.visit(
-        found.create(), found.mod(), () -> RecordFormat.entry(key, found.stored(), values));
+      Bytes key, byte @Nullable [] found, boolean values, RecordVisitor visitor, long time) {
+    return found == null || RecordFormat.visit(key, found, time, values, visitor);
   }
 
-  private static long deadline(Expiry expiry, long time, @Nullable Found now) {
-    return StoredDeadline.of(expiry, time, now == null ? StoredDeadline.NONE : now.deadline());
+  /// A record's [StoredDeadline], which is none if there is no record.
+  private static long deadline(byte @Nullable [] record) {
+    return record == null ? StoredDeadline.NONE : RecordFormat.deadline(record, 0);
   }
 
-  private static boolean holds(@Nullable Found now, Bytes expected) {
+  private static boolean holds(byte @Nullable [] now, Bytes expected) {
     if (now == null) {
       return false;
     }
-    byte[] stored = now.stored();
     byte[] wanted = expected.unsafeArray();
     return Arrays.equals(
-        stored, RecordFormat.headerBytes(stored, 0), stored.length, wanted, 0, wanted.length);
+        now, RecordFormat.headerBytes(now, 0), now.length, wanted, 0, wanted.length);
   }
 
   /// Removes expired keys, the earliest deadline first.
@@ -351,8 +330,8 @@ final class BatchWriter {
   /// Removes the key of a command if it has expired and the entry's budget left it there: a command
   /// never sees an expired key.
   private void expire(Bytes key, long time, long revision) {
-    Found now = read(key);
-    if (now != null && StoredDeadline.hasExpired(now.deadline(), time)) {
+    byte[] now = read(key);
+    if (StoredDeadline.hasExpired(deadline(now), time)) {
       delete(key, now, revision, true);
     }
   }
@@ -389,8 +368,8 @@ final class BatchWriter {
   /// The first key whose deadline this batch has set, and not removed again.
   private @Nullable ExpiringKey firstNew() {
     for (ExpiringKey first = newDeadlines.peek(); first != null; first = newDeadlines.peek()) {
-      Found now = changed.get(first.key());
-      if (now != null && now.due().equals(first.due())) {
+      byte[] now = changed.get(first.key());
+      if (now != null && due(now).equals(first.due())) {
         return first;
       }
       newDeadlines.remove();
@@ -415,10 +394,10 @@ final class BatchWriter {
     return outdatedDues.containsValue(next) ? DeadlineIndex.first(database, next) : next;
   }
 
-  private void store(Bytes key, Bytes value, @Nullable Found now, long revision, long wanted) {
+  private void store(Bytes key, Bytes value, byte @Nullable [] now, long revision, long wanted) {
     long deadline = DistinctDeadlines.of(deadlinesOfTransaction, wanted);
-    long create = now == null ? revision : now.create();
-    long version = now == null ? 1 : now.version() + 1;
+    long create = now == null ? revision : RecordFormat.create(now, 0);
+    long version = now == null ? 1 : RecordFormat.version(now, 0) + 1;
     byte[] record =
         RecordFormat.value(
             value.unsafeArray(), 0, value.length(), create, revision, version, deadline);
@@ -433,10 +412,9 @@ final class BatchWriter {
         previous(now));
     noteOutdatedDue(key, now);
     keepVersion(key, revision, now);
-    leases.written(now == null ? 0 : now.deadline(), deadline, key);
-    Found written = new Found(create, revision, version, deadline, record);
-    changed.put(key, written);
-    sum.add(hash(key, written));
+    leases.written(deadline(now), deadline, key);
+    changed.put(key, record);
+    sum.add(hash(key, record));
     if (StoredDeadline.isTime(deadline)) {
       newDeadlines.add(new ExpiringKey(new Due(deadline, revision), key));
     }
@@ -444,90 +422,89 @@ final class BatchWriter {
       keys++;
       liveBytes += key.length();
     } else {
-      liveBytes -= now.stored().length;
+      liveBytes -= now.length;
       sum.add(-hash(key, now));
     }
     liveBytes += record.length;
   }
 
-  private void delete(Bytes key, @Nullable Found now, long revision, boolean isExpiry) {
+  private void delete(Bytes key, byte @Nullable [] now, long revision, boolean isExpiry) {
     if (now != null) {
       changes.delete(revision, key.unsafeArray(), 0, key.length(), previous(now), isExpiry);
       noteOutdatedDue(key, now);
       keepVersion(key, revision, now);
-      leases.removed(now.deadline(), key);
+      leases.removed(deadline(now), key);
       changed.put(key, null);
       keys--;
-      liveBytes -= key.length() + now.stored().length;
+      liveBytes -= key.length() + now.length;
       sum.add(-hash(key, now));
     }
   }
 
-  private void keepVersion(Bytes key, long revision, @Nullable Found now) {
+  private void keepVersion(Bytes key, long revision, byte @Nullable [] now) {
     if (history.isOn()) {
-      Entry before = now == null ? null : RecordFormat.entry(key, now.stored(), true);
-      history.changed(revision, latestTime, key, before, now == null ? 0 : now.deadline());
+      Entry before = now == null ? null : RecordFormat.entry(key, now, true);
+      history.changed(revision, latestTime, key, before, deadline(now));
     } else if (key.length() > 0) {
       history.forgotten(revision);
     }
   }
 
   /// The stored value, if a watch wants previous values.
-  private @Nullable Bytes previous(@Nullable Found now) {
+  private @Nullable Bytes previous(byte @Nullable [] now) {
     if (now == null || !changes.wantsPrevious()) {
       return null;
     }
-    return Bytes.wrap(RecordFormat.content(now.stored()));
+    return Bytes.wrap(RecordFormat.content(now));
   }
 
   /// Notes the entry that the database's deadline index has for a key, before the batch changes the
   /// key for the first time.
-  private void noteOutdatedDue(Bytes key, @Nullable Found now) {
-    if (now != null && now.deadline() != 0 && !changed.containsKey(key)) {
-      outdatedDues.put(key, now.due());
+  private void noteOutdatedDue(Bytes key, byte @Nullable [] now) {
+    if (now != null && deadline(now) != StoredDeadline.NONE && !changed.containsKey(key)) {
+      outdatedDues.put(key, due(now));
     }
   }
 
   /// The record of a key; null if there is none.
-  private @Nullable Found read(Bytes key) {
+  private byte @Nullable [] read(Bytes key) {
     if (changed.containsKey(key)) {
       return changed.get(key);
     }
     byte[] stored = database.get(RecordFormat.key(key));
-    return stored == null ? null : found(stored);
+    return stored == null ? null : checked(stored);
   }
 
-  private Found found(byte[] stored) {
+  private byte[] checked(byte[] stored) {
     RecordFormat.check(stored, 0, stored.length, database.path);
-    return new Found(
-        RecordFormat.create(stored, 0),
-        RecordFormat.mod(stored, 0),
-        RecordFormat.version(stored, 0),
-        RecordFormat.deadline(stored, 0),
-        stored);
+    return stored;
   }
 
-  private long hash(Bytes key, Found record) {
+  private static Due due(byte[] record) {
+    return new Due(deadline(record), RecordFormat.mod(record, 0));
+  }
+
+  private long hash(Bytes key, byte[] record) {
     return sum.hash(
         key.unsafeArray(),
-        record.stored(),
-        RecordFormat.headerBytes(record.stored(), 0),
-        record.create(),
-        record.mod(),
-        record.version(),
-        record.deadline());
+        record,
+        RecordFormat.headerBytes(record, 0),
+        RecordFormat.create(record, 0),
+        RecordFormat.mod(record, 0),
+        RecordFormat.version(record, 0),
+        deadline(record));
   }
 
   private void write(AppliedPosition after) {
     try (WriteBatch batch = new WriteBatch()) {
-      for (Map.Entry<Bytes, @Nullable Found> each : changed.entrySet()) {
+      for (Map.Entry<Bytes, byte @Nullable []> each : changed.entrySet()) {
         byte[] key = RecordFormat.key(each.getKey());
-        Found found = each.getValue();
+        byte[] found = each.getValue();
         writeDeadline(batch, each.getKey(), found);
         if (found == null) {
           batch.delete(key);
         } else {
-          batch.put(key, found.stored());
+          batch.put(key, found);
         }
       }
       writeLeases(batch);
@@ -544,7 +521,7 @@ final class BatchWriter {
     }
   }
 
-  private void writeDeadline(WriteBatch batch, Bytes key, @Nullable Found now)
+  private void writeDeadline(WriteBatch batch, Bytes key, byte @Nullable [] now)
       throws RocksDBException {
     Due outdated = outdatedDues.get(key);
     if (outdated != null && StoredDeadline.isLease(outdated.deadline())) {
@@ -552,10 +529,10 @@ final class BatchWriter {
     } else if (outdated != null) {
       batch.delete(DeadlineIndex.key(outdated));
     }
-    if (now != null && StoredDeadline.isLease(now.deadline())) {
-      LeaseRecords.attach(batch, StoredDeadline.lease(now.deadline()), key);
-    } else if (now != null && StoredDeadline.isTime(now.deadline())) {
-      batch.put(DeadlineIndex.key(now.due()), key.unsafeArray());
+    if (StoredDeadline.isLease(deadline(now))) {
+      LeaseRecords.attach(batch, StoredDeadline.lease(deadline(now)), key);
+    } else if (now != null && StoredDeadline.isTime(deadline(now))) {
+      batch.put(DeadlineIndex.key(due(now)), key.unsafeArray());
     }
   }
 }

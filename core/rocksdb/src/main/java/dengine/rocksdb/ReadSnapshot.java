@@ -1,7 +1,6 @@
 package dengine.rocksdb;
 
 import dengine.api.Bytes;
-import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Page;
@@ -15,6 +14,7 @@ import dengine.kv.StateOutput;
 import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.lease.StoredDeadline;
 import dengine.rocksdb.DeadlineIndex.Due;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -22,7 +22,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -118,11 +120,14 @@ final class ReadSnapshot {
     return Optional.of(new Growth.Existing(valueLength, RecordFormat.deadline(header, 0)));
   }
 
-  /// Milliseconds until a key expires; 0 if it never does, or does not exist.
-  long timeLeft(Bytes key) {
+  /// Milliseconds until a key expires or its lease ends; 0 if it never does, or does not exist.
+  long timeLeft(Bytes key, LeaseTable leases) {
     byte[] stored = get(key);
-    long deadline = stored == null ? 0 : RecordFormat.deadline(stored, 0);
-    return deadline == 0 ? 0 : Math.max(1, deadline - applied.time());
+    long deadline = stored == null ? StoredDeadline.NONE : RecordFormat.deadline(stored, 0);
+    if (StoredDeadline.isLease(deadline)) {
+      return leases.timeLeft(StoredDeadline.lease(deadline), applied.time());
+    }
+    return deadline == StoredDeadline.NONE ? 0 : Math.max(1, deadline - applied.time());
   }
 
   /// Passes the records of a range.
@@ -133,40 +138,33 @@ final class ReadSnapshot {
       // An iterator would pass over all deleted keys that follow.
       byte[] one = get(keys.from());
       if (one != null) {
-        var _ =
-            visitor.visit(
-                RecordFormat.create(one, 0),
-                RecordFormat.mod(one, 0),
-                () -> RecordFormat.entry(keys.from(), one, values));
+        var _ = RecordFormat.visit(keys.from(), one, time, values, visitor);
       }
       return;
     }
+    forEach(
+        RangeCollector.from(keys),
+        keys::isBeforeEnd,
+        (key, stored) -> RecordFormat.visit(key, stored, time, values, visitor));
+  }
+
+  /// Passes the records from a key on, while their keys are wanted and the visitor returns true.
+  private void forEach(Bytes from, Predicate<Bytes> wanted, BiPredicate<Bytes, byte[]> visitor) {
     try (RocksIterator records = database.db.newIterator(reading)) {
-      records.seek(RecordFormat.key(RangeCollector.from(keys)));
-      for (; records.isValid() && RecordFormat.isKey(records.key()); records.next()) {
+      for (records.seek(RecordFormat.key(from)); records.isValid(); records.next()) {
         byte[] whole = records.key();
         Bytes key = Bytes.wrap(Arrays.copyOfRange(whole, 1, whole.length));
-        if (!keys.isBeforeEnd(key)) {
+        if (!RecordFormat.isKey(whole) || !wanted.test(key)) {
           return;
         }
         byte[] stored = records.value();
         RecordFormat.check(stored, 0, stored.length, database.path);
-        if (!RecordFormat.hasExpired(stored, 0, time)
-            && !visitor.visit(
-                RecordFormat.create(stored, 0),
-                RecordFormat.mod(stored, 0),
-                () -> RecordFormat.entry(key, stored, values))) {
+        if (!visitor.test(key, stored)) {
           return;
         }
       }
       database.check(records);
     }
-  }
-
-  /// The record of a key with its lease; null if there is none.
-  @Nullable Entry entry(Bytes key) {
-    byte[] stored = get(key);
-    return stored == null ? null : RecordFormat.entry(key, stored, true);
   }
 
   /// The record of a key.
@@ -177,30 +175,17 @@ final class ReadSnapshot {
 
   /// Fills a page of a scan.
   Page scan(PageBuilder page) {
-    try (RocksIterator records = database.db.newIterator(reading)) {
-      records.seek(RecordFormat.key(page.from()));
-      while (records.isValid() && addToPage(records, page)) {
-        records.next();
-      }
-      database.check(records);
-    }
+    forEach(
+        page.from(),
+        key -> key.startsWith(page.prefix()),
+        (key, stored) -> addToPage(key, stored, page));
     return page.page(applied.revision());
   }
 
   /// Adds a record to a page, unless it has expired.
   ///
-  /// @return false if the page is full, or the prefix ends
-  private boolean addToPage(RocksIterator records, PageBuilder page) {
-    byte[] stored = records.key();
-    if (!RecordFormat.isKey(stored)) {
-      return false;
-    }
-    Bytes key = Bytes.wrap(Arrays.copyOfRange(stored, 1, stored.length));
-    if (!key.startsWith(page.prefix())) {
-      return false;
-    }
-    byte[] value = records.value();
-    RecordFormat.check(value, 0, value.length, database.path);
+  /// @return false if the page is full
+  private boolean addToPage(Bytes key, byte[] value, PageBuilder page) {
     if (RecordFormat.hasExpired(value, 0, applied.time())) {
       return page.goesOnAfter(key);
     }
@@ -223,15 +208,9 @@ final class ReadSnapshot {
     return digest.value() + leasesDigest;
   }
 
-  /// A view of the snapshot, which takes over the caller's hold.
-  ///
-  /// @param leases as they are now
-  StateMachine.View view(List<LeaseTable.Stored> leases, Consumer<StorageException> onFailure) {
-    return new View(leases, onFailure);
-  }
-
-  /// While a view is open, files and memory keep what was replaced since.
-  private final class View implements StateMachine.View {
+  /// A view of the snapshot, which takes over the hold of its creator. While it is open, files and
+  /// memory keep what was replaced since.
+  final class SnapshotView implements StateMachine.View {
 
     private static final int OPEN = 0;
     private static final int WRITING = 1;
@@ -242,7 +221,8 @@ final class ReadSnapshot {
     private final List<LeaseTable.Stored> leases;
     private final Consumer<StorageException> onFailure;
 
-    View(List<LeaseTable.Stored> leases, Consumer<StorageException> onFailure) {
+    /// @param leases as they are now
+    SnapshotView(List<LeaseTable.Stored> leases, Consumer<StorageException> onFailure) {
       database.openViews.incrementAndGet();
       this.onFailure = onFailure;
       this.leases = leases;

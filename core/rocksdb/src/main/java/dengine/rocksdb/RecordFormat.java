@@ -1,12 +1,12 @@
 package dengine.rocksdb;
 
+import static dengine.kv.encoding.BigEndian.LONG;
+
 import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyValue;
+import dengine.kv.RecordVisitor;
 import dengine.kv.lease.StoredDeadline;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.Arrays;
 
@@ -32,9 +32,6 @@ final class RecordFormat {
 
   private static final byte HAS_DEADLINE = 1;
 
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
-
   private RecordFormat() {}
 
   /// Whether this key of the database belongs to a record.
@@ -44,10 +41,7 @@ final class RecordFormat {
 
   /// The database's key for a key.
   static byte[] key(Bytes key) {
-    byte[] stored = new byte[1 + key.length()];
-    stored[0] = RECORD;
-    System.arraycopy(key.unsafeArray(), 0, stored, 1, key.length());
-    return stored;
+    return key(key.unsafeArray(), key.length());
   }
 
   /// The database's key for the first bytes of an array.
@@ -120,6 +114,15 @@ final class RecordFormat {
             ? keyValue(key, stored)
             : new KeyValue(key, Bytes.EMPTY, create(stored, 0), mod(stored, 0), version(stored, 0));
     return new Entry(record, StoredDeadline.lease(deadline(stored, 0)));
+  }
+
+  /// Passes a record to the visitor of a range, unless it has expired at this cluster time.
+  ///
+  /// @param values whether entries need their values
+  /// @return whether to go on with the next record
+  static boolean visit(Bytes key, byte[] stored, long time, boolean values, RecordVisitor visitor) {
+    return hasExpired(stored, 0, time)
+        || visitor.visit(create(stored, 0), mod(stored, 0), () -> entry(key, stored, values));
   }
 
   /// Throws if the bytes are no record of this format: they are damaged, or of a newer version.

@@ -1,5 +1,6 @@
 package dengine.rocksdb;
 
+import dengine.kv.encoding.RecordSink;
 import dengine.kv.encoding.RecordSum;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -16,26 +17,6 @@ final class RecordScan {
 
   private static final int LONGEST_KEY = 1 << 16;
 
-  /// Takes records in ascending order of keys.
-  @FunctionalInterface
-  interface Sink<E extends Exception> {
-
-    /// Takes the next record.
-    ///
-    /// @param content holds the key at `at`, and the value right behind it
-    /// @param deadline cluster time at which the record expires, 0 for never
-    void add(
-        byte[] content,
-        int at,
-        int keyLength,
-        int valueLength,
-        long create,
-        long mod,
-        long version,
-        long deadline)
-        throws E;
-  }
-
   private RecordScan() {}
 
   /// Computes the sum of the current records from scratch.
@@ -49,7 +30,7 @@ final class RecordScan {
   ///
   /// @param snapshot null for the current state
   static <E extends Exception> void forEach(
-      Database database, @Nullable Snapshot snapshot, Sink<E> sink) throws E {
+      Database database, @Nullable Snapshot snapshot, RecordSink<E> sink) throws E {
     byte[] buffer = new byte[LONGEST_KEY + RecordFormat.LONGEST_HEADER];
     try (ReadOptions all = new ReadOptions()) {
       all.setSnapshot(snapshot).setFillCache(false).setReadaheadSize(READ_AHEAD);
@@ -68,7 +49,7 @@ final class RecordScan {
   ///
   /// @return the buffer for the next record: this one, or a larger one
   private static <E extends Exception> byte[] pass(
-      RocksIterator records, byte[] buffer, Sink<E> sink, Path where) throws E {
+      RocksIterator records, byte[] buffer, RecordSink<E> sink, Path where) throws E {
     byte[] room = buffer;
     int size = records.value(room, LONGEST_KEY, room.length - LONGEST_KEY);
     if (size > room.length - LONGEST_KEY) {

@@ -350,7 +350,8 @@ public final class RocksStore implements KeyValueStore {
   public Optional<View> view() {
     ReadSnapshot snapshot = retainPublished();
     return Optional.of(
-        snapshot.view(leases.stored(), failed -> reportIfCorrupt(snapshot.database, failed)));
+        snapshot
+        .new SnapshotView(leases.stored(), failed -> reportIfCorrupt(snapshot.database, failed)));
   }
 
   @Override
@@ -443,24 +444,21 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public byte @Nullable [] value(Bytes key) {
-    byte[] stored = reading(snapshot -> Optional.ofNullable(snapshot.get(key))).orElse(null);
-    return stored == null ? null : RecordFormat.content(stored);
+    return stored(key).map(RecordFormat::content).orElse(null);
+  }
+
+  private Optional<byte[]> stored(Bytes key) {
+    return reading(snapshot -> Optional.ofNullable(snapshot.get(key)));
   }
 
   @Override
   public long timeLeft(Bytes key) {
-    return reading(
-        snapshot -> {
-          Entry found = snapshot.entry(key);
-          return found == null || found.lease() == 0
-              ? snapshot.timeLeft(key)
-              : leases.timeLeft(found.lease(), snapshot.applied.time());
-        });
+    return reading(snapshot -> snapshot.timeLeft(key, leases));
   }
 
   @Override
   public @Nullable Entry entry(Bytes key) {
-    return reading(snapshot -> Optional.ofNullable(snapshot.entry(key))).orElse(null);
+    return stored(key).map(stored -> RecordFormat.entry(key, stored, true)).orElse(null);
   }
 
   @Override

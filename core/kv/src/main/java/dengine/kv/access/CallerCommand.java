@@ -66,16 +66,4 @@ public record CallerCommand(Caller caller, byte[] command) {
     int from = CallerHeader.skip(encoded);
     return Arrays.copyOfRange(encoded, from, Math.min(from + BEGINNING_BYTES, encoded.length));
   }
-
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof CallerCommand that
-        && that.caller.equals(caller)
-        && Arrays.equals(that.command, command);
-  }
-
-  @Override
-  public int hashCode() {
-    return Arrays.hashCode(command);
-  }
 }

@@ -4,6 +4,7 @@ import dengine.kv.TransactionCommand;
 import dengine.kv.encoding.BigEndian;
 import dengine.kv.encoding.ByteHash;
 import dengine.kv.encoding.EncodedCommand;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -59,17 +60,12 @@ public record NumberedCommand(
   /// The encoded form.
   public byte[] encode() {
     byte kind = owner == 0 ? KIND : KIND_WITH_OWNER;
-    byte[] encoded = new byte[headBytes(kind) + command.length];
-    encoded[0] = VERSION;
-    encoded[1] = kind;
-    BigEndian.LONG.set(encoded, 2, session);
-    BigEndian.LONG.set(encoded, 2 + Long.BYTES, number);
-    BigEndian.LONG.set(encoded, 2 + 2 * Long.BYTES, answered);
+    ByteBuffer encoded = ByteBuffer.allocate(headBytes(kind) + command.length);
+    encoded.put(VERSION).put(kind).putLong(session).putLong(number).putLong(answered);
     if (owner != 0) {
-      BigEndian.LONG.set(encoded, HEAD_BYTES, owner);
+      encoded.putLong(owner);
     }
-    System.arraycopy(command, 0, encoded, headBytes(kind), command.length);
-    return encoded;
+    return encoded.put(command).array();
   }
 
   /// Whether these bytes are a numbered write.
@@ -114,20 +110,5 @@ public record NumberedCommand(
     return is(encoded)
         ? Arrays.copyOfRange(encoded, headBytes(encoded[1]), encoded.length)
         : encoded;
-  }
-
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof NumberedCommand that
-        && that.session == session
-        && that.number == number
-        && that.answered == answered
-        && that.owner == owner
-        && Arrays.equals(that.command, command);
-  }
-
-  @Override
-  public int hashCode() {
-    return Long.hashCode(session ^ number);
   }
 }

@@ -22,12 +22,12 @@ import dengine.kv.StateInput;
 import dengine.kv.StateOutput;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
+import dengine.kv.encoding.RecordSink;
 import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.StoredDeadline;
 import dengine.kv.memory.Slabs.Slab;
-import dengine.kv.memory.VersionedRecords.RecordSink;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,7 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntPredicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a [dengine.kv.KvStore] under multi-version concurrency control (MVCC): one thread
@@ -59,8 +59,7 @@ public final class MvccState {
   private final Growth growth = new Growth(new RecordSizes());
   private final long seed;
   private final StoreWriter writer;
-  private ChangeRecorder changes = ChangeRecorder.NOBODY;
-  private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
+
   private volatile PublishedRevision published = PublishedRevision.EMPTY;
 
   /// An empty state.
@@ -69,23 +68,6 @@ public final class MvccState {
   public MvccState(long seed, ExpiryBudget budget) {
     this.seed = seed;
     writer = new StoreWriter(records, index, seed, budget);
-  }
-
-  /// Passes all further changes to this recorder. For the writer thread.
-  public void recordTo(ChangeRecorder recorder) {
-    changes = recorder;
-    writer.recordTo(recorder);
-  }
-
-  /// Passes what further changes replace to this history. For the writer thread.
-  public void keepHistory(VersionHistory versions) {
-    history = versions;
-    writer.keepHistory(versions);
-  }
-
-  /// Limits the results of further transactions to their share of a budget. For the writer thread.
-  public void setMemoryBudget(MemoryBudget memory) {
-    writer.setMemoryBudget(memory);
   }
 
   /// The leases, which any thread may read.
@@ -99,8 +81,12 @@ public final class MvccState {
   }
 
   /// Applies a batch and publishes it. For the writer thread.
-  public void apply(StateMachine.Batch batch) {
-    PublishedRevision now = writer.apply(batch);
+  public void apply(
+      StateMachine.Batch batch,
+      ChangeRecorder changes,
+      VersionHistory history,
+      MemoryBudget memory) {
+    PublishedRevision now = writer.apply(batch, changes, history, memory);
     published = now;
     changes.published(now.revision());
     history.published(now.revision());
@@ -125,8 +111,7 @@ public final class MvccState {
   }
 
   public Footprint footprint() {
-    PublishedRevision now = published;
-    return new Footprint(now.count(), now.liveBytes(), now.heldBytes(), now.indexBytes());
+    return published.footprint();
   }
 
   /// Estimates what commands add to this state.
@@ -167,49 +152,41 @@ public final class MvccState {
   }
 
   /// Reads a range of keys at the present revision or at a past one.
-  public RangeResult collect(RangeCollector collector) {
+  public RangeResult collect(RangeCollector collector, VersionHistory history) {
     RangeQuery query = collector.query();
-    if (query.revision() == 0 && query.keys().isOneKey() && query.keys().from().length() > 0) {
-      return collectOne(collector);
+    boolean isOneKey =
+        query.revision() == 0 && query.keys().isOneKey() && query.keys().from().length() > 0;
+    return pinned(now -> isOneKey ? collectOne(now, collector) : collect(now, collector, history));
+  }
+
+  private RangeResult collect(
+      PublishedRevision now, RangeCollector collector, VersionHistory history) {
+    RangeQuery query = collector.query();
+    long at = query.revision();
+    if (at > now.revision()) {
+      throw new InvalidRequestException("revision", at, "0 to " + now.revision());
     }
-    int pin = pins.pin(published.revision());
-    try {
-      PublishedRevision now = published;
-      long at = query.revision();
-      if (at > now.revision()) {
-        throw new InvalidRequestException("revision", at, "0 to " + now.revision());
-      }
-      if (at == 0 || at == now.revision()) {
-        visit(now, query, now.time(), collector.needsValue(), collector);
-      } else {
-        history.require(at);
-        PastVersions past = new PastVersions(history, query.keys(), at, now.revision(), collector);
-        visit(now, query, history.expiredUntil(at), collector.needsValue(), past);
-        past.finish();
-      }
-      return collector.result(now.revision());
-    } finally {
-      pins.release(pin);
+    if (at == 0 || at == now.revision()) {
+      visit(now, query, now.time(), collector.needsValue(), collector);
+    } else {
+      history.require(at);
+      PastVersions past = new PastVersions(history, query.keys(), at, now.revision(), collector);
+      visit(now, query, history.expiredUntil(at), collector.needsValue(), past);
+      past.finish();
     }
+    return collector.result(now.revision());
   }
 
   /// A single key is found without a walk through the ordered index.
-  private RangeResult collectOne(RangeCollector collector) {
-    RangeQuery query = collector.query();
-    int pin = pins.pin(published.revision());
-    try {
-      PublishedRevision now = published;
-      boolean values = collector.needsValue();
-      Entry found =
-          read(query.keys().from(), now, (_, slab, at) -> RecordLayout.entry(slab, at, values));
-      if (found != null) {
-        KeyValue record = found.keyValue();
-        boolean _ = collector.visit(record.createRevision(), record.modRevision(), () -> found);
-      }
-      return collector.result(now.revision());
-    } finally {
-      pins.release(pin);
+  private RangeResult collectOne(PublishedRevision now, RangeCollector collector) {
+    Bytes key = collector.query().keys().from();
+    boolean values = collector.needsValue();
+    Entry found = read(key, now, (_, slab, at) -> RecordLayout.entry(slab, at, values));
+    if (found != null) {
+      KeyValue record = found.keyValue();
+      boolean _ = collector.visit(record.createRevision(), record.modRevision(), () -> found);
     }
+    return collector.result(now.revision());
   }
 
   /// @param time at which keys that have expired are left out
@@ -223,50 +200,61 @@ public final class MvccState {
             RangeCollector.from(query.keys()).unsafeArray(),
             slot -> {
               record.moveTo(slot);
-              byte[] slab = record.slab;
-              int at = record.at;
-              if (end != null && RecordLayout.compareKey(slab, at, end, 0, end.length) >= 0) {
-                return false;
-              }
-              return RecordLayout.hasExpired(slab, at, time)
-                  || visitor.visit(
-                      RecordLayout.create(slab, at),
-                      RecordLayout.mod(slab, at),
-                      () -> RecordLayout.entry(slab, at, values));
+              return RecordLayout.visit(record.slab, record.at, end, time, values, visitor);
             });
   }
 
   /// Reads several keys at one revision.
   public Values getMany(List<Bytes> keys, Limits limits) {
-    int pin = pins.pin(published.revision());
-    try {
-      PublishedRevision now = published;
-      List<Optional<KeyValue>> values = new ArrayList<>(keys.size());
-      long bytes = 0;
-      for (Bytes key : keys) {
-        KeyValue found = read(key, now, RecordLayout::keyValue);
-        values.add(Optional.ofNullable(found));
-        if (found != null) {
-          bytes += key.length() + found.value().length();
-          limits.checkResponse(bytes, keys.size());
-        }
-      }
-      return new Values(now.revision(), values);
-    } finally {
-      pins.release(pin);
-    }
+    return pinned(
+        now -> {
+          List<Optional<KeyValue>> values = new ArrayList<>(keys.size());
+          long bytes = 0;
+          for (Bytes key : keys) {
+            KeyValue found = read(key, now, RecordLayout::keyValue);
+            values.add(Optional.ofNullable(found));
+            if (found != null) {
+              bytes += key.length() + found.value().length();
+              limits.checkResponse(bytes, keys.size());
+            }
+          }
+          return new Values(now.revision(), values);
+        });
   }
 
   /// Fills a page of a scan.
   public Page scan(PageBuilder page) {
-    int pin = pins.pin(published.revision());
-    try {
-      PublishedRevision now = published;
-      now.keys().visit(records, page.from().unsafeArray(), new PageScan(now, page));
-      return page.page(now.revision());
-    } finally {
-      pins.release(pin);
+    return pinned(
+        now -> {
+          VersionedRecords.Cursor record = records.new Cursor(now.revision());
+          now.keys()
+              .visit(
+                  records,
+                  page.from().unsafeArray(),
+                  slot -> {
+                    record.moveTo(slot);
+                    return addToPage(now, record.slab, record.at, page);
+                  });
+          return page.page(now.revision());
+        });
+  }
+
+  /// Adds a record to a page, unless it has expired.
+  ///
+  /// @return false if the page is full, or its prefix ends
+  private static boolean addToPage(PublishedRevision now, byte[] slab, int at, PageBuilder page) {
+    if (!RecordLayout.startsWith(slab, at, page.prefix().unsafeArray())) {
+      return false;
     }
+    Bytes key = Bytes.wrap(RecordLayout.key(slab, at));
+    if (now.hasExpired(slab, at)) {
+      return page.goesOnAfter(key);
+    }
+    if (!page.hasRoom(key, RecordLayout.valueLength(slab, at))) {
+      return false;
+    }
+    page.add(RecordLayout.keyValue(key, slab, at));
+    return true;
   }
 
   /// The running digest of records and leases.
@@ -276,20 +264,28 @@ public final class MvccState {
 
   /// Digest of all records, see [StateDigest].
   public long stateHash() {
+    return pinned(
+        now -> {
+          StateDigest digest = new StateDigest();
+          RecordSink<RuntimeException> sink = digest::add;
+          VersionedRecords.Cursor record = records.new Cursor(now.revision());
+          now.keys()
+              .visitAll(
+                  slot -> {
+                    record.moveTo(slot);
+                    record.passTo(sink);
+                    return true;
+                  });
+          return digest.value() + now.leasesDigest();
+        });
+  }
+
+  /// Reads at the newest revision, and keeps its records meanwhile. The revision is loaded after
+  /// the pin is taken, see [Pins].
+  private <T> T pinned(Function<PublishedRevision, T> read) {
     int pin = pins.pin(published.revision());
     try {
-      PublishedRevision now = published;
-      StateDigest digest = new StateDigest();
-      RecordSink<RuntimeException> sink = digest::add;
-      VersionedRecords.Cursor record = records.new Cursor(now.revision());
-      now.keys()
-          .visitAll(
-              slot -> {
-                record.moveTo(slot);
-                record.passTo(sink);
-                return true;
-              });
-      return digest.value() + now.leasesDigest();
+      return read.apply(published);
     } finally {
       pins.release(pin);
     }
@@ -362,42 +358,6 @@ public final class MvccState {
     @Override
     public LeaseTable leases() {
       return writer.leases();
-    }
-  }
-
-  /// Adds the records of slots to a page, one after the other; false when the page is full or its
-  /// prefix ends.
-  private final class PageScan implements IntPredicate {
-
-    private final PublishedRevision pinned;
-    private final VersionedRecords.Cursor record;
-    private final PageBuilder page;
-    private final byte[] prefix;
-
-    PageScan(PublishedRevision pinned, PageBuilder page) {
-      this.pinned = pinned;
-      this.record = records.new Cursor(pinned.revision());
-      this.page = page;
-      this.prefix = page.prefix().unsafeArray();
-    }
-
-    @Override
-    public boolean test(int slot) {
-      record.moveTo(slot);
-      byte[] slab = record.slab;
-      int at = record.at;
-      if (!RecordLayout.startsWith(slab, at, prefix)) {
-        return false;
-      }
-      Bytes key = Bytes.wrap(RecordLayout.key(slab, at));
-      if (pinned.hasExpired(slab, at)) {
-        return page.goesOnAfter(key);
-      }
-      if (!page.hasRoom(key, RecordLayout.valueLength(slab, at))) {
-        return false;
-      }
-      page.add(RecordLayout.keyValue(key, slab, at));
-      return true;
     }
   }
 

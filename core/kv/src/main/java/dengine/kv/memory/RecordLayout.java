@@ -3,6 +3,7 @@ package dengine.kv.memory;
 import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyValue;
+import dengine.kv.RecordVisitor;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.RecordSum;
 import dengine.kv.lease.StoredDeadline;
@@ -10,6 +11,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// The layout of a record, one version of a key, in a slab:
 ///
@@ -211,6 +213,25 @@ public final class RecordLayout {
             ? keyValue(key, slab, at)
             : new KeyValue(key, Bytes.EMPTY, create(slab, at), mod(slab, at), version(slab, at));
     return new Entry(record, StoredDeadline.lease(deadline(slab, at)));
+  }
+
+  /// Passes the record to the visitor of a range, unless it has expired at this cluster time.
+  ///
+  /// @param end of the range, exclusive; null if it has none
+  /// @param values whether entries need their values
+  /// @return whether to go on with the next record
+  static boolean visit(
+      byte[] slab,
+      int at,
+      byte @Nullable [] end,
+      long time,
+      boolean values,
+      RecordVisitor visitor) {
+    if (end != null && compareKey(slab, at, end, 0, end.length) >= 0) {
+      return false;
+    }
+    return hasExpired(slab, at, time)
+        || visitor.visit(create(slab, at), mod(slab, at), () -> entry(slab, at, values));
   }
 
   private static int valueAt(byte[] slab, int at) {

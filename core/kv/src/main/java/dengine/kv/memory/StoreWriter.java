@@ -12,6 +12,7 @@ import dengine.kv.BatchWork;
 import dengine.kv.CompactCommand;
 import dengine.kv.DistinctDeadlines;
 import dengine.kv.ExpiryBudget;
+import dengine.kv.Footprint;
 import dengine.kv.MalformedCommandException;
 import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
@@ -54,8 +55,9 @@ final class StoreWriter {
   private final SlabCompactor compactor;
   private final long seed;
   private final ExpiryBudget budget;
-  private MemoryBudget memory = MemoryBudget.wholeHeap();
-  private BatchWork work = new BatchWork(memory);
+
+  // Of the batch that is being applied.
+  private BatchWork work = new BatchWork();
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
   private final EncodedCommand command = new EncodedCommand();
@@ -96,28 +98,20 @@ final class StoreWriter {
     compactor = new SlabCompactor(records);
   }
 
-  /// Passes all further changes to this recorder.
-  void recordTo(ChangeRecorder recorder) {
-    changes = recorder;
-  }
-
-  /// Passes what further changes replace to this history.
-  void keepHistory(VersionHistory versions) {
-    history = versions;
-  }
-
-  void setMemoryBudget(MemoryBudget available) {
-    memory = available;
-  }
-
   LeaseTable leases() {
     return leases;
   }
 
   /// Applies a batch.
   ///
+  /// @param changes gets all changes
+  /// @param history gets what they replace
+  /// @param memory limits the results of transactions
   /// @return what to publish
-  PublishedRevision apply(Batch batch) {
+  PublishedRevision apply(
+      Batch batch, ChangeRecorder changes, VersionHistory history, MemoryBudget memory) {
+    this.changes = changes;
+    this.history = history;
     written = 0;
     removed = 0;
     changes.begin(batch.index(0));
@@ -158,18 +152,17 @@ final class StoreWriter {
   }
 
   private PublishedRevision publish(long revision, long time) {
-    return new PublishedRevision(
-        revision,
-        time,
-        orderedIndex.publish(),
-        count,
-        records.slabs.liveBytes(),
-        records.slabs.heapBytes(),
+    long indexBytes =
         hashIndex.bytes()
             + orderedIndex.bytes()
             + records.slots.bytes()
             + deadlines.bytes()
-            + leases.bytes(),
+            + leases.bytes();
+    return new PublishedRevision(
+        revision,
+        time,
+        orderedIndex.publish(),
+        new Footprint(count, records.slabs.liveBytes(), records.slabs.heapBytes(), indexBytes),
         Math.min(deadlines.earliest(), leases.earliest()),
         leases.digest(),
         sum.value());
@@ -338,15 +331,7 @@ final class StoreWriter {
             slot -> {
               long newest = records.slots.get(slot);
               byte[] slab = records.slabOfNewest(newest).bytes;
-              int at = Slabs.offset(newest);
-              if (end != null && RecordLayout.compareKey(slab, at, end, 0, end.length) >= 0) {
-                return false;
-              }
-              return RecordLayout.hasExpired(slab, at, time)
-                  || visitor.visit(
-                      RecordLayout.create(slab, at),
-                      RecordLayout.mod(slab, at),
-                      () -> RecordLayout.entry(slab, at, values));
+              return RecordLayout.visit(slab, Slabs.offset(newest), end, time, values, visitor);
             });
   }
 

@@ -1,6 +1,7 @@
 package dengine.kv.memory;
 
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.encoding.RecordSink;
 import dengine.kv.memory.Slabs.Slab;
 import org.jspecify.annotations.Nullable;
 
@@ -168,19 +169,5 @@ final class VersionedRecords {
           RecordLayout.version(slab, at),
           RecordLayout.deadline(slab, at));
     }
-  }
-
-  /// Takes a record: key and value lie in `content`, one behind the other, from offset `at` on.
-  interface RecordSink<E extends Exception> {
-    void add(
-        byte[] content,
-        int at,
-        int keyLength,
-        int valueLength,
-        long create,
-        long mod,
-        long version,
-        long deadline)
-        throws E;
   }
 }

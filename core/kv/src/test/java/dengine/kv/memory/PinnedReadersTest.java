@@ -3,11 +3,14 @@ package dengine.kv.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
+import dengine.engine.spi.MemoryBudget;
 import dengine.fixtures.TestSeed;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.TestBatch;
+import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
+import dengine.kv.watch.ChangeRecorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -93,13 +96,19 @@ class PinnedReadersTest {
       pins.release(reader.pin());
     }
     now = apply(new Command.Put(Bytes.of("last"), Bytes.EMPTY));
-    assertThat(now.heldBytes()).isLessThan(now.liveBytes() * 5 / 2 + (8 << 20));
+    assertThat(now.footprint().heldBytes())
+        .isLessThan(now.footprint().liveBytes() * 5 / 2 + (8 << 20));
   }
 
   private PublishedRevision apply(Command command) {
     TestBatch batch = new TestBatch(++revision);
     batch.add(command.encode());
-    PublishedRevision now = writer.apply(batch);
+    PublishedRevision now =
+        writer.apply(
+            batch,
+            ChangeRecorder.NOBODY,
+            new VersionHistory(VersionHistory.Bounds.NONE),
+            MemoryBudget.wholeHeap());
     writer.collectGarbage(now.revision(), batch.size(), pins);
     return now;
   }

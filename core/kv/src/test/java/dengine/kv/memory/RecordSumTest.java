@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.engine.spi.DigestMismatchException;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.View;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.KvStore;
 import dengine.kv.Snapshots;
 import dengine.kv.TestBatch;
+import dengine.kv.VersionHistory;
 import dengine.kv.encoding.RecordSum;
+import dengine.kv.watch.ChangeRecorder;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Field;
 import java.util.List;
@@ -50,7 +53,11 @@ class RecordSumTest {
     MvccState state = new MvccState(1, ExpiryBudget.DEFAULT);
     TestBatch batch = new TestBatch(1);
     batch.add(new Command.Put(Bytes.of("k"), Bytes.of("b")).encode());
-    state.apply(batch);
+    state.apply(
+        batch,
+        ChangeRecorder.NOBODY,
+        new VersionHistory(VersionHistory.Bounds.NONE),
+        MemoryBudget.wholeHeap());
     Field field = MvccState.class.getDeclaredField("records");
     field.setAccessible(true);
     VersionedRecords records = (VersionedRecords) field.get(state);
