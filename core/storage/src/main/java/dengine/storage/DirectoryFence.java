@@ -81,11 +81,10 @@ final class DirectoryFence {
   }
 
   private static String read(Disk disk, Path note) {
-    try (Disk.File file = disk.openToRead(note)) {
-      ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_NOTE_BYTES, file.size()));
-      file.read(bytes, 0);
-      return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8).strip();
-    } catch (IOException e) {
+    try {
+      return new String(SmallFiles.read(disk, note, MAX_NOTE_BYTES), StandardCharsets.UTF_8)
+          .strip();
+    } catch (StorageException unreadable) {
       return "";
     }
   }

@@ -103,7 +103,7 @@ public final class FileStorageEngine implements StorageEngine {
       }
       BackgroundDeletion deletion = new BackgroundDeletion(directory, options);
       FileSnapshotStore snapshots =
-          FileSnapshotStore.open(directory, expected, options, deletion, found);
+          new FileSnapshotStore(directory, expected, options, deletion, found);
       if (identity.isPresent()) {
         requireLog(directory, logFiles);
         refuseDamaged(directory, expected, options, logFiles, snapshots);
@@ -115,10 +115,8 @@ public final class FileStorageEngine implements StorageEngine {
         disk.delete(logFiles.getFirst());
         disk.forceDirectory(directory);
       }
-      SegmentedLogStore log =
-          identity.isPresent()
-              ? new SegmentedLogStore(directory, expected, options, deletion, logFiles)
-              : new SegmentedLogStore(directory, expected, options, deletion);
+      List<Path> kept = identity.isPresent() ? logFiles : List.of();
+      SegmentedLogStore log = new SegmentedLogStore(directory, expected, options, deletion, kept);
       try {
         SnapshotCoverage.require(directory, log.recovered().log(), snapshots.list());
       } catch (StorageException e) {
@@ -164,7 +162,7 @@ public final class FileStorageEngine implements StorageEngine {
     return snapshots;
   }
 
-  /// The incomplete end that recovery cut off the log, if exists was one.
+  /// The incomplete end that recovery cut off the log, if there was one.
   public Optional<CutTail> cut() {
     return log.cut();
   }

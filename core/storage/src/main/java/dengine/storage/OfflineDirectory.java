@@ -63,57 +63,20 @@ public final class OfflineDirectory implements AutoCloseable {
   private final ReadOnlyLog log;
   private final FileSnapshotStore snapshots;
 
-  private OfflineDirectory(
-      Disk disk,
-      Path directory,
-      Optional<Closeable> lock,
-      IdentityFile identity,
-      ReadOnlyLog log,
-      FileSnapshotStore snapshots) {
+  private OfflineDirectory(Disk disk, Path directory, List<Path> found, Optional<Closeable> lock) {
     this.disk = disk;
     this.directory = directory;
     this.lock = lock;
-    this.identity = identity;
-    this.log = log;
-    this.snapshots = snapshots;
-  }
-
-  /// Opens a directory.
-  ///
-  /// @throws StorageException when it is in use, damaged, or written by another version
-  public static OfflineDirectory open(Disk disk, Path directory) {
-    Optional<Closeable> lock = Optional.empty();
-    try {
-      List<Path> found = disk.list(directory);
-      lock = lock(disk, directory, found);
-      return open(disk, directory, found, lock);
-    } catch (IOException e) {
-      lock.ifPresent(DiskErrors::closeAfter);
-      throw DiskErrors.of("open", directory, 0, e);
-    } catch (RuntimeException e) {
-      lock.ifPresent(DiskErrors::closeAfter);
-      throw e;
-    }
-  }
-
-  private static OfflineDirectory open(
-      Disk disk, Path directory, List<Path> found, Optional<Closeable> lock) {
     if (!found.contains(directory.resolve(IdentityFile.NAME))) {
       DirectoryFence.refuse(disk, directory, found);
     }
-    IdentityFile identity = IdentityFile.read(disk, directory);
+    identity = IdentityFile.read(disk, directory);
     StorageOptions options = StorageOptions.DEFAULT.withDisk(disk);
-    FileSnapshotStore snapshots =
-        FileSnapshotStore.open(
-            directory,
-            identity.owner(),
-            options,
-            new BackgroundDeletion(directory, options),
-            found);
+    BackgroundDeletion deletion = new BackgroundDeletion(directory, options);
+    snapshots = new FileSnapshotStore(directory, identity.owner(), options, deletion, found);
     List<Path> files = FileStorageEngine.logFiles(found);
     FileStorageEngine.requireLog(directory, files);
-    ReadOnlyLog log = new ReadOnlyLog(disk, directory, identity.owner(), files);
-    OfflineDirectory opened = new OfflineDirectory(disk, directory, lock, identity, log, snapshots);
+    log = new ReadOnlyLog(disk, directory, identity.owner(), files);
     try {
       RecoveredLog recovered = log.recovered().log();
       if (!snapshots.damaged().isEmpty()
@@ -125,7 +88,24 @@ public final class OfflineDirectory implements AutoCloseable {
       log.close();
       throw e;
     }
-    return opened;
+  }
+
+  /// Opens a directory.
+  ///
+  /// @throws StorageException when it is in use, damaged, or written by another version
+  public static OfflineDirectory open(Disk disk, Path directory) {
+    Optional<Closeable> lock = Optional.empty();
+    try {
+      List<Path> found = disk.list(directory);
+      lock = lock(disk, directory, found);
+      return new OfflineDirectory(disk, directory, found, lock);
+    } catch (IOException e) {
+      lock.ifPresent(DiskErrors::closeAfter);
+      throw DiskErrors.of("open", directory, 0, e);
+    } catch (RuntimeException e) {
+      lock.ifPresent(DiskErrors::closeAfter);
+      throw e;
+    }
   }
 
   /// Locks the directory. Without a `LOCK` file no node has ever used it: it is a copy, and needs

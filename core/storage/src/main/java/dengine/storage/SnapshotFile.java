@@ -56,7 +56,7 @@ public final class SnapshotFile implements SnapshotStore.Reading {
     try {
       return SnapshotInputStream.readFooter(file, path, header);
     } catch (StorageException.Corrupt e) {
-      verify(new SnapshotInputStream(file, path, header));
+      new SnapshotInputStream(file, path, header).verifyRest();
       throw e;
     }
   }
@@ -95,15 +95,9 @@ public final class SnapshotFile implements SnapshotStore.Reading {
   /// @throws StorageException.Corrupt when it is not what was written
   public void verify() {
     try {
-      verify(new SnapshotInputStream(file, path, header));
+      new SnapshotInputStream(file, path, header).verifyRest();
     } catch (IOException e) {
       throw DiskErrors.of("read", path, 0, e);
-    }
-  }
-
-  private static void verify(SnapshotInputStream blocks) throws IOException {
-    while (blocks.next()) {
-      // Reading a block verifies it.
     }
   }
 

@@ -253,7 +253,7 @@ class SnapshotStoreTest {
     assertThat(decoded.encode()).isEqualTo(header);
     Path path = Path.of("scratch");
     try (SnapshotWriter writer =
-        SnapshotWriter.begin(
+        new SnapshotWriter(
             scratch,
             path,
             decoded,

@@ -53,7 +53,7 @@ final class SealedLog {
     SnapshotPoint point = new SnapshotPoint(COVERED, 0, Membership.of(3), 0);
     SnapshotHeader header = new SnapshotHeader(OWNER.clusterId(), point, 0);
     try (SnapshotWriter writer =
-        SnapshotWriter.begin(
+        new SnapshotWriter(
             disk,
             SNAPSHOT,
             header,

@@ -44,7 +44,7 @@ public final class SnapshotTarget implements Target {
     SnapshotPoint point = new SnapshotPoint(new Position(9, 2), 17, Membership.of(1, 2, 3), 4);
     SnapshotHeader header = new SnapshotHeader(SealedLog.OWNER.clusterId(), point, 99);
     try (SnapshotWriter writer =
-        SnapshotWriter.begin(
+        new SnapshotWriter(
             disk,
             FILE,
             header,

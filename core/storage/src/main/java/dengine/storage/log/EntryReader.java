@@ -66,7 +66,7 @@ final class EntryReader {
     }
     int length = end(locations[end - 1]) - from;
     ByteBuffer buffer = bufferOf(length).clear().limit(length);
-    fill(span.segment(), buffer, from);
+    span.segment().read(buffer, from, length);
     for (int i = first; i < end; i++) {
       int offset = LogIndex.offset(locations[i]);
       long index = span.firstIndex() + i;
@@ -94,16 +94,5 @@ final class EntryReader {
 
   private static int end(long location) {
     return LogIndex.offset(location) + EntryCodec.OVERHEAD_BYTES + LogIndex.payloadLength(location);
-  }
-
-  private static void fill(Segment segment, ByteBuffer buffer, int from) {
-    try {
-      int read = segment.file().read(buffer, from);
-      if (buffer.hasRemaining()) {
-        throw new StorageException.Corrupt(segment.path(), from + read, "the file ends here");
-      }
-    } catch (IOException e) {
-      throw DiskErrors.of("read", segment.path(), 0, e);
-    }
   }
 }

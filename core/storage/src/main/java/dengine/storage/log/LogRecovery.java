@@ -4,7 +4,6 @@ import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Entry;
-import dengine.raft.HardState;
 import dengine.raft.Position;
 import dengine.storage.CutTail;
 import dengine.storage.Disk;
@@ -328,33 +327,14 @@ final class LogRecovery {
 
   /// The log as far as recovery has read it: its state, its index, and the entries that hold
   /// configurations. Belongs to the thread that opens the log.
-  static final class Replay {
-
-    private final LogState state;
-    private final LogIndex index = new LogIndex();
-    private final List<Entry> memberships = new ArrayList<>();
+  ///
+  /// @param memberships the entries of kind [Entry.Kind#MEMBERSHIP], ascending
+  record Replay(LogState state, LogIndex index, List<Entry> memberships) {
 
     /// @param start of the first file that counts
     Replay(Segment.Start start) {
-      state = new LogState(start);
+      this(new LogState(start), new LogIndex(), new ArrayList<>());
       index.begin(start.last().index());
-    }
-
-    LogState state() {
-      return state;
-    }
-
-    LogIndex index() {
-      return index;
-    }
-
-    /// The entries of kind [Entry.Kind#MEMBERSHIP], ascending.
-    List<Entry> memberships() {
-      return memberships;
-    }
-
-    void hardState(HardState next) {
-      state.hardState(next);
     }
 
     void reset(Position position, long time) {
@@ -371,17 +351,9 @@ final class LogRecovery {
       }
     }
 
-    void release(long number, long present) {
-      state.release(number, present);
-    }
-
     void append(long entry, long term, int offset, int payloadLength) {
       state.append(entry, term);
       index.append(entry, offset, payloadLength);
-    }
-
-    void membership(Entry entry) {
-      memberships.add(entry);
     }
   }
 }

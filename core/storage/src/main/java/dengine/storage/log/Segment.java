@@ -6,7 +6,9 @@ import dengine.raft.HardState;
 import dengine.raft.Position;
 import dengine.storage.Disk;
 import dengine.storage.file.Checksum;
+import dengine.storage.file.DiskErrors;
 import dengine.storage.file.FormatVersion;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
@@ -26,6 +28,38 @@ public record Segment(Path path, Disk.File file, Header header) {
   /// mark after it, but not this one too.
   public static int distantMark(int capacity) {
     return capacity - FrameHeader.BYTES;
+  }
+
+  /// Fills a buffer as far as the file reaches, and returns the number of bytes read.
+  ///
+  /// @throws StorageException.Corrupt when the file ends before `least` bytes are read
+  int read(ByteBuffer target, int offset, int least) {
+    try {
+      int read = file.read(target, offset);
+      if (read < least) {
+        throw new StorageException.Corrupt(path, offset + read, "the file ends here");
+      }
+      return read;
+    } catch (IOException e) {
+      throw DiskErrors.of("read", path, 0, e);
+    }
+  }
+
+  void write(ByteBuffer source, int offset) {
+    int length = source.remaining();
+    try {
+      file.write(source, offset);
+    } catch (IOException e) {
+      throw DiskErrors.of("write", path, length, e);
+    }
+  }
+
+  void force() {
+    try {
+      file.force(Disk.File.Extent.DATA);
+    } catch (IOException e) {
+      throw DiskErrors.of("sync", path, 0, e);
+    }
   }
 
   /// The state of the log at the start of a file.

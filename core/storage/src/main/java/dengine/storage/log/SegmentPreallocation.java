@@ -3,10 +3,10 @@ package dengine.storage.log;
 import dengine.engine.spi.StorageException;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Prepares one log file in advance, on a thread that exists only for that. The log thread owns
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentPreallocation<T> {
 
   private final ThreadFactory threads;
-  private @Nullable FutureTask<T> task;
+  private @Nullable CompletableFuture<T> task;
   private volatile boolean cancelled;
 
   SegmentPreallocation(ThreadFactory threads) {
@@ -22,11 +22,10 @@ final class SegmentPreallocation<T> {
   }
 
   /// Starts this work on a new thread, unless a result of earlier work was not taken yet.
-  void begin(Callable<T> work) {
+  void begin(Supplier<T> work) {
     if (task == null) {
-      FutureTask<T> begun = new FutureTask<>(work);
-      threads.newThread(begun).start();
-      task = begun; // only once the thread runs: otherwise [#take] would wait for ever
+      // Assigned only once the thread runs: otherwise take() would wait forever.
+      task = CompletableFuture.supplyAsync(work, run -> threads.newThread(run).start());
     }
   }
 
@@ -35,26 +34,18 @@ final class SegmentPreallocation<T> {
   ///
   /// @throws StorageException when the work failed; other work can start then
   Optional<T> take() throws IOException {
-    FutureTask<T> begun = task;
+    CompletableFuture<T> begun = task;
     if (begun == null) {
       return Optional.empty();
     }
     task = null;
-    boolean interrupted = false;
     try {
-      while (true) {
-        try {
-          return Optional.of(begun.get());
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
+      return Optional.of(begun.join());
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof StorageException failure) {
+        throw failure;
       }
-    } catch (ExecutionException e) {
-      throw failureOf(e);
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
+      throw new IOException(e.getCause());
     }
   }
 
@@ -66,13 +57,5 @@ final class SegmentPreallocation<T> {
   /// Whether the work should end early. The work itself asks this between its steps.
   boolean isCancelled() {
     return cancelled;
-  }
-
-  private static StorageException failureOf(ExecutionException e) throws IOException {
-    return switch (e.getCause()) {
-      case StorageException failure -> failure;
-      case IOException failure -> throw failure;
-      case null, default -> throw new IOException(e.getCause());
-    };
   }
 }

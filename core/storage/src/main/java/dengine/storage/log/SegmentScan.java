@@ -5,8 +5,6 @@ import dengine.raft.Entry;
 import dengine.raft.HardState;
 import dengine.raft.Position;
 import dengine.storage.file.Checksum;
-import dengine.storage.file.DiskErrors;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -154,11 +152,7 @@ final class SegmentScan {
     while (at < to) {
       int length = Math.min(window.capacity(), to - at);
       int base = load(at, length);
-      try {
-        segment.file().write(window.duplicate().limit(base + length).position(base), at);
-      } catch (IOException e) {
-        throw DiskErrors.of("write", segment.path(), length, e);
-      }
+      segment.write(window.duplicate().limit(base + length).position(base), at);
       at += length;
     }
   }
@@ -192,7 +186,7 @@ final class SegmentScan {
   private void replayBody(FrameHeader header, int start, LogRecovery.Replay log) {
     int at = start;
     if ((header.flags() & FrameHeader.HAS_HARD_STATE) != 0) {
-      log.hardState(new HardState(window.getLong(at), window.getInt(at + Long.BYTES)));
+      log.state().hardState(new HardState(window.getLong(at), window.getInt(at + Long.BYTES)));
       at += Long.BYTES + Integer.BYTES;
     }
     if ((header.flags() & FrameHeader.HAS_RESET) != 0) {
@@ -205,7 +199,7 @@ final class SegmentScan {
       at += Long.BYTES;
     }
     if ((header.flags() & FrameHeader.HAS_RELEASE) != 0) {
-      log.release(window.getLong(at), segment.header().number());
+      log.state().release(window.getLong(at), segment.header().number());
       at += Long.BYTES;
     }
     long entry = 0;
@@ -225,7 +219,7 @@ final class SegmentScan {
       EntryCodec.requireKnownKind(window, at);
       log.append(entry, EntryCodec.term(window, at), at + toOffset, length);
       if (EntryCodec.isOf(Entry.Kind.MEMBERSHIP, window, at)) {
-        codec.decode(entry, window, at, length).ifPresent(log::membership);
+        codec.decode(entry, window, at, length).ifPresent(log.memberships()::add);
       }
       at += EntryCodec.OVERHEAD_BYTES + length;
     }
@@ -242,18 +236,11 @@ final class SegmentScan {
     if (length > window.capacity()) {
       window = ByteBuffer.allocateDirect(length);
     }
-    try {
-      window.clear().limit(Math.min(window.capacity(), capacity - offset));
-      int read = segment.file().read(window, offset);
-      window.clear();
-      windowStart = offset;
-      windowEnd = offset + read;
-      if (read < length) {
-        throw corrupt(windowEnd, "the file ends here");
-      }
-      return 0;
-    } catch (IOException e) {
-      throw DiskErrors.of("read", segment.path(), 0, e);
-    }
+    window.clear().limit(Math.min(window.capacity(), capacity - offset));
+    int read = segment.read(window, offset, length);
+    window.clear();
+    windowStart = offset;
+    windowEnd = offset + read;
+    return 0;
   }
 }

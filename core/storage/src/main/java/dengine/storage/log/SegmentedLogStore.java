@@ -12,9 +12,7 @@ import dengine.storage.CutTail;
 import dengine.storage.Disk;
 import dengine.storage.StorageOptions;
 import dengine.storage.file.BackgroundDeletion;
-import dengine.storage.file.DiskErrors;
 import dengine.storage.log.LogIndex.Placed;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,15 +58,9 @@ public final class SegmentedLogStore implements LogStore {
   private volatile @Nullable RuntimeException failure;
   private volatile boolean closed;
 
-  /// A new log. It has no files before [#begin].
-  public SegmentedLogStore(
-      Path directory, Identity owner, StorageOptions options, BackgroundDeletion deletion) {
-    this(directory, owner, options, deletion, List.of());
-  }
-
   /// Opens a log.
   ///
-  /// @param paths of its files, in order
+  /// @param paths of its files, in order; none for a new log, which has no files before [#begin]
   /// @throws StorageException when they cannot be read or must not be used
   public SegmentedLogStore(
       Path directory,
@@ -191,7 +183,7 @@ public final class SegmentedLogStore implements LogStore {
         // Everything is durable. With both marks, recovery can tell later damage from a torn write.
         writeMark(FrameHeader.MARK, segment, end);
         writeMark(FrameHeader.MARK, segment, Segment.distantMark(segment.header().capacity()));
-        force(segment);
+        segment.force();
       }
     } finally {
       reader.close(index.segments());
@@ -274,11 +266,7 @@ public final class SegmentedLogStore implements LogStore {
     }
     int usable = batch.limit();
     completeBlock(segment);
-    try {
-      segment.file().write(batch.flip(), written);
-    } catch (IOException e) {
-      throw DiskErrors.of("write", segment.path(), batch.limit(), e);
-    }
+    segment.write(batch.flip(), written);
     index.publish(placed);
     placed.clear();
     written = end;
@@ -325,7 +313,7 @@ public final class SegmentedLogStore implements LogStore {
     Segment next = files.create(Segment.Header.of(owner, number, capacity, start, end));
     index.add(next);
     writeMark(FrameHeader.SEAL, old, end);
-    force(old);
+    old.force();
     activate(next, Segment.Header.BYTES);
     return next;
   }
@@ -340,7 +328,7 @@ public final class SegmentedLogStore implements LogStore {
 
   private void sync(Segment segment) {
     if (synced < end) {
-      force(segment);
+      segment.force();
       synced = end;
     }
   }
@@ -355,21 +343,9 @@ public final class SegmentedLogStore implements LogStore {
     writeMark(FrameHeader.MARK, segment, end);
   }
 
-  private static void force(Segment segment) {
-    try {
-      segment.file().force(Disk.File.Extent.DATA);
-    } catch (IOException e) {
-      throw DiskErrors.of("sync", segment.path(), 0, e);
-    }
-  }
-
   private void writeMark(byte type, Segment segment, int offset) {
     writer.mark(type, segment.header(), offset, end, markBuffer);
-    try {
-      segment.file().write(markBuffer, offset);
-    } catch (IOException e) {
-      throw DiskErrors.of("write", segment.path(), FrameHeader.BYTES, e);
-    }
+    segment.write(markBuffer, offset);
   }
 
   private Segment activeSegment() {

@@ -41,36 +41,30 @@ public final class FileSnapshotStore implements SnapshotStore {
   /// Deleted snapshots with open readers, and the renamed files that hold them.
   private final Map<Position, Path> deletedWithReaders = new HashMap<>();
 
-  private FileSnapshotStore(
-      Path directory, Identity owner, StorageOptions options, BackgroundDeletion deletion) {
+  /// Finds the snapshots in a directory. One with a damaged header or footer is not listed, and is
+  /// deleted in its turn. The caller decides what it means if it is the newest.
+  ///
+  /// @param found the files in the directory
+  /// @throws StorageException when one belongs to another cluster
+  public FileSnapshotStore(
+      Path directory,
+      Identity owner,
+      StorageOptions options,
+      BackgroundDeletion deletion,
+      List<Path> found) {
     this.disk = options.disk();
     this.directory = directory;
     this.owner = owner;
     this.options = options;
     this.reserve = new FreeSpaceReserve(disk, directory, options.segmentBytes());
     this.deletion = deletion;
-  }
-
-  /// Finds the snapshots in a directory. One with a damaged header or footer is not listed, and is
-  /// deleted in its turn. The caller decides what it means if it is the newest.
-  ///
-  /// @param found the files in the directory
-  /// @throws StorageException when one belongs to another cluster
-  public static FileSnapshotStore open(
-      Path directory,
-      Identity owner,
-      StorageOptions options,
-      BackgroundDeletion deletion,
-      List<Path> found) {
-    FileSnapshotStore store = new FileSnapshotStore(directory, owner, options, deletion);
     for (Path path : SnapshotNames.newestFirst(found)) {
       try {
-        store.add(path);
+        add(path);
       } catch (StorageException.Corrupt e) {
-        store.damaged.add(new DamagedSnapshot(SnapshotNames.position(path).orElseThrow(), e));
+        damaged.add(new DamagedSnapshot(SnapshotNames.position(path).orElseThrow(), e));
       }
     }
-    return store;
   }
 
   /// The snapshots whose header or footer was damaged when the directory was opened, newest first.
@@ -110,24 +104,24 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   /// Begins a copy of a snapshot that was taken at another time.
   public Writing create(SnapshotPoint point, long createdMillis) {
+    return create(point, createdMillis, this::finish);
+  }
+
+  private Writing create(
+      SnapshotPoint point, long createdMillis, SnapshotWriter.Finishing finishing) {
     Path temporary = directory.resolve(SnapshotNames.writing(point.position()));
     SnapshotHeader header = new SnapshotHeader(owner.clusterId(), point, createdMillis);
-    return SnapshotWriter.begin(
-        disk, temporary, header, reserve, options.inBackground(), this::finish);
+    return new SnapshotWriter(disk, temporary, header, reserve, options.inBackground(), finishing);
   }
 
   @Override
   public Optional<Writing> createEvidence(SnapshotPoint point) {
-    Path temporary = directory.resolve(SnapshotNames.writing(point.position()));
-    SnapshotHeader header =
-        new SnapshotHeader(owner.clusterId(), point, options.wallClock().millis());
     SnapshotWriter.Finishing rename =
         (written, snapshot) -> {
           rename(written, directory.resolve(SnapshotNames.EVIDENCE));
           return snapshot;
         };
-    return Optional.of(
-        SnapshotWriter.begin(disk, temporary, header, reserve, options.inBackground(), rename));
+    return Optional.of(create(point, options.wallClock().millis(), rename));
   }
 
   @Override
@@ -186,8 +180,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       reserve.require(path, wanted.bytes() - kept);
       PartialSnapshot partial =
-          PartialSnapshot.open(
-              disk, path, exists, wanted, owner.clusterId(), reserve, this::finish);
+          new PartialSnapshot(disk, path, exists, wanted, owner.clusterId(), reserve, this::finish);
       if (!exists) {
         disk.forceDirectory(directory);
       }

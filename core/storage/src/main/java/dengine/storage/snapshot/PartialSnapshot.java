@@ -33,27 +33,10 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
   private long synced;
   private boolean ended;
 
-  private PartialSnapshot(
-      Disk disk,
-      Path path,
-      Disk.File file,
-      Snapshot wanted,
-      long clusterId,
-      FreeSpaceReserve reserve,
-      SnapshotWriter.Finishing finishing) {
-    this.disk = disk;
-    this.path = path;
-    this.file = file;
-    this.wanted = wanted;
-    this.clusterId = clusterId;
-    this.reserve = reserve;
-    this.finishing = finishing;
-  }
-
   /// Creates the file, or resumes the one that exists.
   ///
   /// @param exists whether the file exists
-  static PartialSnapshot open(
+  PartialSnapshot(
       Disk disk,
       Path path,
       boolean exists,
@@ -61,23 +44,30 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
       long clusterId,
       FreeSpaceReserve reserve,
       SnapshotWriter.Finishing finishing) {
+    this.disk = disk;
+    this.path = path;
+    this.wanted = wanted;
+    this.clusterId = clusterId;
+    this.reserve = reserve;
+    this.finishing = finishing;
     try {
-      Disk.File file = exists ? disk.open(path) : disk.create(path);
-      PartialSnapshot partial =
-          new PartialSnapshot(disk, path, file, wanted, clusterId, reserve, finishing);
-      try {
-        if (exists) {
-          partial.received = partial.verified();
-          partial.rewrite();
-          partial.force();
-        }
-      } catch (IOException | RuntimeException e) {
-        DiskErrors.closeAfter(file);
-        throw e;
+      file = exists ? disk.open(path) : disk.create(path);
+      if (exists) {
+        resume();
       }
-      return partial;
     } catch (IOException e) {
       throw DiskErrors.of("open", path, 0, e);
+    }
+  }
+
+  private void resume() throws IOException {
+    try {
+      received = verified();
+      rewrite();
+      force();
+    } catch (IOException | RuntimeException e) {
+      DiskErrors.closeAfter(file);
+      throw e;
     }
   }
 
@@ -91,9 +81,7 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
       }
       SnapshotInputStream blocks = new SnapshotInputStream(file, path, header);
       try {
-        while (blocks.next()) {
-          // Counted.
-        }
+        blocks.verifyRest();
       } catch (StorageException.Corrupt e) {
         return blocks.verified();
       }

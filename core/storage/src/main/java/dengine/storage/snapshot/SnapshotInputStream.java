@@ -124,6 +124,15 @@ public final class SnapshotInputStream extends InputStream {
     return Objects.requireNonNull(footer, "the footer is not reached");
   }
 
+  /// Reads the remaining blocks, which verifies them and the whole file.
+  ///
+  /// @throws StorageException.Corrupt when they do not verify
+  public void verifyRest() throws IOException {
+    while (next()) {
+      // Reading a block verifies it.
+    }
+  }
+
   /// Reads the next block; false at the end.
   ///
   /// @throws StorageException.Corrupt when the block or the whole file does not verify

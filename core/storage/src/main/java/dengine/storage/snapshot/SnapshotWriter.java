@@ -49,47 +49,34 @@ public final class SnapshotWriter implements SnapshotStore.Writing {
   private boolean finished;
   private boolean closed;
 
-  private SnapshotWriter(
+  /// Creates the file.
+  ///
+  /// @param adapts whether the step grows when syncs are slow; `false` for simulations, which need
+  ///     the same calls to the disk in every run
+  public SnapshotWriter(
       Disk disk,
       Path path,
-      Disk.File file,
       SnapshotHeader header,
       FreeSpaceReserve reserve,
       boolean adapts,
       Finishing finishing) {
     this.disk = disk;
     this.path = path;
-    this.file = file;
     this.header = header;
     this.reserve = reserve;
     this.adapts = adapts;
     this.finishing = finishing;
-  }
-
-  /// Creates the file.
-  ///
-  /// @param adapts whether the step grows when syncs are slow; `false` for simulations, which need
-  ///     the same calls to the disk in every run
-  public static SnapshotWriter begin(
-      Disk disk,
-      Path path,
-      SnapshotHeader header,
-      FreeSpaceReserve reserve,
-      boolean adapts,
-      Finishing finishing) {
     reserve.require(path, SYNC_STEP_BYTES);
     try {
-      SnapshotWriter writer =
-          new SnapshotWriter(disk, path, disk.create(path), header, reserve, adapts, finishing);
-      try {
-        writer.write(ByteBuffer.wrap(header.encode()));
-      } catch (RuntimeException e) {
-        writer.abandon();
-        throw e;
-      }
-      return writer;
+      file = disk.create(path);
     } catch (IOException e) {
       throw DiskErrors.of("create", path, 0, e);
+    }
+    try {
+      write(ByteBuffer.wrap(header.encode()));
+    } catch (RuntimeException e) {
+      abandon();
+      throw e;
     }
   }
 

@@ -90,14 +90,14 @@ public class InterleavedPreallocationTest {
       segmentPreallocation.begin(() -> make(number));
     }
 
-    private int[] make(int number) throws IOException {
+    private int[] make(int number) {
       wrong |= working;
       working = true;
       int[] value = new int[2];
       try {
         for (int step = 0; step < 2; step++) {
           if (segmentPreallocation.isCancelled() || number < 0) {
-            throw new IOException("cancelled, or broken");
+            throw new IllegalStateException("cancelled, or broken");
           }
           value[step] = number;
         }
