@@ -275,6 +275,11 @@ record CallerStore(
         });
   }
 
+  /// Runs a lookup as a linearizable read, and waits for its result.
+  <T> T read(Supplier<T> lookup, Duration deadline) {
+    return node.read(route == Route.VIA_LEADER, lookup, deadline);
+  }
+
   /// A leader that has just been elected may not know all rules.
   private void requireRules() {
     if (caller != null && route == Route.THIS_NODE) {

@@ -68,19 +68,22 @@ final class ClusterJoin {
       return Map.of();
     }
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-      return node.membership().membership().equals(Membership.NONE)
-          ? join(config, join, security, node, storage, transport)
-          : rejoin(join, security, node, transport);
+      Map<Integer, String> members =
+          node.membership().membership().equals(Membership.NONE)
+              ? join(config, join, security, node, storage)
+              : rejoin(join, security, node);
+      members.forEach(
+          (id, address) -> {
+            if (id != node.id()) {
+              transport.peer(id, address);
+            }
+          });
+      return members;
     }
   }
 
   private static Map<Integer, String> join(
-      EngineConfig config,
-      Join join,
-      PeerSecurity security,
-      Node node,
-      StorageEngine storage,
-      Transport transport) {
+      EngineConfig config, Join join, PeerSecurity security, Node node, StorageEngine storage) {
     NewMember self =
         new NewMember(
             node.id(),
@@ -93,17 +96,14 @@ final class ClusterJoin {
             .member(node.id())
             .flatMap(ReplicaStatus.Member::newestVersion)
             .orElseThrow();
-    Map<Integer, String> members =
-        JoinClient.join(
-                join.seeds(), security, node.identity().clusterId(), self, newest, join.timeout())
-            .members();
-    return connect(members, node, transport);
+    return JoinClient.join(
+            join.seeds(), security, node.identity().clusterId(), self, newest, join.timeout())
+        .members();
   }
 
   /// A node that was removed must not join again just because it is started as before. It comes
   /// back only if an operator has added it again.
-  private static Map<Integer, String> rejoin(
-      Join join, PeerSecurity security, Node node, Transport transport) {
+  private static Map<Integer, String> rejoin(Join join, PeerSecurity security, Node node) {
     Map<Integer, String> members =
         JoinClient.find(join.seeds(), security, join.timeout()).members();
     if (!members.containsKey(node.id())) {
@@ -114,17 +114,6 @@ final class ClusterJoin {
               + node.membership().index()
               + "): to join again, start it on an empty directory");
     }
-    return connect(members, node, transport);
-  }
-
-  private static Map<Integer, String> connect(
-      Map<Integer, String> members, Node node, Transport transport) {
-    members.forEach(
-        (id, address) -> {
-          if (id != node.id()) {
-            transport.peer(id, address);
-          }
-        });
     return members;
   }
 }

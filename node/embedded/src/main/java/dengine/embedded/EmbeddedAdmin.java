@@ -27,28 +27,18 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /// Administration through the node in this process.
-final class EmbeddedAdmin implements Admin {
+record EmbeddedAdmin(
+    CallerStore store, ClusterView cluster, NodeErrors errors, Duration deadline, Drain drain)
+    implements Admin {
 
   private static final int PIECE_BYTES = 256 << 10;
 
-  private final CallerStore store;
-  private final Node node;
-  private final ClusterView cluster;
-  private final NodeErrors errors;
-  private final Duration deadline;
-  private final Drain drain;
+  EmbeddedAdmin {
+    EngineConfig.checkDeadline(deadline);
+  }
 
-  EmbeddedAdmin(
-      CallerStore store, ClusterView cluster, NodeErrors errors, Duration deadline, Drain drain) {
-    if (deadline.isNegative() || deadline.isZero()) {
-      throw new IllegalArgumentException("deadline = " + deadline + ", permitted: > 0");
-    }
-    this.store = store;
-    this.node = store.node();
-    this.cluster = cluster;
-    this.errors = errors;
-    this.deadline = deadline;
-    this.drain = drain;
+  private Node node() {
+    return store.node();
   }
 
   @Override
@@ -76,17 +66,8 @@ final class EmbeddedAdmin implements Admin {
   }
 
   @Override
-  public Duration deadline() {
-    return deadline;
-  }
-
-  @Override
   public ClusterMembership listMembers() {
-    try {
-      return cluster.view();
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    return errors.call(cluster::view);
   }
 
   @Override
@@ -108,7 +89,7 @@ final class EmbeddedAdmin implements Admin {
         throw new InvalidRequestException(
             "this node has no address at which other members could reach it: start it with one");
       }
-      var _ = change(new MembershipChange.Readdress(node.id(), moved.get()));
+      var _ = change(new MembershipChange.Readdress(node().id(), moved.get()));
     }
   }
 
@@ -142,34 +123,22 @@ final class EmbeddedAdmin implements Admin {
   }
 
   private long change(MembershipChange change) {
-    try {
-      return node.changeMembership(change, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    return errors.call(() -> node().changeMembership(change, deadline));
   }
 
   @Override
   public void transferLeadership(int to) {
-    try {
-      node.transferLeadership(to, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    errors.run(() -> node().transferLeadership(to, deadline));
   }
 
   @Override
   public String upgrade() {
-    try {
-      return node.upgrade(deadline).toString();
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    return errors.call(() -> node().upgrade(deadline).toString());
   }
 
   @Override
   public Snapshot createSnapshot() {
-    CompletableFuture<SnapshotStore.Snapshot> taken = node.snapshot();
+    CompletableFuture<SnapshotStore.Snapshot> taken = node().snapshot();
     try {
       return described(taken.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException e) {
@@ -187,7 +156,7 @@ final class EmbeddedAdmin implements Admin {
 
   @Override
   public Snapshot saveSnapshot(OutputStream out) throws IOException {
-    try (SnapshotStore.Reading reading = node.openSnapshot()) {
+    try (SnapshotStore.Reading reading = node().openSnapshot()) {
       long offset = 0;
       long length = reading.snapshot().bytes();
       while (offset < length) {
@@ -217,7 +186,7 @@ final class EmbeddedAdmin implements Admin {
 
   private Snapshot described(SnapshotStore.Snapshot snapshot) {
     return new Snapshot(
-        node.id(),
+        node().id(),
         snapshot.point().position().index(),
         snapshot.point().position().term(),
         snapshot.bytes(),
@@ -226,13 +195,14 @@ final class EmbeddedAdmin implements Admin {
 
   @Override
   public Watching watchMembership(Consumer<ClusterMembership> listener) {
-    return node.watchMembership(
-            now -> {
-              // A node that has not yet joined or founded its cluster has no configuration.
-              if (!now.membership().equals(Membership.NONE)) {
-                listener.accept(cluster.view(now));
-              }
-            })
+    return node()
+            .watchMembership(
+                now -> {
+                  // A node that has not yet joined or founded its cluster has no configuration.
+                  if (!now.membership().equals(Membership.NONE)) {
+                    listener.accept(cluster.view(now));
+                  }
+                })
         ::close;
   }
 }

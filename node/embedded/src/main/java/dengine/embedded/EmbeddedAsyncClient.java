@@ -40,52 +40,38 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// The asynchronous form of [EmbeddedClient]. Reads that need no quorum return completed futures.
-final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
+record EmbeddedAsyncClient(
+    CallerStore store,
+    ClusterView cluster,
+    NodeErrors errors,
+    Duration deadline,
+    ClientScope scope,
+    long leastRevision)
+    implements AsyncClient, ExpiringWrites {
 
-  private final Node node;
-  private final CallerStore store;
-  private final ClusterView cluster;
-  private final NodeErrors errors;
-  private final Duration deadline;
-  private final ClientScope scope;
-  private final long leastRevision;
-
-  EmbeddedAsyncClient(
-      Node node,
-      CallerStore store,
-      ClusterView cluster,
-      NodeErrors errors,
-      Duration deadline,
-      ClientScope scope,
-      long leastRevision) {
-    this.node = node;
-    this.store = store;
-    this.cluster = cluster;
-    this.errors = errors;
-    this.deadline = deadline;
-    this.scope = scope;
-    this.leastRevision = leastRevision;
+  private Node node() {
+    return store.node();
   }
 
   @Override
   public AsyncClient atLeast(long revision) {
-    return new EmbeddedAsyncClient(node, store, cluster, errors, deadline, scope, revision);
+    return new EmbeddedAsyncClient(store, cluster, errors, deadline, scope, revision);
   }
 
   @Override
   public AsyncClient viaLeader() {
     return new EmbeddedAsyncClient(
-        node, store.viaLeader(), cluster, errors, deadline, scope, leastRevision);
+        store.viaLeader(), cluster, errors, deadline, scope, leastRevision);
   }
 
   @Override
   public AsyncClient numbered(WriteNumber number) {
     return new EmbeddedAsyncClient(
-        node, store.numbered(number), cluster, errors, deadline, scope, leastRevision);
+        store.numbered(number), cluster, errors, deadline, scope, leastRevision);
   }
 
   @Override
@@ -309,9 +295,9 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
           }
         };
     if (store.route() == Route.VIA_LEADER) {
-      node.proposeViaLeader(encoded, deadline, completion);
+      node().proposeViaLeader(encoded, deadline, completion);
     } else {
-      node.propose(encoded, deadline, completion);
+      node().propose(encoded, deadline, completion);
     }
     return future;
   }
@@ -329,7 +315,7 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
   private <T> CompletableFuture<T> readMany(
       ReadPolicy policy, Supplier<T> lookup, BooleanSupplier isSmall) {
     if (store.isApplication()) {
-      return read(policy, lookup, node::execute);
+      return read(policy, lookup, node()::execute);
     }
     RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, isSmall, deadline);
     return read(policy, read, read);
@@ -338,7 +324,7 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
   /// @param where runs the lookup once the read is confirmed: a large one must not delay the event
   ///     loop
   private <T> CompletableFuture<T> read(ReadPolicy policy, Supplier<T> lookup, Executor where) {
-    if (node.appliedIndex() < leastRevision) {
+    if (node().appliedIndex() < leastRevision) {
       return afterLeastRevision(policy, lookup, where);
     }
     if (policy != ReadPolicy.LINEARIZABLE && where instanceof RangeReads.Read<?>) {
@@ -356,7 +342,7 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
               ? CompletableFuture.completedFuture(lookup.get())
               : afterCatchingUp(lookup, where);
       case LEASE -> {
-        Optional<T> value = node.readWithLease(lookup);
+        Optional<T> value = node().readWithLease(lookup);
         yield value.isPresent()
             ? CompletableFuture.completedFuture(value.get())
             : linearizable(lookup, where);
@@ -366,35 +352,26 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
   }
 
   private <T> CompletableFuture<T> afterCatchingUp(Supplier<T> lookup, Executor where) {
-    CompletableFuture<T> future = new CompletableFuture<>();
-    var _ =
-        node.read(true, lookup, where, deadline)
-            .whenComplete(
-                (value, failure) ->
-                    pass(
-                        value,
-                        failure instanceof NodeException late
-                            ? errors.ofCatchingUp(late, node.id())
-                            : failure,
-                        future));
-    return future;
+    return translated(
+        node().read(true, lookup, where, deadline), late -> errors.ofCatchingUp(late, node().id()));
   }
 
   /// Reads once this node has applied the least revision.
   private <T> CompletableFuture<T> afterLeastRevision(
       ReadPolicy policy, Supplier<T> lookup, Executor where) {
     CompletableFuture<T> future = new CompletableFuture<>();
-    node.awaitApplied(
-        leastRevision,
-        deadline,
-        (_, failure) -> {
-          if (failure != null) {
-            future.completeExceptionally(errors.toException(failure));
-          } else {
-            // Not here: this may be a turn of the event loop, which a read must not delay.
-            node.execute(() -> pass(future, () -> start(() -> read(policy, lookup, where))));
-          }
-        });
+    node()
+        .awaitApplied(
+            leastRevision,
+            deadline,
+            (_, failure) -> {
+              if (failure != null) {
+                future.completeExceptionally(errors.toException(failure));
+              } else {
+                // Not here: this may be a turn of the event loop, which a read must not delay.
+                node().execute(() -> pass(future, () -> start(() -> read(policy, lookup, where))));
+              }
+            });
     return future;
   }
 
@@ -418,19 +395,25 @@ final class EmbeddedAsyncClient implements AsyncClient, ExpiringWrites {
   }
 
   private <T> CompletableFuture<T> linearizable(Supplier<T> lookup, Executor where) {
-    CompletableFuture<T> future = new CompletableFuture<>();
-    var _ =
-        node.read(store.route() == Route.VIA_LEADER, lookup, where, deadline)
-            .whenComplete((value, failure) -> pass(value, failure, future));
-    return future;
+    boolean viaLeader = store.route() == Route.VIA_LEADER;
+    return translated(node().read(viaLeader, lookup, where, deadline), errors::toException);
   }
 
-  private <T> void pass(T value, @Nullable Throwable failure, CompletableFuture<T> future) {
-    if (failure == null) {
-      future.complete(value);
-    } else {
-      future.completeExceptionally(
-          failure instanceof NodeException refused ? errors.toException(refused) : failure);
-    }
+  private static <T> CompletableFuture<T> translated(
+      CompletableFuture<T> read, Function<NodeException, DEngineException> translation) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    var _ =
+        read.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                future.complete(value);
+              } else {
+                future.completeExceptionally(
+                    failure instanceof NodeException refused
+                        ? translation.apply(refused)
+                        : failure);
+              }
+            });
+    return future;
   }
 }

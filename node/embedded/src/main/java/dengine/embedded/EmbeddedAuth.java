@@ -5,7 +5,6 @@ import dengine.api.InvalidRequestException;
 import dengine.api.Role;
 import dengine.api.User;
 import dengine.kv.KeyValueStore;
-import dengine.kv.access.AccessRules;
 import dengine.kv.access.Account;
 import dengine.kv.access.PasswordHash;
 import java.nio.CharBuffer;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /// Users and roles. Each method is one atomic change of the rules, and [#atomically] makes one
 /// change out of several calls.
@@ -44,7 +42,7 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
     Map<CharBuffer, PasswordHash> hashes = new HashMap<>();
     Function<char[], PasswordHash> once =
         password -> hashes.computeIfAbsent(CharBuffer.wrap(password), _ -> hasher.apply(password));
-    change(
+    editor.change(
         rules -> {
           RulesEditor draft = new RulesEditor.Draft(rules);
           steps.accept(new EmbeddedAuth(draft, store, once));
@@ -54,29 +52,29 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
 
   @Override
   public boolean isEnabled() {
-    return read().isEnabled();
+    return editor.read().isEnabled();
   }
 
   @Override
   public void enable() {
-    change(rules -> rules.withEnabled(true));
+    editor.change(rules -> rules.withEnabled(true));
   }
 
   @Override
   public void disable() {
-    change(rules -> rules.withEnabled(false));
+    editor.change(rules -> rules.withEnabled(false));
   }
 
   @Override
   public List<User> users() {
-    return read().accounts().stream()
+    return editor.read().accounts().stream()
         .map(one -> new User(one.name(), one.roles(), one.password().isPresent()))
         .toList();
   }
 
   @Override
   public List<Role> roles() {
-    return read().roles();
+    return editor.read().roles();
   }
 
   @Override
@@ -84,13 +82,14 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
     Optional<PasswordHash> hash = password.map(hasher);
     byte[] tokenKey = new byte[TOKEN_KEY_BYTES];
     new SecureRandom().nextBytes(tokenKey);
-    change(rules -> rules.withUser(new Account(name, generation(), List.of(), hash), tokenKey));
+    editor.change(
+        rules -> rules.withUser(new Account(name, generation(), List.of(), hash), tokenKey));
   }
 
   @Override
   public void setPassword(String name, Optional<char[]> password) {
     Optional<PasswordHash> hash = password.map(hasher);
-    change(
+    editor.change(
         rules -> {
           List<String> roles =
               rules
@@ -116,34 +115,26 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
 
   @Override
   public void removeUser(String name) {
-    change(rules -> rules.withoutUser(name));
+    editor.change(rules -> rules.withoutUser(name));
   }
 
   @Override
   public void grant(String user, String role) {
-    change(rules -> rules.withGrant(user, role));
+    editor.change(rules -> rules.withGrant(user, role));
   }
 
   @Override
   public void revoke(String user, String role) {
-    change(rules -> rules.withoutGrant(user, role));
+    editor.change(rules -> rules.withoutGrant(user, role));
   }
 
   @Override
   public void putRole(Role role) {
-    change(rules -> rules.withRole(role));
+    editor.change(rules -> rules.withRole(role));
   }
 
   @Override
   public void removeRole(String name) {
-    change(rules -> rules.withoutRole(name));
-  }
-
-  private AccessRules read() {
-    return editor.read();
-  }
-
-  private void change(UnaryOperator<AccessRules> change) {
-    editor.change(change);
+    editor.change(rules -> rules.withoutRole(name));
   }
 }

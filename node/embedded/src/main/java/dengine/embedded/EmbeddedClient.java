@@ -65,30 +65,21 @@ public final class EmbeddedClient implements Client, CallerAware {
   private final AsyncClient async;
 
   EmbeddedClient(
-      Node node, CallerStore store, ClusterView cluster, Duration deadline, ClientScope scope) {
-    this(node, store, cluster, new NodeErrors(cluster), deadline, scope, 0);
-  }
-
-  private EmbeddedClient(
-      Node node,
       CallerStore store,
       ClusterView cluster,
       NodeErrors errors,
       Duration deadline,
       ClientScope scope,
       long leastRevision) {
-    if (deadline.isNegative() || deadline.isZero()) {
-      throw new IllegalArgumentException("deadline = " + deadline + ", permitted: > 0");
-    }
-    this.node = node;
+    EngineConfig.checkDeadline(deadline);
+    this.node = store.node();
     this.store = store;
     this.cluster = cluster;
     this.errors = errors;
     this.deadline = deadline;
     this.scope = scope;
     this.leastRevision = leastRevision;
-    this.async =
-        new EmbeddedAsyncClient(node, store, cluster, errors, deadline, scope, leastRevision);
+    this.async = new EmbeddedAsyncClient(store, cluster, errors, deadline, scope, leastRevision);
   }
 
   @Override
@@ -98,7 +89,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public EmbeddedClient withDeadline(Duration other) {
-    return new EmbeddedClient(node, store, cluster, errors, other, scope, leastRevision);
+    return new EmbeddedClient(store, cluster, errors, other, scope, leastRevision);
   }
 
   @Override
@@ -106,7 +97,7 @@ public final class EmbeddedClient implements Client, CallerAware {
     if (revision < 0) {
       throw new InvalidRequestException("revision", revision, "0 or more");
     }
-    return new EmbeddedClient(node, store, cluster, errors, deadline, scope, revision);
+    return new EmbeddedClient(store, cluster, errors, deadline, scope, revision);
   }
 
   /// This client with calls that work on every node: what a leader has to decide is passed on to
@@ -120,14 +111,12 @@ public final class EmbeddedClient implements Client, CallerAware {
   ///
   /// The two share everything else; closing one closes both.
   public EmbeddedClient viaLeader() {
-    return new EmbeddedClient(
-        node, store.viaLeader(), cluster, errors, deadline, scope, leastRevision);
+    return new EmbeddedClient(store.viaLeader(), cluster, errors, deadline, scope, leastRevision);
   }
 
   @Override
   public EmbeddedClient as(Caller caller) {
-    return new EmbeddedClient(
-        node, store.as(caller), cluster, errors, deadline, scope, leastRevision);
+    return new EmbeddedClient(store.as(caller), cluster, errors, deadline, scope, leastRevision);
   }
 
   @Override
@@ -162,7 +151,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   /// The same with another scope. The two count their failures together.
   EmbeddedClient in(ClientScope other) {
-    return new EmbeddedClient(node, store, cluster, errors, deadline, other, leastRevision);
+    return new EmbeddedClient(store, cluster, errors, deadline, other, leastRevision);
   }
 
   @Override
@@ -322,12 +311,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   private Object write(Supplier<byte[]> encoded) {
     scope.requireOpen();
-    Object result;
-    try {
-      result = store.propose(encoded.get(), deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    Object result = errors.call(() -> store.propose(encoded.get(), deadline));
     if (result instanceof DEngineException refused) {
       throw refused;
     }
@@ -339,7 +323,9 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   private <T> T read(ReadPolicy policy, Supplier<T> lookup) {
     scope.requireOpen();
-    awaitLeastRevision();
+    if (leastRevision > 0) {
+      errors.run(() -> node.awaitApplied(leastRevision, deadline));
+    }
     return switch (policy) {
       case EVENTUAL -> store.mayReadLocally() ? lookup.get() : afterCatchingUp(lookup);
       case LEASE -> {
@@ -364,21 +350,7 @@ public final class EmbeddedClient implements Client, CallerAware {
     }
   }
 
-  private void awaitLeastRevision() {
-    if (leastRevision > 0) {
-      try {
-        node.awaitApplied(leastRevision, deadline);
-      } catch (NodeException failure) {
-        throw errors.toException(failure);
-      }
-    }
-  }
-
   private <T> T linearizable(Supplier<T> lookup) {
-    try {
-      return node.read(store.route() == Route.VIA_LEADER, lookup, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    return errors.call(() -> store.read(lookup, deadline));
   }
 }

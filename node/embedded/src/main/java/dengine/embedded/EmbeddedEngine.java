@@ -9,7 +9,6 @@ import dengine.api.RejectedException;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeBuilder;
-import dengine.engine.NodeException;
 import dengine.engine.NodeOptions;
 import dengine.engine.NodeStatus;
 import dengine.engine.spi.Clock;
@@ -125,8 +124,9 @@ public final class EmbeddedEngine implements AutoCloseable {
   }
 
   private EmbeddedClient client(Runnable onClose) {
+    ClientScope scope = new ClientScope.WholeEngine(onClose);
     return new EmbeddedClient(
-        node, application(), cluster, config.deadline(), new ClientScope.WholeEngine(onClose));
+        application(), cluster, new NodeErrors(cluster), config.deadline(), scope, 0);
   }
 
   /// The store as the application sees it, which may do everything.
@@ -202,12 +202,8 @@ public final class EmbeddedEngine implements AutoCloseable {
   ///
   /// @throws ClusterUnavailableException if that takes longer
   public Leader waitReady(Duration timeout) {
-    try {
-      Condition ready = node.waitReady(timeout);
-      return new Leader(ready.leader(), cluster.address(ready.leader()), ready.term());
-    } catch (NodeException failure) {
-      throw new NodeErrors(cluster).toException(failure);
-    }
+    Condition ready = new NodeErrors(cluster).call(() -> node.waitReady(timeout));
+    return new Leader(ready.leader(), cluster.address(ready.leader()), ready.term());
   }
 
   /// The present leader, if known and serving.

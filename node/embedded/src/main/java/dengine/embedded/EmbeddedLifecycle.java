@@ -7,7 +7,6 @@ import dengine.api.Member;
 import dengine.api.NodeState;
 import dengine.engine.Condition;
 import dengine.engine.Node;
-import dengine.engine.NodeException;
 import dengine.raft.RoleChange;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,15 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// The states of the node in this process.
-final class EmbeddedLifecycle implements Lifecycle {
-
-  private final Node node;
-  private final ClusterView cluster;
-
-  EmbeddedLifecycle(Node node, ClusterView cluster) {
-    this.node = node;
-    this.cluster = cluster;
-  }
+record EmbeddedLifecycle(Node node, ClusterView cluster) implements Lifecycle {
 
   @Override
   public NodeState state() {
@@ -43,11 +34,8 @@ final class EmbeddedLifecycle implements Lifecycle {
 
   @Override
   public NodeState await(Predicate<? super NodeState> wanted, Duration timeout) {
-    try {
-      return state(node.await(now -> wanted.test(state(now)), timeout));
-    } catch (NodeException failure) {
-      throw new NodeErrors(cluster).toException(failure);
-    }
+    return new NodeErrors(cluster)
+        .call(() -> state(node.await(now -> wanted.test(state(now)), timeout)));
   }
 
   private NodeState state(Condition now) {

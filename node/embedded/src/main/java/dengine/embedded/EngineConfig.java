@@ -87,7 +87,11 @@ public record EngineConfig(
     if (clusterId.isPresent() && clusterId.getAsLong() == 0) {
       throw new IllegalArgumentException("clusterId = 0, permitted: any other number");
     }
-    if (deadline.isNegative() || deadline.isZero()) {
+    checkDeadline(deadline);
+  }
+
+  static void checkDeadline(Duration deadline) {
+    if (!deadline.isPositive()) {
       throw new IllegalArgumentException("deadline = " + deadline + ", permitted: > 0");
     }
   }

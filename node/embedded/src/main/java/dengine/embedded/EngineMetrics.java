@@ -6,8 +6,7 @@ import dengine.engine.ReplicaStatus;
 import dengine.engine.SnapshotActivity;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.spi.Capacity;
-import dengine.kv.Footprint;
-import dengine.kv.KeyValueStore;
+import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.WatchLimits;
 import dengine.raft.ClusterVersion;
 import dengine.raft.RaftOptions;
@@ -55,9 +54,6 @@ public final class EngineMetrics implements MeterBinder {
   private static final String SECONDS = "seconds";
   private static final String ENTRIES = "entries";
 
-  /// For counts whose names say what is counted.
-  private static final @Nullable String NO_UNIT = null;
-
   private static final double MILLIS_PER_SECOND = 1000;
 
   private final EmbeddedEngine engine;
@@ -77,23 +73,27 @@ public final class EngineMetrics implements MeterBinder {
   /// registry, so an application may restart its engine.
   @Override
   public void bindTo(MeterRegistry registry) {
-    Meters.removeThoseOf(engine.nodeId(), registry);
-    Meters meters = new Meters(registry, engine, status);
+    removeMetersOf(engine.nodeId(), registry);
+    Meters<EmbeddedEngine> meters = new Meters<>(registry, engine, e -> e, tags(engine));
+    CachedStatus cached = status; // the function must not capture this object, which has the engine
+    Meters<NodeStatus> statuses = meters.of(e -> cached.of(e::status));
     EngineConfig config = engine.config();
-    bindRaft(meters);
-    bindVersions(meters, engine.node().replicas().member(engine.nodeId()));
-    bindReplicas(meters);
-    bindQueues(meters);
+    bindRaft(meters, statuses);
+    Meters<ReplicaStatus> replicas = meters.of(e -> e.node().replicas());
+    bindVersions(replicas, engine.node().replicas().member(engine.nodeId()));
+    bindReplicas(replicas, engine.nodeId());
+    bindQueues(statuses);
     bindLimits(meters, config.raft(), config.watch());
     bindFailures(meters);
-    bindLog(meters, config.snapshots());
+    bindLog(meters, statuses, config.snapshots());
     engine
         .files()
         .ifPresent(layout -> bindFiles(meters, config.dataDir(), config.snapshots(), layout));
-    bindSnapshots(meters);
-    bindTransfers(meters);
+    Meters<SnapshotActivity> snapshots = meters.of(e -> e.node().snapshotActivity());
+    bindSnapshots(statuses, snapshots);
+    bindTransfers(statuses, snapshots);
     bindStore(meters);
-    bindWatches(meters);
+    bindWatches(meters.of(EmbeddedEngine::watchActivity));
     meters.gauge(
         "dengine.tls.certificate.remaining",
         SECONDS,
@@ -118,35 +118,28 @@ public final class EngineMetrics implements MeterBinder {
     status.of(engine::status);
   }
 
-  private static void bindRaft(Meters meters) {
-    meters.statusGauge("dengine.raft.term", NO_UNIT, "the node's term", NodeStatus::term);
-    meters.statusGauge(
+  private static void bindRaft(Meters<EmbeddedEngine> meters, Meters<NodeStatus> status) {
+    status.gauge("dengine.raft.term", "the node's term", NodeStatus::term);
+    status.gauge(
         "dengine.raft.last.index",
-        NO_UNIT,
         "index of the last entry in the node's log",
         NodeStatus::lastIndex);
-    meters.statusGauge(
+    status.gauge(
         "dengine.raft.commit.index",
-        NO_UNIT,
         "index of the last committed entry that the node knows of",
         NodeStatus::commitIndex);
-    meters.statusGauge(
+    status.gauge(
         "dengine.raft.applied.index",
-        NO_UNIT,
         "index of the last entry applied to the state machine",
         NodeStatus::appliedIndex);
-    meters.statusGauge(
-        "dengine.raft.leader", NO_UNIT, "node id of the leader, 0 for none", NodeStatus::leader);
-    meters.gauge(
-        "dengine.raft.leading", NO_UNIT, "1 if this node leads", e -> e.isLeader() ? 1 : 0);
+    status.gauge("dengine.raft.leader", "node id of the leader, 0 for none", NodeStatus::leader);
+    meters.gauge("dengine.raft.leading", "1 if this node leads", e -> e.isLeader() ? 1 : 0);
     meters.gauge(
         "dengine.node.serving",
-        NO_UNIT,
         "1 if this node serves: it leads, or knows a leader that serves",
         e -> e.lifecycle().state().isServing() ? 1 : 0);
     meters.gauge(
         "dengine.node.ready",
-        NO_UNIT,
         "1 if this node is ready for traffic, as `/readyz` reports it",
         e -> isReady(e) ? 1 : 0);
   }
@@ -157,96 +150,74 @@ public final class EngineMetrics implements MeterBinder {
         && engine.node().notReadyReason().isEmpty();
   }
 
-  private static void bindVersions(Meters meters, Optional<ReplicaStatus.Member> self) {
-    meters.gauge(
-        "dengine.release.info",
-        NO_UNIT,
-        "always 1; the tag names the release that this node runs",
-        Tags.of("release", self.map(ReplicaStatus.Member::release).orElse("")),
-        _ -> 1);
-    version(meters, "dengine.cluster.version", "the cluster version", ReplicaStatus::version);
+  private static void bindVersions(
+      Meters<ReplicaStatus> replicas, Optional<ReplicaStatus.Member> self) {
+    replicas
+        .tagged("release", self.map(ReplicaStatus.Member::release).orElse(""))
+        .gauge(
+            "dengine.release.info",
+            "always 1; the tag names the release that this node runs",
+            _ -> 1);
+    version(replicas.of(ReplicaStatus::version), "dengine.cluster.version", "the cluster version");
     version(
-        meters,
+        replicas.of(ReplicaStatus::supported),
         "dengine.cluster.supported.version",
-        "the highest cluster version that every member is known to run",
-        ReplicaStatus::supported);
+        "the highest cluster version that every member is known to run");
   }
 
-  private static void version(
-      Meters meters, String name, String meaning, Function<ReplicaStatus, ClusterVersion> value) {
+  private static void version(Meters<ClusterVersion> version, String name, String meaning) {
     String description = meaning + ", by part: engine, state_machine";
-    meters.gauge(
-        name,
-        NO_UNIT,
-        description,
-        Tags.of("part", "engine"),
-        e -> value.apply(e.node().replicas()).engine());
-    meters.gauge(
-        name,
-        NO_UNIT,
-        description,
-        Tags.of("part", "state_machine"),
-        e -> value.apply(e.node().replicas()).stateMachine());
+    version.tagged("part", "engine").gauge(name, description, ClusterVersion::engine);
+    version.tagged("part", "state_machine").gauge(name, description, ClusterVersion::stateMachine);
   }
 
-  private static void bindReplicas(Meters meters) {
-    meters.gauge(
+  private static void bindReplicas(Meters<ReplicaStatus> replicas, int node) {
+    replicas.gauge(
         "dengine.replica.agreed.index",
-        NO_UNIT,
         "the last index at which this node's state equaled that of a majority; 0 for none",
-        e -> e.node().replicas().agreedIndex());
-    meters.counter(
+        ReplicaStatus::agreedIndex);
+    replicas.counter(
         "dengine.replica.divergences",
-        NO_UNIT,
         "times this node found that a member's state, including its own, differs or is corrupt",
-        Tags.empty(),
-        e -> e.node().replicas().divergences());
-    meters.counter(
+        ReplicaStatus::divergences);
+    replicas.counter(
         "dengine.replica.repairs",
-        NO_UNIT,
         "times this node's state was replaced with a healthy member's",
-        Tags.empty(),
-        e -> e.node().replicas().member(e.nodeId()).map(ReplicaStatus.Member::repairs).orElse(0));
+        r -> r.member(node).map(ReplicaStatus.Member::repairs).orElse(0));
   }
 
-  private static void bindQueues(Meters meters) {
-    meters.statusGauge("dengine.engine.calls", NO_UNIT, "calls in progress", s -> s.load().calls());
-    meters.statusGauge(
+  private static void bindQueues(Meters<NodeStatus> status) {
+    status.gauge("dengine.engine.calls", "calls in progress", s -> s.load().calls());
+    status.gauge(
         "dengine.engine.events",
-        NO_UNIT,
         "calls and messages that wait for the event loop",
         s -> s.load().events());
-    meters.statusGauge(
+    status.gauge(
         "dengine.engine.readers",
-        NO_UNIT,
         "reads that wait for the state machine to catch up",
         s -> s.load().readers());
-    meters.statusGauge(
+    status.gauge(
         "dengine.log.unwritten",
-        NO_UNIT,
         "changes of the log that are not yet durable",
         s -> s.load().core().unwritten());
-    meters.statusGauge(
+    status.gauge(
         "dengine.raft.unapplied.bytes",
-        NO_UNIT,
         "size of the entries that are not yet applied",
         s -> s.load().core().unappliedBytes());
-    meters.statusGauge(
+    status.gauge(
         "dengine.raft.tail.bytes",
-        NO_UNIT,
         "size of the recent entries kept in memory",
         s -> s.load().core().tailBytes());
-    meters.statusGauge(
+    status.gauge(
         "dengine.raft.pending.reads",
-        NO_UNIT,
         "reads that wait until a quorum confirms the leader",
         s -> s.load().core().pendingReads());
   }
 
-  private static void bindLimits(Meters meters, RaftOptions raft, WatchLimits watch) {
+  private static void bindLimits(
+      Meters<EmbeddedEngine> meters, RaftOptions raft, WatchLimits watch) {
     meters.gauge(
         "dengine.engine.limit.calls",
-        NO_UNIT,
         "most calls that may wait for the event loop, and most reads that may wait for the state"
             + " machine",
         _ -> NodeOptions.DEFAULT.maxPendingCalls());
@@ -257,17 +228,13 @@ public final class EngineMetrics implements MeterBinder {
         _ -> raft.maxUnappliedBytes());
     meters.gauge(
         "dengine.raft.limit.pending.reads",
-        NO_UNIT,
         "most reads that may wait until a quorum confirms the leader",
         _ -> raft.maxPendingReads());
     meters.gauge(
-        "dengine.watch.limit.watchers",
-        NO_UNIT,
-        "most watches that may be open",
-        _ -> watch.maxWatchers());
+        "dengine.watch.limit.watchers", "most watches that may be open", _ -> watch.maxWatchers());
   }
 
-  private static void bindFailures(Meters meters) {
+  private static void bindFailures(Meters<EmbeddedEngine> meters) {
     failures(meters, "overloaded", FailedCalls::overloaded);
     failures(meters, "not_leader", FailedCalls::notLeader);
     failures(meters, "unavailable", FailedCalls::unavailable);
@@ -275,23 +242,23 @@ public final class EngineMetrics implements MeterBinder {
     failures(meters, "other", FailedCalls::other);
     meters.counter(
         "dengine.engine.forwarded",
-        NO_UNIT,
         "reads and writes that this node has passed on to the leader",
-        Tags.empty(),
         e -> e.node().passedOnCalls());
   }
 
-  private static void failures(Meters meters, String reason, ToDoubleFunction<FailedCalls> value) {
-    meters.counter(
-        "dengine.client.failures",
-        NO_UNIT,
-        "reads and writes that failed on this node, by reason: overloaded, not_leader, unavailable,"
-            + " outcome_unknown, other",
-        Tags.of("reason", reason),
-        e -> value.applyAsDouble(e.client().failedCalls()));
+  private static void failures(
+      Meters<EmbeddedEngine> meters, String reason, ToDoubleFunction<FailedCalls> value) {
+    meters
+        .tagged("reason", reason)
+        .counter(
+            "dengine.client.failures",
+            "reads and writes that failed on this node, by reason: overloaded, not_leader,"
+                + " unavailable, outcome_unknown, other",
+            e -> value.applyAsDouble(e.client().failedCalls()));
   }
 
-  private static void bindLog(Meters meters, SnapshotOptions snapshots) {
+  private static void bindLog(
+      Meters<EmbeddedEngine> meters, Meters<NodeStatus> status, SnapshotOptions snapshots) {
     meters.timer(
         "dengine.log.fsync",
         "syncs of the log",
@@ -302,7 +269,7 @@ public final class EngineMetrics implements MeterBinder {
         BYTES,
         "size of the deleted files whose space is still being freed in the background",
         e -> e.node().storageActivity().disposalBytes());
-    meters.statusGauge(
+    status.gauge(
         "dengine.log.entries",
         ENTRIES,
         "entries in the log",
@@ -321,7 +288,7 @@ public final class EngineMetrics implements MeterBinder {
 
   /// What only files in the data directory have.
   private static void bindFiles(
-      Meters meters, Path data, SnapshotOptions snapshots, StorageOptions layout) {
+      Meters<EmbeddedEngine> meters, Path data, SnapshotOptions snapshots, StorageOptions layout) {
     meters.gauge("dengine.log.bytes", BYTES, "size of the log's files", _ -> logBytes(data));
     long bytes = snapshots.policy().maxBytes();
     if (bytes != Long.MAX_VALUE) {
@@ -359,25 +326,24 @@ public final class EngineMetrics implements MeterBinder {
     return bytes;
   }
 
-  private static void bindSnapshots(Meters meters) {
-    meters.statusGauge(
+  private static void bindSnapshots(Meters<NodeStatus> status, Meters<SnapshotActivity> activity) {
+    status.gauge(
         "dengine.snapshot.age",
         SECONDS,
         "age of the newest snapshot, NaN if there is none",
         s -> newest(s, kept -> kept.ageMillis() / MILLIS_PER_SECOND));
-    meters.statusGauge(
+    status.gauge(
         "dengine.snapshot.bytes",
         BYTES,
         "size of the newest snapshot, NaN if there is none",
         s -> newest(s, NodeStatus.Kept::bytes));
-    meters.gauge(
+    activity.gauge(
         "dengine.snapshot.duration",
         SECONDS,
         "time it took to write the last snapshot",
-        e -> e.node().snapshotActivity().lastMillis() / MILLIS_PER_SECOND);
-    snapshots(meters, "dengine.snapshot.taken", "snapshots taken", SnapshotActivity::taken);
-    snapshots(
-        meters,
+        a -> a.lastMillis() / MILLIS_PER_SECOND);
+    activity.counter("dengine.snapshot.taken", "snapshots taken", SnapshotActivity::taken);
+    activity.counter(
         "dengine.snapshot.failed",
         "attempts to take a snapshot that failed",
         SnapshotActivity::failed);
@@ -387,245 +353,171 @@ public final class EngineMetrics implements MeterBinder {
     return now.history().snapshot().map(value::applyAsDouble).orElse(Double.NaN);
   }
 
-  private static void bindTransfers(Meters meters) {
-    meters.statusGauge(
+  private static void bindTransfers(Meters<NodeStatus> status, Meters<SnapshotActivity> activity) {
+    status.gauge(
         "dengine.transfer.active",
-        NO_UNIT,
         "snapshots being sent to or received from peers",
         s -> s.history().transfers().size());
-    snapshots(meters, "dengine.transfer.sent", "snapshots sent", SnapshotActivity::sent);
-    snapshots(
-        meters, "dengine.transfer.received", "snapshots received", SnapshotActivity::received);
-    snapshots(
-        meters,
+    activity.counter("dengine.transfer.sent", "snapshots sent", SnapshotActivity::sent);
+    activity.counter("dengine.transfer.received", "snapshots received", SnapshotActivity::received);
+    activity.counter(
         "dengine.transfer.resumed",
         "snapshot transfers from peers that resumed after an interruption",
         SnapshotActivity::resumed);
-    snapshots(
-        meters,
+    activity.counter(
         "dengine.transfer.failed",
         "snapshot transfers that ended incomplete",
         SnapshotActivity::transfersFailed);
-    transferred(meters, "sent", SnapshotActivity::bytesSent);
-    transferred(meters, "received", SnapshotActivity::bytesReceived);
+    String name = "dengine.transfer.volume";
+    String description = "bytes of snapshots sent to and received from peers";
+    activity
+        .tagged("direction", "sent")
+        .counter(name, BYTES, description, SnapshotActivity::bytesSent);
+    activity
+        .tagged("direction", "received")
+        .counter(name, BYTES, description, SnapshotActivity::bytesReceived);
   }
 
-  private static void snapshots(
-      Meters meters, String name, String description, ToDoubleFunction<SnapshotActivity> value) {
-    meters.counter(
-        name,
-        NO_UNIT,
-        description,
-        Tags.empty(),
-        e -> value.applyAsDouble(e.node().snapshotActivity()));
-  }
-
-  private static void transferred(
-      Meters meters, String direction, ToDoubleFunction<SnapshotActivity> value) {
-    meters.counter(
-        "dengine.transfer.volume",
-        BYTES,
-        "bytes of snapshots sent to and received from peers",
-        Tags.of("direction", direction),
-        e -> value.applyAsDouble(e.node().snapshotActivity()));
-  }
-
-  private static void bindStore(Meters meters) {
+  private static void bindStore(Meters<EmbeddedEngine> meters) {
     meters.gauge(
         "dengine.store.keys",
-        NO_UNIT,
         "keys, including expired ones that are yet to be removed",
-        footprint(Footprint::keys));
+        ifOpen(e -> e.store().footprint().keys()));
     meters.gauge(
         "dengine.store.live",
         BYTES,
         "size of the keys and values, and a header for each",
-        footprint(Footprint::liveBytes));
+        ifOpen(e -> e.store().footprint().liveBytes()));
     meters.gauge(
         "dengine.store.held",
         BYTES,
         "memory, or files of RocksDB, that hold keys and values, older versions and free room"
             + " included",
-        footprint(Footprint::heldBytes));
+        ifOpen(e -> e.store().footprint().heldBytes()));
     meters.gauge(
         "dengine.store.index",
         BYTES,
         "estimated memory of the indexes, or of RocksDB's buffers and caches",
-        footprint(Footprint::indexBytes));
+        ifOpen(e -> e.store().footprint().indexBytes()));
     meters.gauge(
         "dengine.store.used",
         BYTES,
         "size that counts for the limit of all data",
-        capacity(Capacity::usedBytes));
+        ifOpen(e -> e.node().capacity().usedBytes()));
     meters.gauge(
         "dengine.store.limit",
         BYTES,
         "limit of all data: beyond it, writes that need more room are refused; NaN for none",
-        capacity(room -> room.isLimited() ? room.limitBytes() : Double.NaN));
+        ifOpen(e -> limitBytes(e.node().capacity())));
     meters.counter(
         "dengine.store.expired",
-        NO_UNIT,
         "keys removed because their time to live was over",
-        Tags.empty(),
         e -> e.watchActivity().expiries());
-    bindLeasesAndHistory(meters);
-  }
 
-  private static void bindLeasesAndHistory(Meters meters) {
-    meters.gauge(
-        "dengine.store.leases", NO_UNIT, "leases that have not ended", e -> e.store().leaseCount());
+    meters.gauge("dengine.store.leases", "leases that have not ended", e -> e.store().leaseCount());
     meters.gauge(
         "dengine.store.history.versions",
-        NO_UNIT,
         "replaced versions that are kept for reads at past revisions",
         e -> e.store().history().size());
     meters.gauge(
         "dengine.store.history.oldest.revision",
-        NO_UNIT,
         "the oldest revision that can be read: the present one while there is no history",
-        EngineMetrics::oldestRevision);
+        ifOpen(e -> Math.min(e.store().history().floor(), e.store().revision())));
   }
 
-  private static double oldestRevision(EmbeddedEngine engine) {
-    try {
-      KeyValueStore store = engine.store();
-      return Math.min(store.history().floor(), store.revision());
-    } catch (IllegalStateException closed) {
-      return Double.NaN;
-    }
+  private static double limitBytes(Capacity capacity) {
+    return capacity.isLimited() ? capacity.limitBytes() : Double.NaN;
   }
 
-  private static ToDoubleFunction<EmbeddedEngine> capacity(ToDoubleFunction<Capacity> size) {
+  /// A closed store on disk cannot be read, and the registry may outlive it.
+  private static ToDoubleFunction<EmbeddedEngine> ifOpen(ToDoubleFunction<EmbeddedEngine> value) {
     return engine -> {
       try {
-        return size.applyAsDouble(engine.node().capacity());
+        return value.applyAsDouble(engine);
       } catch (IllegalStateException closed) {
         return Double.NaN;
       }
     };
   }
 
-  private static ToDoubleFunction<EmbeddedEngine> footprint(ToDoubleFunction<Footprint> size) {
-    return engine -> {
-      try {
-        return size.applyAsDouble(engine.store().footprint());
-      } catch (IllegalStateException closed) {
-        // A closed store on disk cannot say; the registry may outlive it.
-        return Double.NaN;
-      }
-    };
-  }
-
-  private static void bindWatches(Meters meters) {
-    meters.gauge(
-        "dengine.watch.watchers", NO_UNIT, "open watches", e -> e.watchActivity().watchers());
-    meters.gauge(
+  private static void bindWatches(Meters<WatchActivity> watches) {
+    watches.gauge("dengine.watch.watchers", "open watches", WatchActivity::watchers);
+    watches.gauge(
         "dengine.watch.history.changes",
-        NO_UNIT,
         "changes in the history that watches may start from",
-        e -> e.watchActivity().historySize());
-    meters.gauge(
+        WatchActivity::historySize);
+    watches.gauge(
         "dengine.watch.history.bytes",
-        NO_UNIT,
         "size of the changes in that history",
-        e -> e.watchActivity().historyBytes());
-    meters.gauge(
+        WatchActivity::historyBytes);
+    watches.gauge(
         "dengine.watch.oldest.revision",
-        NO_UNIT,
         "the oldest revision that a watch may start from",
-        e -> e.watchActivity().oldestRevision());
-    meters.counter(
-        "dengine.watch.events",
-        NO_UNIT,
-        "events delivered to watches",
-        Tags.empty(),
-        e -> e.watchActivity().delivered());
-    meters.counter(
+        WatchActivity::oldestRevision);
+    watches.counter(
+        "dengine.watch.events", "events delivered to watches", WatchActivity::delivered);
+    watches.counter(
         "dengine.watch.overflows",
-        NO_UNIT,
         "watches canceled because their events were not taken fast enough",
-        Tags.empty(),
-        e -> e.watchActivity().overflows());
+        WatchActivity::overflows);
   }
 
-  /// The meters of one engine in one registry. A registry lives as long as its process, so it must
-  /// not hold the engine: a lost engine would never be noticed, nor a closed one collected.
-  /// Micrometer refers to the engine weakly; the functions given here must not capture it either.
-  private static final class Meters {
-
-    private final MeterRegistry registry;
-    private final EmbeddedEngine engine;
-    private final CachedStatus status;
-    private final Tags node;
-
-    /// @param status shared by all meters
-    Meters(MeterRegistry registry, EmbeddedEngine engine, CachedStatus status) {
-      this.registry = registry;
-      this.engine = engine;
-      this.status = status;
-      this.node = tags(engine);
-    }
-
-    /// A registry returns the existing meter for a known name and tags, which would go on reading
-    /// the earlier engine.
-    static void removeThoseOf(int node, MeterRegistry registry) {
-      String number = String.valueOf(node);
-      for (Meter meter : registry.getMeters()) {
-        Meter.Id id = meter.getId();
-        if (id.getName().startsWith("dengine.") && number.equals(id.getTag("node"))) {
-          registry.remove(meter);
-        }
+  /// A registry returns the existing meter for a known name and tags, which would go on reading the
+  /// earlier engine.
+  private static void removeMetersOf(int node, MeterRegistry registry) {
+    String number = String.valueOf(node);
+    for (Meter meter : registry.getMeters()) {
+      Meter.Id id = meter.getId();
+      if (id.getName().startsWith("dengine.") && number.equals(id.getTag("node"))) {
+        registry.remove(meter);
       }
     }
+  }
 
-    static Tags tags(EmbeddedEngine engine) {
-      return Tags.of("node", String.valueOf(engine.nodeId()));
+  private static Tags tags(EmbeddedEngine engine) {
+    return Tags.of("node", String.valueOf(engine.nodeId()));
+  }
+
+  /// Registers meters that read one part of an engine. A registry lives as long as its process, so
+  /// it must not hold the engine: a lost engine would never be noticed, nor a closed one collected.
+  /// Micrometer refers to the engine weakly; the functions given here must not capture it either,
+  /// nor this record.
+  private record Meters<T>(
+      MeterRegistry registry,
+      EmbeddedEngine engine,
+      Function<EmbeddedEngine, T> source,
+      Tags tags) {
+
+    <P> Meters<P> of(Function<T, P> part) {
+      return new Meters<>(registry, engine, source.andThen(part), tags);
+    }
+
+    Meters<T> tagged(String key, String value) {
+      return new Meters<>(registry, engine, source, tags.and(key, value));
     }
 
     /// A number that rises and falls.
-    void gauge(
-        String name,
-        @Nullable String unit,
-        String description,
-        ToDoubleFunction<EmbeddedEngine> value) {
-      gauge(name, unit, description, Tags.empty(), value);
+    void gauge(String name, String description, ToDoubleFunction<T> value) {
+      gauge(name, null, description, value);
     }
 
-    /// @param extra tags that tell apart several gauges of one name
-    void gauge(
-        String name,
-        @Nullable String unit,
-        String description,
-        Tags extra,
-        ToDoubleFunction<EmbeddedEngine> value) {
-      Gauge.builder(name, engine, value)
-          .tags(node.and(extra))
+    void gauge(String name, @Nullable String unit, String description, ToDoubleFunction<T> value) {
+      Gauge.builder(name, engine, reading(source, value))
+          .tags(tags)
           .baseUnit(unit)
           .description(description)
           .register(registry);
     }
 
-    /// A gauge that reads the node's status.
-    void statusGauge(
-        String name,
-        @Nullable String unit,
-        String description,
-        ToDoubleFunction<NodeStatus> value) {
-      CachedStatus shared = status;
-      gauge(name, unit, description, e -> value.applyAsDouble(shared.of(e::status)));
+    /// A number that only rises.
+    void counter(String name, String description, ToDoubleFunction<T> value) {
+      counter(name, null, description, value);
     }
 
-    /// A number that only rises.
-    ///
-    /// @param extra tags that tell apart several counters of one name
     void counter(
-        String name,
-        @Nullable String unit,
-        String description,
-        Tags extra,
-        ToDoubleFunction<EmbeddedEngine> value) {
-      FunctionCounter.builder(name, engine, value)
-          .tags(node.and(extra))
+        String name, @Nullable String unit, String description, ToDoubleFunction<T> value) {
+      FunctionCounter.builder(name, engine, reading(source, value))
+          .tags(tags)
           .baseUnit(unit)
           .description(description)
           .register(registry);
@@ -638,9 +530,14 @@ public final class EngineMetrics implements MeterBinder {
         ToLongFunction<EmbeddedEngine> count,
         ToDoubleFunction<EmbeddedEngine> nanos) {
       FunctionTimer.builder(name, engine, count, nanos, TimeUnit.NANOSECONDS)
-          .tags(node)
+          .tags(tags)
           .description(description)
           .register(registry);
+    }
+
+    private static <T> ToDoubleFunction<EmbeddedEngine> reading(
+        Function<EmbeddedEngine, T> source, ToDoubleFunction<T> value) {
+      return e -> value.applyAsDouble(source.apply(e));
     }
   }
 
@@ -653,7 +550,7 @@ public final class EngineMetrics implements MeterBinder {
       this.engine = new WeakReference<>(engine);
       this.states =
           MultiGauge.builder("dengine.replica.state")
-              .tags(Meters.tags(engine))
+              .tags(tags(engine))
               .description(
                   "1 if this node sees the member in this state, otherwise 0: not_compared, agrees,"
                       + " disputed, diverged, repairing")
@@ -698,7 +595,7 @@ public final class EngineMetrics implements MeterBinder {
       this.status = status;
       this.lags =
           MultiGauge.builder("dengine.raft.peer.lag")
-              .tags(Meters.tags(engine))
+              .tags(tags(engine))
               .description("entries by which a peer's log is behind this leader's")
               .register(registry);
     }

@@ -20,11 +20,16 @@ public final class LossReport {
   private static final Cleaner LOST = Cleaner.create();
   private static final int FRAMES = 8;
 
-  private final Loss loss;
+  private final String what;
+  private final int node;
+  private final List<StackFrame> startedAt;
+  private volatile boolean ended;
   private volatile @Nullable Cleanable watched;
 
-  private LossReport(Loss loss) {
-    this.loss = loss;
+  private LossReport(String what, int node, List<StackFrame> startedAt) {
+    this.what = what;
+    this.node = node;
+    this.startedAt = startedAt;
   }
 
   /// Created on the thread that starts the thing.
@@ -41,7 +46,7 @@ public final class LossReport {
                         .dropWhile(frame -> isOf(frame, LossReport.class) || isOf(frame, makers))
                         .limit(FRAMES)
                         .collect(Collectors.toUnmodifiableList()));
-    return new LossReport(new Loss(what, node, startedAt));
+    return new LossReport(what, node, startedAt);
   }
 
   private static boolean isOf(StackFrame frame, Class<?>... makers) {
@@ -54,44 +59,30 @@ public final class LossReport {
 
   /// Reports the thing if it is garbage collected before [#ended] is called.
   public void watch(Object thing) {
-    watched = LOST.register(thing, loss);
+    watched = LOST.register(thing, this::report);
   }
 
   /// The thing was closed or has ended: there is nothing to report.
   public void ended() {
-    loss.ended = true;
+    ended = true;
     Cleanable cleanable = watched;
     if (cleanable != null) {
       cleanable.clean();
     }
   }
 
-  /// Runs when the thing was garbage collected. It must not refer to the thing: a [Cleaner] would
-  /// then keep it reachable.
-  private static final class Loss implements Runnable {
-    private final String what;
-    private final int node;
-    private final List<StackFrame> startedAt;
-    private volatile boolean ended;
-
-    Loss(String what, int node, List<StackFrame> startedAt) {
-      this.what = what;
-      this.node = node;
-      this.startedAt = startedAt;
-    }
-
-    @Override
-    public void run() {
-      if (!ended) {
-        LOG.log(
-            System.Logger.Level.WARNING,
-            "event=not-closed node={0} detail=\"the {1} that was started here was not closed, and"
-                + " the application no longer refers to it; it goes on until the process ends\""
-                + " at={2}",
-            String.valueOf(node),
-            what,
-            startedAt.stream().map(StackFrame::toString).collect(Collectors.joining(" < ")));
-      }
+  /// Runs when the thing was garbage collected. This report must not refer to the thing: the
+  /// [Cleaner] would then keep it reachable.
+  private void report() {
+    if (!ended) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=not-closed node={0} detail=\"the {1} that was started here was not closed, and"
+              + " the application no longer refers to it; it goes on until the process ends\""
+              + " at={2}",
+          String.valueOf(node),
+          what,
+          startedAt.stream().map(StackFrame::toString).collect(Collectors.joining(" < ")));
     }
   }
 }

@@ -19,6 +19,7 @@ import dengine.raft.Refusal;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /// Translates the node's failures to exceptions of the API, and counts them. Any thread.
 final class NodeErrors {
@@ -43,6 +44,24 @@ final class NodeErrors {
   FailedCalls counted() {
     return new FailedCalls(
         overloaded.sum(), notLeader.sum(), unavailable.sum(), unknown.sum(), other.sum());
+  }
+
+  /// Makes a blocking call to the node, and translates its failure.
+  <T> T call(Supplier<T> call) {
+    try {
+      return call.get();
+    } catch (NodeException failure) {
+      throw toException(failure);
+    }
+  }
+
+  /// The same for a call without a result.
+  void run(Runnable call) {
+    try {
+      call.run();
+    } catch (NodeException failure) {
+      throw toException(failure);
+    }
   }
 
   DEngineException toException(NodeException failure) {

@@ -5,7 +5,6 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.Swap;
-import dengine.engine.NodeException;
 import dengine.engine.spi.Clock;
 import dengine.kv.Command;
 import dengine.kv.access.AccessRules;
@@ -32,11 +31,7 @@ record ReplicatedRules(CallerStore store, NodeErrors errors, Duration deadline)
   }
 
   private <T> T read(Supplier<T> lookup) {
-    try {
-      return store.node().read(store.route() == Route.VIA_LEADER, lookup, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    return errors.call(() -> store.read(lookup, deadline));
   }
 
   @Override
@@ -81,14 +76,8 @@ record ReplicatedRules(CallerStore store, NodeErrors errors, Duration deadline)
   }
 
   private boolean swap(Optional<Bytes> expected, Bytes rules) {
-    Object result;
-    try {
-      byte[] command =
-          store.encodeUnchecked(new Command.CompareAndSwap(AccessRules.KEY, expected, rules));
-      result = store.propose(command, deadline);
-    } catch (NodeException failure) {
-      throw errors.toException(failure);
-    }
+    Command swap = new Command.CompareAndSwap(AccessRules.KEY, expected, rules);
+    Object result = errors.call(() -> store.propose(store.encodeUnchecked(swap), deadline));
     if (result instanceof DEngineException refused) {
       throw refused;
     }
