@@ -171,6 +171,32 @@ final class RepairTest extends SumsFixture {
 
   @Test
   @Tag("slow")
+  void aWrongStateAndItsCopyDoNotOutvoteTheRightOne() {
+    NodeOptions shortLog = STEADY.withSnapshots(SnapshotOptions.DEFAULT.withRetention(1, 0, 0));
+    settings = builder -> builder.options(shortLog);
+    runAll(1, 1);
+    int wrong = onLeader(Node::id);
+    int copy = wrong % 3 + 1;
+    int right = copy % 3 + 1;
+    write("0");
+    nodes.remove(copy).close();
+    write("5");
+    untilAllHave(5);
+    nodes.remove(right).close();
+    sums.get(wrong).sum = 6;
+    nodes.get(wrong).snapshot().join();
+    run(copy, 1, 1);
+    untilAllHave(6);
+
+    run(right, 1, 1);
+
+    until(() -> stateOf(right, right).isAlarming());
+    assertThat(stateOf(right, right)).isEqualTo(State.DISPUTED);
+    assertThat(sums.get(right).sum).isEqualTo(5);
+  }
+
+  @Test
+  @Tag("slow")
   void aDirectoryThatWasReplacedByAnOlderCopyIsTakenOutOfService() {
     startWith(5);
     int outdated = follower();

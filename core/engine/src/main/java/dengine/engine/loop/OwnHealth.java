@@ -2,15 +2,15 @@ package dengine.engine.loop;
 
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.DigestComparison.Result;
+import dengine.engine.replica.DigestComparison.Verdict;
 import dengine.engine.replica.Health;
-import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
+import dengine.engine.replica.StateOrigin;
 import dengine.raft.Membership;
 import java.lang.System.Logger;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -28,15 +28,12 @@ final class OwnHealth {
   /// How long a difference waits for the digests of the other voters before it is a dispute.
   private static final long DISPUTE_NANOS = 5_000_000_000L;
 
-  /// How long all voters must be present and undisputed before a copy counts. A node that has only
-  /// restarted is disputed again by then.
-  private static final long CALM_NANOS = 3 * DISPUTE_NANOS;
-
   /// How long an agreement counts without a newer one.
   private static final long AGREEMENT_NANOS = 30_000_000_000L;
 
   private final int self;
   private final PeerReports reports;
+  private final StateOrigin origin;
 
   /// The peers that a majority has outvoted, with the index at which it did.
   private final Map<Integer, Long> outvoted = new HashMap<>();
@@ -59,18 +56,10 @@ final class OwnHealth {
   /// Whether the state comes from a repair, and has not matched a peer's yet.
   private boolean unverified;
 
-  /// The peer whose snapshot this node installed while that peer's state was in doubt; 0 for none.
-  private int copiedFrom;
-
-  /// Whether that peer was no witness either, so that any node may be the origin of the state.
-  private boolean copyOfCopy;
-
-  private long copiedIndex;
-  private long doubtedAt;
-
   OwnHealth(int self, PeerReports reports) {
     this.self = self;
     this.reports = reports;
+    this.origin = new StateOrigin(self, reports);
   }
 
   Health health() {
@@ -98,43 +87,8 @@ final class OwnHealth {
     return outvoted.containsKey(peer);
   }
 
-  /// This node has received a snapshot from a peer.
-  void copied(int peer, long index, long now) {
-    Optional<PeerReport> source = reports.last(peer).filter(OwnHealth::isInDoubt);
-    copiedFrom = source.isPresent() ? peer : 0;
-    copyOfCopy = source.filter(report -> report.latest().isEmpty()).isPresent();
-    copiedIndex = index;
-    doubtedAt = now;
-  }
-
-  private static boolean isInDoubt(PeerReport report) {
-    return report.health() == Health.DISPUTED || report.health() == Health.SUSPECT;
-  }
-
-  /// Whether the peer reports a dispute only because it is no witness.
-  private static boolean isCopy(PeerReport report) {
-    return report.health() == Health.DISPUTED && report.latest().isEmpty();
-  }
-
-  /// Whether all other voters are present, and no witness among them is in doubt. Copies do not
-  /// count, or they would keep each other in doubt forever.
-  private boolean isCalm(Membership membership) {
-    return membership.voters().stream()
-        .filter(voter -> voter != self)
-        .allMatch(
-            voter -> reports.current(voter).filter(it -> !isInDoubt(it) || isCopy(it)).isPresent());
-  }
-
-  /// Whether this node's digests are evidence. A copy of a doubtful state is not: with it, a wrong
-  /// leader would outvote the only node that is right.
-  boolean isWitness() {
-    return copiedFrom == 0;
-  }
-
-  /// What this node tells others. A copy of a doubtful state is part of the dispute, and passes the
-  /// doubt on to those that copy it in turn.
-  Health reported() {
-    return health.isSound() && !isWitness() ? Health.DISPUTED : health;
+  StateOrigin origin() {
+    return origin;
   }
 
   /// Whether no voter is sound and most of them suspect their own state, which says more about the
@@ -162,36 +116,30 @@ final class OwnHealth {
     }
   }
 
-  void compared(Result result, long now) {
-    boolean counts = isWitness() || countsForCopy(result, now);
-    if (!counts || health == Health.QUARANTINED || result.index() < agreedIndex) {
+  void compared(Result result, Membership membership, long now) {
+    boolean outdated = result.index() < agreedIndex || origin.isSuperseded(result.index());
+    if (outdated || health == Health.QUARANTINED) {
       return;
     }
+    origin.compared(result, membership);
     result.matching().forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
-    switch (result.verdict()) {
-      case AGREES -> agreed(result, now);
-      case OUTVOTED -> {
-        outvotedIndex = Math.max(outvotedIndex, result.index());
-        suspect(
-            "its state differs from that of the majority at index %d, and last agreed at index %d"
-                .formatted(result.index(), agreedIndex),
-            now);
-      }
-      case UNDECIDED -> undecided(result, now);
+    if (result.verdict() == Verdict.OUTVOTED) {
+      wrongAt(result.index(), "that of the majority", now);
+    } else if (result.verdict() == Verdict.AGREES && origin.isWitness()) {
+      agreed(result, now);
+    } else if (origin.isTainted() && result.differing().stream().anyMatch(this::isSoundWitness)) {
+      wrongAt(result.index(), "that of a healthy node, after a snapshot from a faulty one,", now);
+    } else {
+      undecided(result, now);
     }
   }
 
-  /// A copy has no say in a comparison, but it can be confirmed or outvoted by the others.
-  private boolean countsForCopy(Result result, long now) {
-    if (result.index() < copiedIndex) {
-      return false;
-    }
-    if (!copyOfCopy && result.matching().stream().anyMatch(peer -> peer != copiedFrom)) {
-      copiedFrom = 0;
-    } else if (result.differing().stream().anyMatch(this::isSoundWitness)) {
-      doubtedAt = now;
-    }
-    return isWitness() || result.verdict() == DigestComparison.Verdict.OUTVOTED;
+  private void wrongAt(long index, String other, long now) {
+    outvotedIndex = Math.max(outvotedIndex, index);
+    suspect(
+        "its state differs from %s at index %d, and last agreed at index %d"
+            .formatted(other, index, agreedIndex),
+        now);
   }
 
   private static BiFunction<Integer, Long, @Nullable Long> laterThan(long index) {
@@ -223,7 +171,10 @@ final class OwnHealth {
   }
 
   private boolean isSoundWitness(int peer) {
-    return reports.last(peer).filter(it -> it.health().isSound() && !isCopy(it)).isPresent();
+    return reports
+        .last(peer)
+        .filter(it -> it.health().isSound() && !it.unconfirmedCopy())
+        .isPresent();
   }
 
   /// The state machine found that its records do not match its digest.
@@ -277,12 +228,7 @@ final class OwnHealth {
   }
 
   /// Lets disputes and agreements age.
-  void tick(Membership membership, long now) {
-    if (!isCalm(membership)) {
-      doubtedAt = now;
-    } else if (now - doubtedAt > CALM_NANOS) {
-      copiedFrom = 0;
-    }
+  void tick(long now) {
     Result open = dispute;
     if (open != null && open.differing().stream().noneMatch(this::isSoundWitness)) {
       dispute = null;

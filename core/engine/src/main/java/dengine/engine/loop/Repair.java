@@ -170,7 +170,9 @@ final class Repair {
   private void started(boolean repairing) {
     inProgress = repairing;
     if (repairing) {
-      LOG.log(Logger.Level.WARNING, "node=" + self + " event=repair-started");
+      LOG.log(
+          Logger.Level.WARNING,
+          "node=%d event=repair-started detail=\"%s\"".formatted(self, own.reason()));
     }
   }
 
@@ -326,7 +328,9 @@ final class Repair {
   /// A peer asks for a snapshot with at least this index. It asks again every second, so each call
   /// takes only the next step.
   void help(int peer, long index, long now) {
-    boolean trusted = canHelp(own.reported()) || own.isDigestFaulty(raft.membership());
+    boolean trusted =
+        (canHelp(own.health()) && own.origin().isWitness())
+            || own.isDigestFaulty(raft.membership());
     if (!raft.leadsAndHasCaughtUp() || !trusted) {
       return;
     }

@@ -105,7 +105,7 @@ public final class ReplicaMonitor {
         new Applier.Observer() {
           @Override
           public void checkpoint(Checkpoint checkpoint) {
-            loop.run(() -> own.compared(digests.add(checkpoint, raft.membership()), now()));
+            loop.run(() -> compared(digests.add(checkpoint, raft.membership())));
           }
 
           @Override
@@ -130,6 +130,10 @@ public final class ReplicaMonitor {
 
   private long now() {
     return clock.nanoTime();
+  }
+
+  private void compared(DigestComparison.Result result) {
+    own.compared(result, raft.membership(), now());
   }
 
   private void restored(boolean hasDigest) {
@@ -203,7 +207,7 @@ public final class ReplicaMonitor {
       }
       case Event.SnapshotFetched(SnapshotPoint point) -> {
         int sender = loop.components().snapshots().transfers().lastSender();
-        own.copied(sender, point.position().index(), now);
+        own.origin().copied(sender, point.position().index());
         repair.fetched(point);
       }
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
@@ -222,7 +226,7 @@ public final class ReplicaMonitor {
       return;
     }
     if (report.health() != Health.QUARANTINED) {
-      digests.compare(from, report, raft.membership()).forEach(it -> own.compared(it, now));
+      digests.compare(from, report, raft.membership()).forEach(this::compared);
     }
     if (report.neededIndex() > 0) {
       repair.help(from, report.neededIndex(), now);
@@ -262,7 +266,7 @@ public final class ReplicaMonitor {
     if (due) {
       reportDue = now + REPORT_NANOS;
       reports.expire(now, raft.membership());
-      own.tick(raft.membership(), now);
+      own.tick(now);
       repair.tick(reports, now);
       loop.components().applier().requestCheckpoint();
     }
@@ -320,7 +324,9 @@ public final class ReplicaMonitor {
             SupportedVersions.RELEASE,
             supported.newest(),
             !policy.autoUpgrade,
-            own.reported(),
+            own.health(),
+            !own.origin().isWitness(),
+            own.agreedIndex(),
             repair.repairs(),
             own.suspicion(),
             its.map(PeerReport::suspicion).orElse(0L),
@@ -328,10 +334,8 @@ public final class ReplicaMonitor {
             acknowledgedBy(to),
             !policy.syncsBeforeAcknowledging
                 && its.map(PeerReport::acknowledged).filter(this::hasLost).isPresent(),
-            own.isWitness() ? digests.latest() : List.of(),
-            own.isWitness()
-                ? digests.at(its.map(PeerReport::latest).orElse(List.of()))
-                : List.of());
+            digests.latest(),
+            digests.at(its.map(PeerReport::latest).orElse(List.of())));
     loop.components().transport().send(to, report.toMessage());
   }
 
@@ -355,7 +359,7 @@ public final class ReplicaMonitor {
             SupportedVersions.RELEASE,
             Optional.of(supported.newest()),
             !policy.autoUpgrade,
-            ReplicaFeed.stateOf(own.reported()),
+            ReplicaFeed.stateOf(own.health()),
             repair.repairs()));
     feed.publish(
         versions.version(),

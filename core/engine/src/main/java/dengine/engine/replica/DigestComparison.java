@@ -33,10 +33,15 @@ public final class DigestComparison {
   public record Result(
       long index, Verdict verdict, List<Integer> matching, List<Integer> differing) {}
 
+  /// A node's digest at one index.
+  ///
+  /// @param counts whether it counts towards a majority, see [StateOrigin]
+  private record Vote(long digest, boolean counts) {}
+
   private final int self;
 
   /// By index and then by node. Each has this node's own digest.
-  private final TreeMap<Long, TreeMap<Integer, Long>> digests = new TreeMap<>();
+  private final TreeMap<Long, TreeMap<Integer, Vote>> digests = new TreeMap<>();
 
   public DigestComparison(int self) {
     this.self = self;
@@ -55,8 +60,8 @@ public final class DigestComparison {
 
   /// Adds a checkpoint of this node, which may have had another digest at that index before.
   public Result add(Checkpoint own, Membership membership) {
-    TreeMap<Integer, Long> known = digests.computeIfAbsent(own.index(), _ -> new TreeMap<>());
-    known.put(self, own.digest());
+    TreeMap<Integer, Vote> known = digests.computeIfAbsent(own.index(), _ -> new TreeMap<>());
+    known.put(self, new Vote(own.digest(), true));
     if (digests.size() > MAX_CHECKPOINTS) {
       digests.pollFirstEntry();
     }
@@ -92,7 +97,8 @@ public final class DigestComparison {
   }
 
   private Checkpoint own(long index) {
-    return new Checkpoint(index, requireNonNull(requireNonNull(digests.get(index)).get(self)));
+    Vote own = requireNonNull(requireNonNull(digests.get(index)).get(self));
+    return new Checkpoint(index, own.digest());
   }
 
   /// Adds the checkpoints in a peer's report.
@@ -102,9 +108,9 @@ public final class DigestComparison {
     TreeMap<Long, Result> results = new TreeMap<>();
     for (List<Checkpoint> checkpoints : List.of(report.answers(), report.latest())) {
       for (Checkpoint checkpoint : checkpoints) {
-        TreeMap<Integer, Long> known = digests.get(checkpoint.index());
+        TreeMap<Integer, Vote> known = digests.get(checkpoint.index());
         if (known != null) {
-          known.put(peer, checkpoint.digest());
+          known.put(peer, new Vote(checkpoint.digest(), !report.unconfirmedCopy()));
           results.put(checkpoint.index(), judge(checkpoint.index(), known, membership));
         }
       }
@@ -112,18 +118,18 @@ public final class DigestComparison {
     return List.copyOf(results.values());
   }
 
-  private Result judge(long index, Map<Integer, Long> known, Membership membership) {
-    Long own = requireNonNull(known.get(self));
+  private Result judge(long index, Map<Integer, Vote> known, Membership membership) {
+    long own = requireNonNull(known.get(self)).digest();
     List<Integer> matching = new ArrayList<>();
     List<Integer> differing = new ArrayList<>();
-    known.forEach((node, digest) -> (digest.equals(own) ? matching : differing).add(node));
+    known.forEach((node, vote) -> (vote.digest() == own ? matching : differing).add(node));
     matching.remove(Integer.valueOf(self));
     Verdict verdict =
         known.values().stream()
-            .distinct()
-            .filter(digest -> isMajority(membership, node -> digest.equals(known.get(node))))
+            .filter(Vote::counts)
+            .filter(vote -> isMajority(membership, node -> vote.equals(known.get(node))))
             .findFirst()
-            .map(digest -> digest.equals(own) ? Verdict.AGREES : Verdict.OUTVOTED)
+            .map(vote -> vote.digest() == own ? Verdict.AGREES : Verdict.OUTVOTED)
             .orElse(Verdict.UNDECIDED);
     return new Result(index, verdict, matching, differing);
   }

@@ -20,6 +20,8 @@ import java.util.regex.Pattern;
 /// @param release the name of the sender's release
 /// @param newest the highest cluster version that the sender can run
 /// @param holdsUpgrade whether the sender wants the cluster's version to stay as it is
+/// @param unconfirmedCopy whether the sender is no witness yet, see [StateOrigin]
+/// @param agreedIndex the last index at which the sender agreed with a majority; or 0
 /// @param repairs how often the sender has replaced its state since its start
 /// @param suspicion identifies the sender's current [Health#SUSPECT] period; 0 outside of one
 /// @param heardSuspicion the `suspicion` in the receiver's last report
@@ -34,6 +36,8 @@ public record PeerReport(
     ClusterVersion newest,
     boolean holdsUpgrade,
     Health health,
+    boolean unconfirmedCopy,
+    long agreedIndex,
     int repairs,
     long suspicion,
     long heardSuspicion,
@@ -76,10 +80,10 @@ public record PeerReport(
 
   public Message toMessage() {
     byte[] name = release.getBytes(StandardCharsets.US_ASCII);
-    ByteBuffer out = ByteBuffer.allocate(65 + name.length + 16 * (latest.size() + answers.size()));
+    ByteBuffer out = ByteBuffer.allocate(73 + name.length + 16 * (latest.size() + answers.size()));
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
-    out.put((byte) ((holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0)));
-    out.put((byte) HEALTH_CODES.indexOf(health)).putInt(repairs);
+    out.put((byte) ((holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0) | (unconfirmedCopy ? 4 : 0)));
+    out.put((byte) HEALTH_CODES.indexOf(health)).putLong(agreedIndex).putInt(repairs);
     out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
     out.putLong(acknowledged.term).putLong(acknowledged.incarnation).putLong(acknowledged.index);
     for (List<Checkpoint> checkpoints : List.of(latest, answers)) {
@@ -115,6 +119,8 @@ public record PeerReport(
         (flags & 1) != 0,
         // A state that a later release has added must not count as sound.
         health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
+        (flags & 4) != 0,
+        in.getLong(),
         in.getInt(),
         in.getLong(),
         in.getLong(),

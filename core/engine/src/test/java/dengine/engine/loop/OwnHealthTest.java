@@ -46,7 +46,7 @@ final class OwnHealthTest {
     checkpoint(9, 1);
     checkpoint(10, 666);
     hear(2, Health.AGREES, 0, older, new Checkpoint(10, 7));
-    own.tick(THREE, 6 * SECOND);
+    own.tick(6 * SECOND);
 
     hear(2, Health.AGREES, 0, older);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
@@ -82,9 +82,9 @@ final class OwnHealthTest {
     checkpoint(10, 7);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 666));
 
-    own.tick(THREE, 4 * SECOND);
+    own.tick(4 * SECOND);
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
-    own.tick(THREE, 6 * SECOND);
+    own.tick(6 * SECOND);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
     hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
 
@@ -93,72 +93,100 @@ final class OwnHealthTest {
   }
 
   @Test
-  void aCopyOfADisputedStateIsNoEvidenceUntilAnotherNodeMatchesIt() {
-    checkpoint(5, 1);
-    hear(2, Health.DISPUTED, 0, new Checkpoint(9, 666));
-    own.copied(2, 10, 0);
+  void aCopyAndItsSenderAreNoMajority() {
+    own.origin().copied(2, 10);
     checkpoint(10, 666);
+    hear(2, Health.AGREES, 0, new Checkpoint(10, 666));
+    hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
+    own.tick(60 * SECOND);
 
-    hear(2, Health.DISPUTED, 0, new Checkpoint(10, 666));
-    hear(3, Health.DISPUTED, 0, new Checkpoint(5, 1), new Checkpoint(10, 7));
-    own.tick(THREE, SECOND);
-    assertThat(own.reported()).isEqualTo(Health.DISPUTED);
+    assertThat(own.origin().isWitness()).isFalse();
+    assertThat(own.health()).isEqualTo(Health.DISPUTED);
     assertThat(own.isOutvoted(3)).isFalse();
-    checkpoint(11, 8);
-    hear(3, Health.DISPUTED, 0, new Checkpoint(11, 8));
-
-    assertThat(own.isWitness()).isTrue();
   }
 
   @Test
-  void aCopyCountsOnceAllVotersHaveBeenPresentAndUndisputedForAWhile() {
-    hear(2, Health.DISPUTED, 0, new Checkpoint(9, 666));
-    own.copied(2, 10, 0);
-    hear(2, Health.NOT_COMPARED, 0);
-    own.tick(THREE, 60 * SECOND);
-    assertThat(own.isWitness()).isFalse();
+  void aCopyCountsOnceItsSenderHasAgreedAfterTheSnapshot() {
+    own.origin().copied(2, 10);
+    hear(2, report(Health.AGREES, false, 10, 0));
+    checkpoint(10, 7);
+    assertThat(own.origin().isWitness()).isFalse();
 
-    hear(3, Health.NOT_COMPARED, 0);
-    own.tick(THREE, 70 * SECOND);
-    assertThat(own.isWitness()).isFalse();
-    own.tick(THREE, 80 * SECOND);
+    hear(2, report(Health.AGREES, false, 11, 0));
+    checkpoint(10, 7);
 
-    assertThat(own.isWitness()).isTrue();
+    assertThat(own.origin().isWitness()).isTrue();
   }
 
   @Test
-  void aCopyOfACopyIsNotConfirmedByTheOriginal() {
-    hear(2, Health.DISPUTED, 0);
-    own.copied(2, 10, 0);
-    checkpoint(10, 666);
+  void aCopyCountsOnceAMajorityMatchesItWithoutItsOwnVote() {
+    Membership five = Membership.of(1, 2, 3, 4, 5);
+    own.origin().copied(5, 10);
+    checkpoint(10, 7);
+    PeerReport matching = report(Health.NOT_COMPARED, 0, new Checkpoint(10, 7));
 
-    hear(3, Health.DISPUTED, 0, new Checkpoint(10, 666));
-    own.tick(THREE, 60 * SECOND);
+    hear(2, matching, five);
+    hear(3, matching, five);
+    assertThat(own.origin().isWitness()).isFalse();
 
-    assertThat(own.isWitness()).isFalse();
+    hear(4, matching, five);
+    assertThat(own.health()).isEqualTo(Health.AGREES);
   }
 
   @Test
-  void aCopyStaysInDoubtWhileAWitnessDiffersFromIt() {
-    hear(2, Health.DISPUTED, 0);
-    own.copied(2, 10, 0);
-    checkpoint(10, 666);
-    PeerReport right = report(Health.NOT_COMPARED, 0, new Checkpoint(10, 7));
-    reports.add(3, right, 0);
+  void aCheckpointOfTheReplacedStateDoesNotConfirmTheCopy() {
+    checkpoint(5, 1);
+    own.origin().copied(2, 10);
 
-    digests.compare(3, right, THREE).forEach(result -> own.compared(result, 20 * SECOND));
-    own.tick(THREE, 21 * SECOND);
+    hear(2, Health.AGREES, 0, new Checkpoint(5, 1));
+    hear(3, Health.AGREES, 0, new Checkpoint(5, 1));
 
-    assertThat(own.isWitness()).isFalse();
+    assertThat(own.origin().isWitness()).isFalse();
+  }
+
+  @Test
+  void aCopyCountsOnceNoVoterIsLeftThatCouldContradictIt() {
+    own.origin().copied(2, 10);
+    checkpoint(10, 7);
+    hear(2, Health.NOT_COMPARED, 0, new Checkpoint(10, 7));
+    assertThat(own.origin().isWitness()).isFalse();
+
+    hear(3, report(Health.NOT_COMPARED, true, 0, 0, new Checkpoint(10, 666)));
+    assertThat(own.origin().isWitness()).isFalse();
+
+    hear(3, report(Health.NOT_COMPARED, true, 0, 0, new Checkpoint(10, 7)));
+
+    assertThat(own.health()).isEqualTo(Health.AGREES);
+  }
+
+  @Test
+  void aPeerAndItsCopyDoNotOutvoteAWitness() {
+    checkpoint(10, 7);
+
+    hear(2, Health.NOT_COMPARED, 0, new Checkpoint(10, 666));
+    hear(3, report(Health.NOT_COMPARED, true, 0, 0, new Checkpoint(10, 666)));
+    own.tick(6 * SECOND);
+
+    assertThat(own.health()).isEqualTo(Health.DISPUTED);
   }
 
   @Test
   void aCopyCanBeOutvoted() {
-    hear(2, Health.DISPUTED, 0);
-    own.copied(2, 10, 0);
+    own.origin().copied(2, 10);
     checkpoint(10, 666);
 
     hear(2, Health.AGREES, 0, new Checkpoint(10, 7));
+    hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
+
+    assertThat(own.health()).isEqualTo(Health.SUSPECT);
+  }
+
+  @Test
+  void aCopyOfAQuarantinedStateYieldsToAWitnessThatDiffers() {
+    own.origin().copied(2, 10);
+    checkpoint(10, 666);
+
+    hear(2, Health.QUARANTINED, 0);
     hear(3, Health.AGREES, 0, new Checkpoint(10, 7));
 
     assertThat(own.health()).isEqualTo(Health.SUSPECT);
@@ -177,31 +205,18 @@ final class OwnHealthTest {
   }
 
   @Test
-  void copiesDoNotKeepEachOtherInDoubt() {
-    hear(2, Health.DISPUTED, 0);
-    hear(3, Health.DISPUTED, 0);
-    own.copied(2, 10, 0);
-
-    own.tick(THREE, 20 * SECOND);
-
-    assertThat(own.isWitness()).isTrue();
-  }
-
-  @Test
   void aDisputeLastsUntilTheLastDifferingStateIsGone() {
     checkpoint(10, 7);
     Membership five = Membership.of(1, 2, 3, 4, 5);
     for (int peer : List.of(2, 3)) {
-      PeerReport report = report(Health.AGREES, 0, new Checkpoint(10, 666));
-      reports.add(peer, report, 0);
-      digests.compare(peer, report, five).forEach(result -> own.compared(result, 0));
+      hear(peer, report(Health.AGREES, 0, new Checkpoint(10, 666)), five);
     }
 
     own.forget(2);
-    own.tick(five, 6 * SECOND);
+    own.tick(6 * SECOND);
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
-    hear(3, Health.DISPUTED, 0); // it has installed this node's snapshot
-    own.tick(five, 7 * SECOND);
+    hear(3, report(Health.DISPUTED, true, 0, 0)); // it has installed this node's snapshot
+    own.tick(7 * SECOND);
 
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
   }
@@ -223,7 +238,7 @@ final class OwnHealthTest {
     checkpoint(10, 7);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 7));
 
-    own.tick(THREE, 31 * SECOND);
+    own.tick(31 * SECOND);
 
     assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
     assertThat(own.agreedIndex()).isEqualTo(10);
@@ -231,7 +246,8 @@ final class OwnHealthTest {
 
   @Test
   void reportsSurviveEncodingAndNoCorruptOneThrows() {
-    PeerReport report = report(Health.VERIFYING, -5, new Checkpoint(1, -1), new Checkpoint(2, 3));
+    PeerReport report =
+        report(Health.VERIFYING, true, 9, -5, new Checkpoint(1, -1), new Checkpoint(2, 3));
     Message.Transfer.Piece carrier = (Message.Transfer.Piece) report.toMessage();
     SplittableRandom random = new SplittableRandom(TestSeed.get());
 
@@ -245,21 +261,35 @@ final class OwnHealthTest {
   }
 
   private void checkpoint(long index, long digest) {
-    own.compared(digests.add(new Checkpoint(index, digest), THREE), 0);
+    own.compared(digests.add(new Checkpoint(index, digest), THREE), THREE, 0);
   }
 
   private void hear(int peer, Health health, long heard, Checkpoint... latest) {
-    PeerReport report = report(health, heard, latest);
+    hear(peer, report(health, heard, latest));
+  }
+
+  private void hear(int peer, PeerReport report) {
+    hear(peer, report, THREE);
+  }
+
+  private void hear(int peer, PeerReport report, Membership membership) {
     reports.add(peer, report, 0);
-    digests.compare(peer, report, THREE).forEach(result -> own.compared(result, 0));
+    digests.compare(peer, report, membership).forEach(it -> own.compared(it, membership, 0));
   }
 
   private static PeerReport report(Health health, long heard, Checkpoint... latest) {
+    return report(health, false, 0, heard, latest);
+  }
+
+  private static PeerReport report(
+      Health health, boolean copy, long agreed, long heard, Checkpoint... latest) {
     return new PeerReport(
         "0.3.0",
         new ClusterVersion(2, 2),
         true,
         health,
+        copy,
+        agreed,
         1,
         0,
         heard,

@@ -32,7 +32,7 @@ final class ReplicaSimulationTest {
 
     assertNoFailure(batch);
 
-    assertThat(batch.batchStatistics().marks()).containsKey("seen repaired");
+    assertThat(batch.batchStatistics().marks()).containsKeys("seen repaired", "wrong state copied");
   }
 
   @ParameterizedTest

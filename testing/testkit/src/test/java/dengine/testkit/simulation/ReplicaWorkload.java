@@ -22,7 +22,9 @@ import dengine.testkit.simulation.scenario.RunParameters;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -81,6 +83,9 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
   /// The node whose state was made wrong; 0 before that.
   private int victim;
 
+  /// The other nodes that have received the victim's wrong state in a snapshot.
+  private final Set<Integer> copies = new TreeSet<>();
+
   private boolean trouble = true;
   private boolean released;
 
@@ -114,7 +119,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
     }
     MetaStore.Identity identity = new MetaStore.Identity(SimulatedMachine.CLUSTER, parts.id());
     try {
-      return new Running(
+      Node node =
           new NodeBuilder(identity, initial.withDetails(details))
               .address(parts.machine().address())
               .storage(parts.storage())
@@ -129,8 +134,9 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
                       .withRaft(parameters.raft())
                       .withSnapshots(parameters.snapshots())
                       .withPersistence(parameters.persistence()))
-              .start(),
-          machine);
+              .start();
+      machine.started = true;
+      return new Running(node, machine);
     } catch (StorageException.Inconsistent refused) {
       if (String.valueOf(refused.getMessage()).startsWith("the cluster version is")) {
         cluster.coverage().hit("rollback refused");
@@ -272,14 +278,18 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
     }
   }
 
-  /// No node but the victim is ever taken for wrong, and a held version does not rise.
+  /// A node whose state has always been right is never blamed, and a held version does not rise.
   private void watch() {
     for (SimulatedMachine machine : cluster.machines().values()) {
       if (machine.running() instanceof Running running) {
+        if (running.machine.copiedError && copies.add(machine.id())) {
+          cluster.coverage().hit("wrong state copied");
+        }
         ReplicaStatus status = running.node.replicas();
         for (ReplicaStatus.Member member : status.members()) {
           boolean wrong = member.state() == State.DIVERGED || member.state() == State.REPAIRING;
-          cluster.checker().check(!wrong || member.id() == victim, machine, "blames " + member);
+          boolean guilty = member.id() == victim || copies.contains(member.id());
+          cluster.checker().check(!wrong || guilty, machine, "blames " + member);
           cluster.coverage().hitIf(member.repairs() > 0, "seen repaired");
         }
         boolean early = holds && trouble && !startsNew && status.version().stateMachine() > 1;
@@ -331,9 +341,11 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
 
   @Override
   public void judge() {
-    long end = cluster.scheduler().now() + 60 * SECOND;
-    while (!members().allMatch(this::isSettled)) {
-      if (cluster.scheduler().now() > end) {
+    for (int seconds = 0; !members().allMatch(this::isSettled); seconds++) {
+      if (seconds == 20) {
+        resolveDispute();
+      }
+      if (seconds > 60) {
         throw new Violation(
             "not all nodes are upgraded, right and compared: "
                 + members()
@@ -349,6 +361,24 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
       }
       cluster.scheduler().runUntil(cluster.scheduler().now() + SECOND);
     }
+  }
+
+  /// No node can resolve a dispute in which one original state stands against another, or notice
+  /// an error that all have copied. A restart stands in for the operator's intervention.
+  private void resolveDispute() {
+    if (copies.size() < 2 && members().noneMatch(ReplicaWorkload::isDisputed)) {
+      return;
+    }
+    cluster.checker().check(victim != 0, cluster.anyone(random), "a dispute among right states");
+    cluster.coverage().hit("dispute left to the operator");
+    cluster.machines().values().stream()
+        .filter(machine -> machine.id() != victim)
+        .forEach(machine -> restart(machine, Release.NEW));
+  }
+
+  private static boolean isDisputed(Running running) {
+    return running != null
+        && running.node.replicas().members().stream().anyMatch(it -> it.state() == State.DISPUTED);
   }
 
   private Stream<Running> members() {

@@ -19,7 +19,7 @@ final class VersionedSum implements StateMachine {
   /// How a state is wrong.
   enum Fault {
     NONE,
-    /// A command was applied wrongly. The digest shows it, and the node's own snapshots keep it.
+    /// A command was applied wrongly. The digest shows it, and snapshots pass it on.
     WRONG_RESULT,
     /// A record changed at rest. Only the recount of a snapshot shows it.
     ROT,
@@ -40,8 +40,18 @@ final class VersionedSum implements StateMachine {
   long index;
   Fault fault = Fault.NONE;
 
+  /// Whether the node has finished starting, so that any further snapshot comes from a peer.
+  boolean started;
+
+  /// Whether it has ever restored the wrong state of another node.
+  boolean copiedError;
+
+  /// The node on which the wrong result arose.
+  private int origin;
+
   VersionedSum(int node, int newest, ReplicaWorkload.Bug bug) {
     this.node = node;
+    this.origin = node;
     this.newest = newest;
     this.bug = bug;
   }
@@ -90,20 +100,21 @@ final class VersionedSum implements StateMachine {
   @Override
   public OptionalLong digest() {
     boolean shows = fault == Fault.WRONG_RESULT && bug != ReplicaWorkload.Bug.DIGEST_MISSES_DATA;
-    return OptionalLong.of(shows ? sum + node : sum);
+    return OptionalLong.of(shows ? sum + origin : sum);
   }
 
   @Override
   public Optional<View> view() {
     long taken = sum;
     Fault then = fault;
+    int from = origin;
     return Optional.of(
         new View() {
           @Override
           public void writeTo(OutputStream out) throws IOException {
             DataOutputStream data = new DataOutputStream(out);
             data.writeLong(taken);
-            data.writeInt(then == Fault.WRONG_RESULT ? node : 0);
+            data.writeInt(then == Fault.WRONG_RESULT ? from : 0);
             if (then == Fault.ROT) {
               throw new DigestMismatchException(taken, taken + 1);
             }
@@ -114,12 +125,17 @@ final class VersionedSum implements StateMachine {
         });
   }
 
-  /// The error does not spread to other nodes. A wrong majority is beyond what repair promises.
+  /// Another node's error does not survive a restart here. A restarted node forgets that its state
+  /// is a copy, and the wrong majority that could follow is beyond what repair promises.
   @Override
   public void restore(InputStream snapshot, long restoredIndex, long time) throws IOException {
     DataInputStream data = new DataInputStream(new ByteArrayInputStream(snapshot.readAllBytes()));
     sum = data.readLong();
-    fault = data.readInt() == node ? Fault.WRONG_RESULT : Fault.NONE;
+    int from = data.readInt();
+    boolean wrong = from == node || (from != 0 && started);
+    fault = wrong ? Fault.WRONG_RESULT : Fault.NONE;
+    origin = wrong ? from : node;
+    copiedError |= origin != node;
     index = restoredIndex;
   }
 }
