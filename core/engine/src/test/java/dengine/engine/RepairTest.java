@@ -57,6 +57,27 @@ final class RepairTest extends SumsFixture {
 
   @Test
   @Tag("slow")
+  void twoUnreadableStatesAreRepairedByAThirdNodeThatNeedsASnapshotFirst() {
+    settings = builder -> builder.options(SHORT_LOG);
+    runAll(1, 1);
+    write("0");
+    int behind = follower();
+    nodes.remove(behind).close();
+    write("5");
+    untilAllHave(5);
+    List<Integer> corrupt = List.copyOf(nodes.keySet());
+    corrupt.forEach(id -> nodes.get(id).snapshot().join());
+    corrupt.forEach(id -> sums.get(id).reportCorruption());
+    until(() -> corrupt.stream().allMatch(id -> stateOf(id, id) == State.REPAIRING));
+
+    run(behind, 1, 1);
+
+    corrupt.forEach(this::untilRepaired);
+    untilAllHave(5);
+  }
+
+  @Test
+  @Tag("slow")
   void aFailedRecountKeepsNoSnapshotAndStartsARepair() {
     startWith(5);
     int rotten = follower();
@@ -172,8 +193,7 @@ final class RepairTest extends SumsFixture {
   @Test
   @Tag("slow")
   void aWrongStateAndItsCopyDoNotOutvoteTheRightOne() {
-    NodeOptions shortLog = STEADY.withSnapshots(SnapshotOptions.DEFAULT.withRetention(1, 0, 0));
-    settings = builder -> builder.options(shortLog);
+    settings = builder -> builder.options(SHORT_LOG);
     runAll(1, 1);
     int wrong = onLeader(Node::id);
     int copy = wrong % 3 + 1;
@@ -234,6 +254,9 @@ final class RepairTest extends SumsFixture {
   /// The leader must stay: only it knows what a follower has acknowledged.
   private static final NodeOptions STEADY =
       QUICK.withRaft(QUICK.raft().withTiming(Duration.ofSeconds(1), Duration.ofMillis(50)));
+
+  private static final NodeOptions SHORT_LOG =
+      STEADY.withSnapshots(SnapshotOptions.DEFAULT.withRetention(1, 0, 0));
 
   private void startWith(long sum) {
     settings = builder -> builder.options(STEADY);

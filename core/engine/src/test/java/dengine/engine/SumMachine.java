@@ -60,12 +60,16 @@ final class SumMachine implements StateMachine {
     corruption = report;
   }
 
+  IllegalStateException reportCorruption() {
+    IllegalStateException failure = new IllegalStateException("bad checksum");
+    corruption.accept(failure);
+    return failure;
+  }
+
   @Override
   public void apply(Batch batch) {
     if (unreadable) {
-      IllegalStateException failure = new IllegalStateException("bad checksum");
-      corruption.accept(failure);
-      throw failure;
+      throw reportCorruption();
     }
     long next = sum;
     for (int i = 0; i < batch.size(); i++) {

@@ -284,12 +284,6 @@ final class LeaderLogic {
     handOverAndStepDown(leader);
   }
 
-  /// Whether the best peer holds the whole log, so that it would win an election.
-  boolean hasSuccessor(Role.Leader leader) {
-    int best = mostCaughtUp(leader);
-    return best != 0 && leader.peer(best).match() == state.log().lastIndex();
-  }
-
   /// Asks the best peer to start an election at once, for instance because this node's disk failed
   /// or stalled (rule S7), and steps down without waiting for the result.
   void handOverAndStepDown(Role.Leader leader) {

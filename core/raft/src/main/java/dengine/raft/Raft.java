@@ -141,8 +141,8 @@ public final class Raft {
 
   /// Sets whether the state machine is out of service until it gets a snapshot. The node then still
   /// votes and stores the log, however far ahead of the state machine that gets. It campaigns only
-  /// if no other node has won for a long time, because its log may be the only complete one. As a
-  /// leader it hands over as soon as another voter has that log.
+  /// if no other node has won for a long time, because its log may be the only complete one. The
+  /// caller transfers leadership, because only it knows which other voters are healthy.
   public void setQuarantined(boolean quarantined) {
     state.setQuarantined(quarantined);
   }
@@ -342,8 +342,7 @@ public final class Raft {
     }
     if (state.role() instanceof Role.Leader leader) {
       leaderLogic.afterEvent(leader);
-      if (reconfiguration.mustStepDown()
-          || (state.isQuarantined() && leaderLogic.hasSuccessor(leader))) {
+      if (reconfiguration.mustStepDown()) {
         leaderLogic.stepDownAfterRemoval(leader);
         elections.becomeFollower(state.term(), 0);
       }

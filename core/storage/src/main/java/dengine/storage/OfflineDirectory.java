@@ -156,7 +156,9 @@ public final class OfflineDirectory implements AutoCloseable {
   /// Verifies every snapshot as a whole. The log was verified when the directory was opened.
   ///
   /// @throws StorageException.Corrupt when one is not what was written
+  /// @throws StorageException.Inconsistent if the node has found its own data wrong
   public void verify() {
+    requireTrusted();
     for (Path path : SnapshotNames.newestFirst(listed())) {
       try (SnapshotFile file = SnapshotFile.open(disk, path)) {
         file.verify();

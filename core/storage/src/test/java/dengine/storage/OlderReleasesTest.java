@@ -71,7 +71,7 @@ final class OlderReleasesTest {
   }
 
   @Test
-  void noClusterIsRecoveredFromAQuarantinedNode() {
+  void aQuarantinedDirectoryIsNeitherRecoveredNorReportedAsIntact() {
     try (FileStorageEngine storage = established()) {
       storage.meta().setQuarantine(Optional.of(QUARANTINE));
     }
@@ -83,6 +83,9 @@ final class OlderReleasesTest {
                 NewDirectory.recover(
                     StorageOptions.DEFAULT, folder.resolve("old"), folder.resolve("new"), founding))
         .hasMessageContainingAll("its state differs", "QUARANTINE");
+    try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), folder.resolve("old"))) {
+      assertThatThrownBy(opened::verify).hasMessageContaining("its state differs");
+    }
   }
 
   private FileStorageEngine open() {

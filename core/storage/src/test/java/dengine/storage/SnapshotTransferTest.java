@@ -11,6 +11,7 @@ import dengine.raft.Position;
 import dengine.storage.TestSnapshots.Offered;
 import dengine.storage.snapshot.PartialSnapshot;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -156,6 +157,26 @@ class SnapshotTransferTest {
     receiving.close();
     // The received part needs no more space.
     assertThat(store.receive(offered.snapshot()).received()).isGreaterThan(60_000);
+  }
+
+  @Test
+  void evidenceIsKeptUnlessASnapshotNeedsItsSpace() throws IOException {
+    SnapshotStore store = open(disk).snapshots();
+    Path evidence = Workload.DIRECTORY.resolve("evidence.snap");
+    try (var writing = store.createEvidence(TestSnapshots.point(FIRST)).orElseThrow()) {
+      writing.stream().write(TestSnapshots.random(100_000));
+      writing.finish();
+    }
+    Offered offered = TestSnapshots.offered(FIRST, TestSnapshots.random(100_000));
+    store.receive(offered.snapshot()).close();
+    assertThat(disk.files()).contains(evidence);
+    assertThat(store.list()).isEmpty();
+    long used = disk.files().stream().mapToLong(it -> disk.content(it).length).sum();
+    disk.limitTo(used + Changes.SMALL.segmentBytes() + 50_000);
+
+    store.receive(offered.snapshot()).close();
+
+    assertThat(disk.files()).doesNotContain(evidence);
   }
 
   @Test

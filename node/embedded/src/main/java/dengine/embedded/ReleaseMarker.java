@@ -5,6 +5,8 @@ import dengine.engine.ReplicaStatus;
 import dengine.kv.access.GuardedStore;
 import dengine.raft.ClusterVersion;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Lets a cluster that still has members of release 0.2.0 use that release's commands.
@@ -25,6 +27,9 @@ final class ReleaseMarker {
   private final AtomicBoolean writing = new AtomicBoolean();
   private int checks;
 
+  /// The members that have reported a version. If one falls silent, that says nothing about 0.2.0.
+  private final Set<Integer> upgraded = new HashSet<>();
+
   private ReleaseMarker(Node node, GuardedStore store) {
     this.node = node;
     this.store = store;
@@ -38,12 +43,15 @@ final class ReleaseMarker {
 
   @SuppressWarnings("deprecation") // it is how release 0.2.0 is told from 0.1.0
   private void check(ReplicaStatus status) {
+    status.members().stream()
+        .filter(member -> member.newestVersion().isPresent())
+        .forEach(member -> upgraded.add(member.id()));
     boolean needed =
         status.version().equals(ClusterVersion.OLDEST)
             && !store.hasRules()
             && node.hasCaughtUp()
             && node.areMembersCurrent()
-            && status.members().stream().anyMatch(member -> member.newestVersion().isEmpty());
+            && status.members().stream().anyMatch(member -> !upgraded.contains(member.id()));
     checks = needed ? checks + 1 : 0;
     if (checks >= CHECKS && writing.compareAndSet(false, true)) {
       node.proposeViaLeader(GuardedStore.marker(), DEADLINE, (_, _) -> writing.set(false));

@@ -435,7 +435,7 @@ public final class EventLoop implements EventQueue {
         calls.committed(components.membership().committed());
       }
       case Effect.Compact compact -> effects.add(compact);
-      case Effect.SendSnapshot _ when replicas.isQuarantined() -> {} // the next leader sends one
+      case Effect.SendSnapshot _ when replicas.distrustsSnapshots() -> {} // the next leader will
       case Effect.SendSnapshot send -> effects.add(send);
       case Effect.FetchSnapshot fetch -> {
         replicas.requireKnown(fetch.offer().point().membership().version());

@@ -47,6 +47,7 @@ final class Repair {
   private final Raft raft;
   private final EventLoop loop;
   private final OwnHealth own;
+  private final PeerReports reports;
   private final boolean enabled;
 
   private long neededIndex;
@@ -65,11 +66,19 @@ final class Repair {
 
   private long snapshotAt;
 
-  Repair(int self, Raft raft, EventLoop loop, OwnHealth own, boolean enabled, long now) {
+  Repair(
+      int self,
+      Raft raft,
+      EventLoop loop,
+      OwnHealth own,
+      PeerReports reports,
+      boolean enabled,
+      long now) {
     this.self = self;
     this.raft = raft;
     this.loop = loop;
     this.own = own;
+    this.reports = reports;
     this.enabled = enabled;
     this.snapshotAt = now - RETRY.toNanos();
   }
@@ -85,6 +94,11 @@ final class Repair {
   /// The lowest index of a snapshot that would repair this node; 0 if it is not waiting for one.
   long neededIndex() {
     return neededIndex;
+  }
+
+  /// Whether the state is being replaced because it cannot be read.
+  boolean isUnreadable() {
+    return corruption != null;
   }
 
   int repairs() {
@@ -118,7 +132,7 @@ final class Repair {
   void begin(long now) {
     String reason = own.reason();
     Optional<String> obstacle = obstacle(now);
-    leaveService(reason);
+    leaveService(reason, now);
     loop.components()
         .applier()
         .quarantine(
@@ -149,7 +163,7 @@ final class Repair {
       return;
     }
     corruption = cause;
-    leaveService("its state is corrupt: " + cause.getMessage());
+    leaveService("its state is corrupt: " + cause.getMessage(), now);
     loop.components()
         .applier()
         .quarantine(
@@ -191,10 +205,10 @@ final class Repair {
         : Optional.empty();
   }
 
-  private void leaveService(String reason) {
+  private void leaveService(String reason, long now) {
     own.quarantined(reason);
     raft.setQuarantined(true);
-    loop.post(new Event.Tick(), false);
+    handOver(now);
   }
 
   /// First, because the view keeps the old state in memory.
@@ -270,7 +284,7 @@ final class Repair {
   }
 
   /// Keeps a repair from waiting silently or for the wrong leader. Called once a second.
-  void tick(PeerReports reports, long now) {
+  void tick(long now) {
     loop.components().snapshots().taker().tolerateMismatch(own.isDigestFaulty(raft.membership()));
     unsoundSeconds = own.health().isSound() ? 0 : unsoundSeconds + 1;
     boolean hasHelp =
@@ -280,18 +294,19 @@ final class Repair {
       // Shared storage may have failed for all nodes at once, and a restart may cure that.
       loop.fail(corruption);
     }
-    if (unsoundSeconds % HANDOVER_SECONDS == HANDOVER_SECONDS - 1) {
-      handOver(reports, now);
+    boolean quarantined = own.health() == Health.QUARANTINED;
+    if (quarantined || unsoundSeconds % HANDOVER_SECONDS == HANDOVER_SECONDS - 1) {
+      handOver(now);
     }
     if (unsoundSeconds % WARNING_SECONDS == WARNING_SECONDS - 1) {
       LOG.log(
           Logger.Level.WARNING,
-          "node=%d event=repair-waiting detail=\"%s\"".formatted(self, waitsFor(reports)));
+          "node=%d event=repair-waiting detail=\"%s\"".formatted(self, waitsFor()));
     }
   }
 
-  /// A leader that cannot leave service, or is not verified yet, still lets a sound voter lead.
-  private void handOver(PeerReports reports, long now) {
+  /// A leader that is not sound lets a sound voter lead, even if it cannot leave service.
+  private void handOver(long now) {
     raft.peers().stream()
         .filter(peer -> raft.membership().voters().contains(peer.id()))
         .filter(peer -> now - peer.lastContact() < RETRY.toNanos())
@@ -304,7 +319,7 @@ final class Repair {
             });
   }
 
-  private String waitsFor(PeerReports reports) {
+  private String waitsFor() {
     int leader = raft.roleChange().leader();
     if (own.health() == Health.SUSPECT) {
       return "the node keeps serving until a majority of the voters is healthy without it";

@@ -90,7 +90,7 @@ public final class ReplicaMonitor {
     this.digests = new DigestComparison(self);
     this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
     this.own = new OwnHealth(self, reports);
-    this.repair = new Repair(self, raft, loop, own, policy.autoRepair, clock.nanoTime());
+    this.repair = new Repair(self, raft, loop, own, reports, policy.autoRepair, clock.nanoTime());
     this.feed = new ReplicaFeed(self, carrier);
     this.reportDue = clock.nanoTime();
   }
@@ -175,9 +175,10 @@ public final class ReplicaMonitor {
     return done;
   }
 
-  /// Whether this node's snapshots may hold a wrong state.
-  boolean isQuarantined() {
-    return own.health() == Health.QUARANTINED;
+  /// Whether this node's snapshots may hold a wrong state. Those of a state that has become
+  /// unreadable do not.
+  boolean distrustsSnapshots() {
+    return own.health() == Health.QUARANTINED && !repair.isUnreadable();
   }
 
   /// See [VersionNegotiation#refusal].
@@ -222,6 +223,13 @@ public final class ReplicaMonitor {
   private void received(int from, PeerReport report, long now) {
     Optional<PeerReport> before = reports.current(from);
     reports.add(from, report, now);
+    // An older copy of the directory may not know the leader as a member.
+    if (policy.syncsBeforeAcknowledging && hasLost(report.acknowledged())) {
+      repair.abandon(
+          ("it has acknowledged the log up to index %d, but its log ends at %d: its data directory"
+                  + " was replaced by an older copy, or its disk has lost synced writes")
+              .formatted(report.acknowledged().index(), raft.last().index()));
+    }
     if (!raft.membership().isMember(from)) {
       return;
     }
@@ -233,12 +241,6 @@ public final class ReplicaMonitor {
     }
     if (report.lostEntries()) {
       raft.restartReplication(from);
-    }
-    if (policy.syncsBeforeAcknowledging && hasLost(report.acknowledged())) {
-      repair.abandon(
-          ("it has acknowledged the log up to index %d, but its log ends at %d: its data directory"
-                  + " was replaced by an older copy, or its disk has lost synced writes")
-              .formatted(report.acknowledged().index(), raft.last().index()));
     }
     updateVersions();
     publish();
@@ -267,7 +269,7 @@ public final class ReplicaMonitor {
       reportDue = now + REPORT_NANOS;
       reports.expire(now, raft.membership());
       own.tick(now);
-      repair.tick(reports, now);
+      repair.tick(now);
       loop.components().applier().requestCheckpoint();
     }
     if (own.mustLeaveService(raft.membership())) {

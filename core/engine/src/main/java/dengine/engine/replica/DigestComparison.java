@@ -35,7 +35,8 @@ public final class DigestComparison {
 
   /// A node's digest at one index.
   ///
-  /// @param counts whether it counts towards a majority, see [StateOrigin]
+  /// @param counts whether it counts towards a majority. That of a suspect does not, nor does that
+  ///     of an [unconfirmed copy][StateOrigin]
   private record Vote(long digest, boolean counts) {}
 
   private final int self;
@@ -105,12 +106,13 @@ public final class DigestComparison {
   ///
   /// @return a result for each index that this node has too, ascending
   public List<Result> compare(int peer, PeerReport report, Membership membership) {
+    boolean counts = !report.unconfirmedCopy() && report.health() != Health.SUSPECT;
     TreeMap<Long, Result> results = new TreeMap<>();
     for (List<Checkpoint> checkpoints : List.of(report.answers(), report.latest())) {
       for (Checkpoint checkpoint : checkpoints) {
         TreeMap<Integer, Vote> known = digests.get(checkpoint.index());
         if (known != null) {
-          known.put(peer, new Vote(checkpoint.digest(), !report.unconfirmedCopy()));
+          known.put(peer, new Vote(checkpoint.digest(), counts));
           results.put(checkpoint.index(), judge(checkpoint.index(), known, membership));
         }
       }

@@ -193,6 +193,17 @@ final class OwnHealthTest {
   }
 
   @Test
+  void suspectsDoNotOutvoteARepairedNode() {
+    own.restored(true);
+    checkpoint(10, 7);
+
+    hear(2, Health.SUSPECT, 0, new Checkpoint(10, 666));
+    hear(3, Health.SUSPECT, 0, new Checkpoint(10, 666));
+
+    assertThat(own.health()).isEqualTo(Health.VERIFYING);
+  }
+
+  @Test
   void onlySuspectsAreEvidenceAgainstTheDigest() {
     own.failedRecount("rot", 0);
     hear(2, Health.QUARANTINED, 0);

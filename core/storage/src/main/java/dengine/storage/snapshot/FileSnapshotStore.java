@@ -26,6 +26,8 @@ import java.util.TreeMap;
 /// the monitor guards its lists, and no file content is read or written under it.
 public final class FileSnapshotStore implements SnapshotStore {
 
+  private static final System.Logger LOGGER = System.getLogger("dengine.storage");
+
   private final Disk disk;
   private final Path directory;
   private final Identity owner;
@@ -178,7 +180,7 @@ public final class FileSnapshotStore implements SnapshotStore {
           kept = file.size();
         }
       }
-      reserve.require(path, wanted.bytes() - kept);
+      makeRoom(path, wanted.bytes() - kept);
       PartialSnapshot partial =
           new PartialSnapshot(disk, path, exists, wanted, owner.clusterId(), reserve, this::finish);
       if (!exists) {
@@ -187,6 +189,24 @@ public final class FileSnapshotStore implements SnapshotStore {
       return partial;
     } catch (IOException e) {
       throw DiskErrors.of("receiving a snapshot", path, wanted.bytes(), e);
+    }
+  }
+
+  /// Deletes the evidence of a wrong state rather than let it block the repair.
+  private void makeRoom(Path path, long bytes) throws IOException {
+    try {
+      reserve.require(path, bytes);
+    } catch (StorageException.DiskFull full) {
+      Path evidence = directory.resolve(SnapshotNames.EVIDENCE);
+      if (!files().contains(evidence)) {
+        throw full;
+      }
+      disk.delete(evidence);
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "node=%d event=evidence-deleted detail=\"a snapshot needs the disk space of %s\""
+              .formatted(owner.nodeId(), evidence));
+      reserve.require(path, bytes);
     }
   }
 
