@@ -4,8 +4,6 @@ import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
 import java.io.PrintWriter;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -122,17 +120,6 @@ final class Cli {
   private record Commands(CommandContext context) implements IFactory {
     @Override
     public <K> K create(Class<K> type) throws Exception {
-      for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-        Class<?>[] parameters = constructor.getParameterTypes();
-        if (parameters.length == 1 && parameters[0] == CommandContext.class) {
-          constructor.setAccessible(true);
-          try {
-            return type.cast(constructor.newInstance(context));
-          } catch (InvocationTargetException e) {
-            throw new IllegalStateException("cannot create " + type, e.getCause());
-          }
-        }
-      }
       K created = CommandLine.defaultFactory().create(type);
       if (created instanceof CliCommand command) {
         command.setContext(context);

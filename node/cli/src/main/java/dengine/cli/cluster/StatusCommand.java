@@ -1,13 +1,12 @@
 package dengine.cli.cluster;
 
-import dengine.cli.context.CommandContext;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import dengine.grpc.admin.ReplicaSummary;
-import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -19,18 +18,12 @@ import picocli.CommandLine.Mixin;
       "Exit code 1: a replica is disputed, diverged or being repaired; 5: there is no leader, or no"
           + " node answered; 3: no node lets this user in."
     })
-public final class StatusCommand implements Callable<Integer> {
+public final class StatusCommand extends ClusterCommand {
 
   private static final long PAUSE_NANOS = 100_000_000;
   private static final long ELECTION_NANOS = 1_000_000_000;
 
-  private final CommandContext context;
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
   @Mixin FormatOptions format = new FormatOptions();
-
-  StatusCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

@@ -1,14 +1,11 @@
 package dengine.cli.cluster;
 
 import dengine.api.Admin;
-import dengine.cli.context.CommandContext;
-import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -18,20 +15,13 @@ import picocli.CommandLine.Option;
       "Needed only if a member has cluster.auto_upgrade = false. Afterwards, members cannot be"
           + " rolled back to an older release. Safe to repeat."
     })
-public final class UpgradeCommand implements Callable<Integer> {
-  private final CommandContext context;
-
-  @Mixin ConnectionOptions cluster = new ConnectionOptions();
+public final class UpgradeCommand extends ClusterCommand {
 
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
       description = "table, json or value (the cluster version). Default: table.")
   OutputFormat output = OutputFormat.TABLE;
-
-  UpgradeCommand(CommandContext context) {
-    this.context = context;
-  }
 
   @Override
   public Integer call() {

@@ -1,5 +1,6 @@
 package dengine.cli.storage;
 
+import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
@@ -49,8 +50,7 @@ public final class LogCommand {
       name = "inspect",
       description =
           "Show the node and cluster, the range of the log, snapshots, and the newest entries.")
-  static final class Inspect implements Callable<Integer> {
-    private final CommandContext context;
+  static final class Inspect extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "FOLDER", description = "The data directory.")
@@ -68,10 +68,6 @@ public final class LogCommand {
         description =
             "Number of entries, 1 or more. Default: 100, or the newest 10 without --entries.")
     @Nullable Integer limit;
-
-    Inspect(CommandContext context) {
-      this.context = context;
-    }
 
     @Override
     public Integer call() {
@@ -177,16 +173,11 @@ public final class LogCommand {
         "Exit code 74: a file is damaged; the message has the file and the offset. An incomplete"
             + " end of the log is normal after a crash and no damage."
       })
-  static final class Verify implements Callable<Integer> {
-    private final CommandContext context;
+  static final class Verify extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "FOLDER", description = "The data directory.")
     Path directory = Path.of("");
-
-    Verify(CommandContext context) {
-      this.context = context;
-    }
 
     @Override
     public Integer call() {
