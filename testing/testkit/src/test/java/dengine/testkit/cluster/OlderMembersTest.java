@@ -13,6 +13,7 @@ import dengine.api.Transaction;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.engine.Node;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Transport;
@@ -22,7 +23,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,12 +38,16 @@ final class OlderMembersTest {
   private final MemoryNetwork network = new MemoryNetwork();
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
+  private volatile boolean reportsVersion;
+  private volatile boolean reportsCapacity;
+
   @AfterEach
   void stop() {
     engines.forEach(EmbeddedEngine::close);
   }
 
   @Test
+  @Tag("slow")
   void withAMemberOfTheSecondReleaseItsCommandsWorkAndNoVersionIsRecorded() {
     Client client = start(true);
 
@@ -66,10 +73,38 @@ final class OlderMembersTest {
         .hasMessageContaining("cluster version 1.1 is too old");
   }
 
+  /// The marker of release 0.2.0 would end a rollback to 0.1.0.
+  @Test
+  @Tag("slow")
+  void anUpgradedMemberThatFallsSilentIsNotTakenForTheSecondRelease() {
+    Client client = start(false);
+    client.put("k", "1");
+    AtomicInteger heard = new AtomicInteger();
+    AtomicInteger silent = new AtomicInteger();
+    Node node = engines.getFirst().node();
+    try (var _ =
+        node.watchReplicas(
+            status ->
+                (status.member(3).orElseThrow().newestVersion().isPresent() ? heard : silent)
+                    .incrementAndGet())) {
+      reportsVersion = true;
+      reportsCapacity = true;
+      await().atMost(Cluster.PATIENCE).until(() -> heard.get() >= 3);
+
+      reportsVersion = false;
+      silent.set(0);
+      await().atMost(Cluster.PATIENCE.multipliedBy(2)).until(() -> silent.get() >= 7);
+    }
+
+    assertThatThrownBy(() -> client.commit(TRANSACTION))
+        .hasMessageContaining("cluster version 1.1 is too old");
+  }
+
   /// Returns a client of node 1.
   ///
-  /// @param reportsCapacity whether node 3 does, as release 0.2.0 was the first to
-  private Client start(boolean reportsCapacity) {
+  /// @param withCapacity whether node 3 reports its capacity, as release 0.2.0 was the first to
+  private Client start(boolean withCapacity) {
+    reportsCapacity = withCapacity;
     List<MemberAddress> members =
         List.of(
             MemberAddress.voter(1, "a:1"),
@@ -78,15 +113,22 @@ final class OlderMembersTest {
     for (int id = 1; id <= 3; id++) {
       EngineConfig config =
           EngineConfig.of(id, members, directory.resolve("n" + id)).withDeadline(Cluster.PATIENCE);
-      Transport transport = new Filtered(network.attach(id), id, reportsCapacity);
-      engines.add(EmbeddedEngine.builder(config).transport(transport).start());
+      Transport transport = new Filtered(network.attach(id), id);
+      engines.add(EmbeddedEngine.builder(config).transport(transport).autoUpgrade(false).start());
     }
     engines.getFirst().waitReady(Cluster.PATIENCE);
     return engines.getFirst().client().viaLeader();
   }
 
   /// Drops what node 3 would not send or understand, and keeps it from leading.
-  private record Filtered(Transport inner, int self, boolean reportsCapacity) implements Transport {
+  private final class Filtered implements Transport {
+    private final Transport inner;
+    private final int self;
+
+    Filtered(Transport inner, int self) {
+      this.inner = inner;
+      this.self = self;
+    }
 
     @Override
     public void start(Receiver receiver) {
@@ -115,7 +157,7 @@ final class OlderMembersTest {
     public void send(int to, Message message) {
       boolean isReport = PeerReport.isCarriedBy(message) && (self == 3 || to == 3);
       boolean campaigns = self == 3 && message instanceof Message.AskVote;
-      if (!isReport && !campaigns) {
+      if ((!isReport || reportsVersion) && !campaigns) {
         inner.send(to, message);
       }
     }
