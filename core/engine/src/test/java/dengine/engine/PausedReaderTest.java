@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,6 +18,7 @@ final class PausedReaderTest extends NodesFixture {
   /// A leader confirms a read of its own. The reader is paused meanwhile another node takes over.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("slow")
   void aLeaseReadIsNotOlderThanALinearizableReadBeforeIt(boolean viaLeader) {
     startThree();
     Node old = leader();

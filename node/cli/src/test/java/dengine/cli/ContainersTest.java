@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -91,6 +92,7 @@ final class ContainersTest {
   }
 
   @Test
+  @Tag("slow")
   void theFirstThreePodsFoundAClusterAndAllOthersJoinIt() throws Exception {
     List<String> founders =
         IntStream.rangeClosed(1, 3)

@@ -140,6 +140,7 @@ final class DevTest {
 
   /// The smoke test of a real server process, so it stays in the first tier.
   @Test
+  @Tag("slow")
   void aServerLogsOneLinePerEventAndEndsWithZeroWhenAsked() throws Exception {
     Path data = scratch.resolve("data");
     try (ChildProcess server =

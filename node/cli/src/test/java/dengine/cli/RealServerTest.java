@@ -358,6 +358,7 @@ final class RealServerTest {
   }
 
   @Test
+  @Tag("slow")
   void anEmbeddedEngineShowsItsStatusAndServesNoClients() throws IOException {
     String address = TestPorts.address();
     EngineConfig config =
@@ -387,6 +388,7 @@ final class RealServerTest {
   }
 
   @Test
+  @Tag("slow")
   void benchMeasuresAServer() {
     assertThat(shell.run(BRIEF_BENCH)).isZero();
     assertThat(shell.out)

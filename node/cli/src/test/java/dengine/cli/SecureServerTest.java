@@ -107,6 +107,7 @@ final class SecureServerTest {
   }
 
   @Test
+  @Tag("slow")
   void withoutTheRightFilesTheMessageSaysWhatIsWrong() {
     shell.runUntil(
         code -> {

@@ -78,6 +78,7 @@ final class UnclosedEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void anEngineThatWasClosedOrWhoseClientIsInUseIsNotReported() throws Exception {
     try (Warnings warnings = new Warnings()) {
       EmbeddedEngine.start(folder.resolve("closed")).close();

@@ -410,6 +410,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
+  @Tag("slow")
   void aWatchGoesOnWhenItsNodeHasRestarted() throws Exception {
     long revision = put("w/a", "1").getHeader().getRevision();
     put("w/a", "2");

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -152,6 +153,7 @@ final class LargeAnswersTest {
   }
 
   @Test
+  @Tag("slow")
   void unreadJsonCountsUntilItsClientHasGone() throws IOException {
     List<Socket> silent = new ArrayList<>();
     try {

@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +54,7 @@ final class EngineMemoryBudgetTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("slow")
   void memoryStoreRejectsDataBeyondItsShare() {
     try (EmbeddedEngine engine = start(StateMachineKind.MEMORY, THIRD)) {
       assertThat(engine.store().capacity().limitBytes()).isEqualTo(64 * MIB / 100 * 40);
@@ -105,6 +107,7 @@ final class EngineMemoryBudgetTest {
   }
 
   @Test
+  @Tag("slow")
   void rocksDbRejectsLeasedKeysBeyondTheirShare() {
     try (EmbeddedEngine engine = start(StateMachineKind.ROCKSDB, THIRD)) {
       Client client = engine.client();

@@ -312,6 +312,7 @@ final class HttpEndpointsTest {
 
   /// In TLS 1.2 the server's word ends the handshake, so the request always comes apart from it.
   @Test
+  @Tag("slow")
   void requestThatComesAfterItsHandshakeIsAnswered() throws Exception {
     CertificateAuthority authority = CertificateAuthority.create("ca", Duration.ofDays(1));
     Path ca = folder.resolve("ca.crt");

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,6 +95,7 @@ class EmbeddedEngineTest {
   }
 
   @Test
+  @Tag("slow")
   void componentsMayWriteUntilTheyAreClosed() {
     application().withBean(Farewell.class).run(context -> assertThat(context).hasNotFailed());
 

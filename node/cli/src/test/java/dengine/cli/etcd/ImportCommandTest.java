@@ -234,6 +234,7 @@ final class ImportCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void anImportThatMeetsALimitSaysHowFarItCameAndCanGoOn() {
     server.close();
     startServer("10KiB");
@@ -306,6 +307,7 @@ final class ImportCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void anotherOrDamagedFileIsRefusedWhole() throws IOException {
     content[50_000] ^= 1;
     Files.write(snapshot, content);

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -299,6 +300,7 @@ final class GrpcTransportTest {
   }
 
   @Test
+  @Tag("slow")
   void aConnectionThatWentSilentIsGivenUp() throws Exception {
     GrpcTransport two = listen(2, CLUSTER);
     RecordingReceiver received = new RecordingReceiver();

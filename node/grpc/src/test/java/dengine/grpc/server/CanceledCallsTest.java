@@ -83,6 +83,7 @@ final class CanceledCallsTest {
 
   /// That is how etcd's clients end each single renewal of a lease.
   @Test
+  @Tag("slow")
   void callsThatAreCanceledAfterTheirAnswerCostNobodyTheConnection() throws Exception {
     for (int i = 0; i < 100 && !lasting.ended.isDone(); i++) {
       Call next = new Call();

@@ -42,6 +42,7 @@ class CoordinationWorkloadTest {
 
   @ParameterizedTest
   @MethodSource("anomalies")
+  @Tag("slow")
   void anAnomalyIsFound(Anomaly anomaly, Subject checker) throws InterruptedException {
     assertThat(isFound(Protocol.NATIVE, anomaly, checker)).isTrue();
   }

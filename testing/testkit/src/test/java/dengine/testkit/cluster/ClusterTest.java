@@ -138,6 +138,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void aWriteThatReachedNoQuorumIsUnknownAndNotAcknowledged() {
     try (Cluster cluster =
         Cluster.of(3).config(c -> c.withDeadline(Duration.ofSeconds(1))).start(directory)) {
@@ -157,6 +158,7 @@ class ClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void aSlowAndLossyNetworkOnlyCostsTime() {
     try (Cluster cluster = Cluster.of(3).start(directory)) {
       MemoryNetwork.Condition bad =

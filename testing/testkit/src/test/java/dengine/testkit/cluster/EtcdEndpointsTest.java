@@ -105,6 +105,7 @@ final class EtcdEndpointsTest {
   }
 
   @Test
+  @Tag("slow")
   void everyNodeTakesChangesOfUsersAndMembers() {
     for (int i = 0; i < channels.size(); i++) {
       addAndRemoveAMember(ClusterGrpc.newBlockingStub(channels.get(i)));

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ final class RestartedReadsTest {
   }
 
   @Test
+  @Tag("slow")
   void aNodeWhoseSnapshotCoversItsLogServesReadsWithoutAMajority() {
     assertThat(IntStream.range(0, 5).anyMatch(i -> readsAlone(directory.resolve("try" + i))))
         .isTrue();

@@ -1,6 +1,9 @@
 package dengine.testkit.conformance;
 
+import org.junit.jupiter.api.Tag;
+
 /// Our files, on the disk of this machine.
+@Tag("slow")
 final class FileStorageConformanceTest extends QuietConformanceTest {
 
   @Override

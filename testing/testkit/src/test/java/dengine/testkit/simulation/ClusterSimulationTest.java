@@ -141,6 +141,7 @@ class ClusterSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void smallestRunFailsAgain() {
     class Wrong extends Sum {
       @Override

@@ -40,6 +40,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void engineStaysRightUnderEveryFault() {
     long elections = 0;
     long answered = 0;
