@@ -78,6 +78,44 @@ final class RepairTest extends SumsFixture {
 
   @Test
   @Tag("slow")
+  void aLeaderWhoseCopyIsUnconfirmedRepairsAnUnreadableState() {
+    settings = builder -> builder.options(SHORT_LOG);
+    runAll(1, 1);
+    write("0");
+    int corrupt = onLeader(Node::id);
+    int copy = corrupt % 3 + 1;
+    nodes.remove(copy).close();
+    write("5");
+    nodes.remove(copy % 3 + 1).close();
+    nodes.get(corrupt).snapshot().join();
+    run(copy, 1, 1);
+    untilAllHave(5);
+
+    sums.get(corrupt).reportCorruption();
+
+    until(() -> nodes.get(corrupt).replicas().member(corrupt).orElseThrow().repairs() == 1);
+    until(() -> nodes.get(corrupt).notReadyReason().isEmpty());
+  }
+
+  @Test
+  @Tag("slow")
+  void aQuarantinedLeaderHandsOverToASuspectIfThereIsNoSoundVoter() {
+    startWith(5);
+    int corrupt = onLeader(Node::id);
+    int suspect = corrupt % 3 + 1;
+    nodes.remove(suspect % 3 + 1).close();
+    sums.get(suspect).failsRecount = true;
+    assertThat(nodes.get(suspect).snapshot()).failsWithin(LONG);
+    until(() -> stateOf(suspect, corrupt) == State.DIVERGED);
+
+    sums.get(corrupt).reportCorruption();
+
+    until(() -> onLeader(Node::id) == suspect);
+    assertThat(write("1")).isEqualTo(6);
+  }
+
+  @Test
+  @Tag("slow")
   void aFailedRecountKeepsNoSnapshotAndStartsARepair() {
     startWith(5);
     int rotten = follower();

@@ -163,11 +163,16 @@ final class OwnHealth {
     if (result.differing().stream().anyMatch(this::isSoundWitness)) {
       disputedSince = dispute == null ? now : disputedSince;
       dispute = dispute != null && dispute.index() > result.index() ? dispute : result;
-    } else if (health == Health.VERIFYING
-        && result.matching().stream().anyMatch(this::isSoundWitness)) {
-      // The other voters may be down, or may run a release without digests.
+    } else if (health == Health.VERIFYING && verifiesRepair(result)) {
       become(Health.NOT_COMPARED);
     }
+  }
+
+  /// A repair does not wait for a majority: the other voters may be down, may run a release without
+  /// digests, or may all be suspects or unconfirmed copies.
+  private boolean verifiesRepair(Result result) {
+    return result.matching().stream().anyMatch(this::isSoundWitness)
+        || (!result.matching().isEmpty() && result.differing().isEmpty());
   }
 
   private boolean isSoundWitness(int peer) {

@@ -3,6 +3,7 @@ package dengine.engine.loop;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.snapshot.NodeSnapshots;
 import dengine.engine.spi.MetaStore.Quarantine;
@@ -19,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Replaces a wrong state with the leader's, on both sides. Owned by the event loop.
@@ -305,18 +307,30 @@ final class Repair {
     }
   }
 
-  /// A leader that is not sound lets a sound voter lead, even if it cannot leave service.
+  /// A leader that is not sound lets a sound voter lead, even if it cannot leave service. A
+  /// quarantined one settles for a suspect, which at least serves.
   private void handOver(long now) {
-    raft.peers().stream()
-        .filter(peer -> raft.membership().voters().contains(peer.id()))
-        .filter(peer -> now - peer.lastContact() < RETRY.toNanos())
-        .filter(peer -> reports.last(peer.id()).map(it -> it.health().isSound()).orElse(true))
-        .max(Comparator.comparingLong(Raft.PeerProgress::match))
+    boolean quarantined = own.health() == Health.QUARANTINED;
+    successor(Health::isSound, now)
+        .or(() -> successor(health -> quarantined && health == Health.SUSPECT, now))
         .ifPresent(
             peer -> {
               LeadershipTransfer transfer = new LeadershipTransfer(new CompletableFuture<>());
               loop.post(new Event.TransferAsked(transfer, peer.id()), false);
             });
+  }
+
+  /// The reachable voter with the longest log among those with such a health.
+  private Optional<Raft.PeerProgress> successor(Predicate<Health> suitable, long now) {
+    return raft.peers().stream()
+        .filter(peer -> raft.membership().voters().contains(peer.id()))
+        .filter(peer -> now - peer.lastContact() < RETRY.toNanos())
+        .filter(peer -> suitable.test(healthOf(peer.id())))
+        .max(Comparator.comparingLong(Raft.PeerProgress::match));
+  }
+
+  private Health healthOf(int peer) {
+    return reports.last(peer).map(PeerReport::health).orElse(Health.NOT_COMPARED);
   }
 
   private String waitsFor() {
@@ -340,11 +354,13 @@ final class Repair {
     return leader.isSound() && leader != Health.DISPUTED;
   }
 
-  /// A peer asks for a snapshot with at least this index. It asks again every second, so each call
-  /// takes only the next step.
-  void help(int peer, long index, long now) {
+  /// A peer asks for a snapshot. It asks again every second, so each call takes only the next step.
+  ///
+  /// An unconfirmed copy does not help a peer that has diverged: it may have that peer's error.
+  void help(int peer, PeerReport request, long now) {
+    long index = request.neededIndex();
     boolean trusted =
-        (canHelp(own.health()) && own.origin().isWitness())
+        (canHelp(own.health()) && (own.origin().isWitness() || request.unreadable()))
             || own.isDigestFaulty(raft.membership());
     if (!raft.leadsAndHasCaughtUp() || !trusted) {
       return;

@@ -62,6 +62,7 @@ public final class ReplicaMonitor {
   private final Repair repair;
   private final ReplicaFeed feed;
 
+  private boolean comparesDigests;
   private long reportDue;
   private Health announced = Health.NOT_COMPARED;
   private long announcedNeed;
@@ -100,6 +101,7 @@ public final class ReplicaMonitor {
   /// @param stored the quarantine from before a restart
   /// @param hasDigest whether the state machine has one
   public void start(Optional<Quarantine> stored, boolean hasDigest) {
+    comparesDigests = hasDigest;
     Applier applier = loop.components().applier();
     applier.observe(
         new Applier.Observer() {
@@ -207,8 +209,10 @@ public final class ReplicaMonitor {
         return true;
       }
       case Event.SnapshotFetched(SnapshotPoint point) -> {
-        int sender = loop.components().snapshots().transfers().lastSender();
-        own.origin().copied(sender, point.position().index());
+        if (comparesDigests) {
+          int sender = loop.components().snapshots().transfers().lastSender();
+          own.origin().copied(sender, point.position().index());
+        }
         repair.fetched(point);
       }
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
@@ -237,7 +241,7 @@ public final class ReplicaMonitor {
       digests.compare(from, report, raft.membership()).forEach(this::compared);
     }
     if (report.neededIndex() > 0) {
-      repair.help(from, report.neededIndex(), now);
+      repair.help(from, report, now);
     }
     if (report.lostEntries()) {
       raft.restartReplication(from);
@@ -328,6 +332,7 @@ public final class ReplicaMonitor {
             !policy.autoUpgrade,
             own.health(),
             !own.origin().isWitness(),
+            repair.isUnreadable(),
             own.agreedIndex(),
             repair.repairs(),
             own.suspicion(),

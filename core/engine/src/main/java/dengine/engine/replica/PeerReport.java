@@ -21,6 +21,8 @@ import java.util.regex.Pattern;
 /// @param newest the highest cluster version that the sender can run
 /// @param holdsUpgrade whether the sender wants the cluster's version to stay as it is
 /// @param unconfirmedCopy whether the sender is no witness yet, see [StateOrigin]
+/// @param unreadable whether the sender is quarantined because it cannot read its state, which says
+///     nothing against its snapshots
 /// @param agreedIndex the last index at which the sender agreed with a majority; or 0
 /// @param repairs how often the sender has replaced its state since its start
 /// @param suspicion identifies the sender's current [Health#SUSPECT] period; 0 outside of one
@@ -37,6 +39,7 @@ public record PeerReport(
     boolean holdsUpgrade,
     Health health,
     boolean unconfirmedCopy,
+    boolean unreadable,
     long agreedIndex,
     int repairs,
     long suspicion,
@@ -82,7 +85,8 @@ public record PeerReport(
     byte[] name = release.getBytes(StandardCharsets.US_ASCII);
     ByteBuffer out = ByteBuffer.allocate(73 + name.length + 16 * (latest.size() + answers.size()));
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
-    out.put((byte) ((holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0) | (unconfirmedCopy ? 4 : 0)));
+    int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
+    out.put((byte) (flags | (unconfirmedCopy ? 4 : 0) | (unreadable ? 8 : 0)));
     out.put((byte) HEALTH_CODES.indexOf(health)).putLong(agreedIndex).putInt(repairs);
     out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
     out.putLong(acknowledged.term).putLong(acknowledged.incarnation).putLong(acknowledged.index);
@@ -120,6 +124,7 @@ public record PeerReport(
         // A state that a later release has added must not count as sound.
         health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
         (flags & 4) != 0,
+        (flags & 8) != 0,
         in.getLong(),
         in.getInt(),
         in.getLong(),

@@ -21,6 +21,7 @@ public final class StateOrigin {
   private int sender;
 
   private long index;
+  private boolean tainted;
 
   public StateOrigin(int self, PeerReports reports) {
     this.self = self;
@@ -31,6 +32,7 @@ public final class StateOrigin {
   public void copied(int peer, long snapshotIndex) {
     sender = peer;
     index = snapshotIndex;
+    tainted = false;
   }
 
   /// Whether this node's digests count as evidence.
@@ -45,7 +47,7 @@ public final class StateOrigin {
 
   /// Whether the state is an unconfirmed copy of one that has turned out to be wrong.
   public boolean isTainted() {
-    return !isWitness() && reports.last(sender).filter(it -> !it.health().isSound()).isPresent();
+    return !isWitness() && tainted;
   }
 
   /// Confirms the copy if a comparison that is not [superseded][#isSuperseded] allows it.
@@ -53,6 +55,7 @@ public final class StateOrigin {
     if (isWitness()) {
       return;
     }
+    tainted |= reports.last(sender).filter(StateOrigin::isWrong).isPresent();
     List<Integer> matching = result.matching();
     if (reports.last(sender).filter(it -> it.agreedIndex() > index).isPresent()
         || DigestComparison.isMajority(
@@ -62,6 +65,11 @@ public final class StateOrigin {
             .allMatch(voter -> matching.contains(voter) || isQuarantined(voter))) {
       sender = 0;
     }
+  }
+
+  private static boolean isWrong(PeerReport report) {
+    return report.health() == Health.SUSPECT
+        || (report.health() == Health.QUARANTINED && !report.unreadable());
   }
 
   private boolean isWitness(int peer) {

@@ -193,6 +193,49 @@ final class OwnHealthTest {
   }
 
   @Test
+  void aCopyOfAStateThatHasBecomeUnreadableDoesNotYield() {
+    own.origin().copied(2, 10);
+    checkpoint(10, 7);
+    PeerReport.Acknowledged nothing = PeerReport.Acknowledged.NOTHING;
+    ClusterVersion version = new ClusterVersion(2, 2);
+
+    hear(
+        2,
+        new PeerReport(
+            "0.3.0",
+            version,
+            false,
+            Health.QUARANTINED,
+            false,
+            true,
+            0,
+            0,
+            0,
+            0,
+            11,
+            nothing,
+            false,
+            List.of(),
+            List.of()));
+    hear(3, Health.AGREES, 0, new Checkpoint(10, 666));
+    own.tick(6 * SECOND);
+
+    assertThat(own.health()).isEqualTo(Health.DISPUTED);
+  }
+
+  @Test
+  void aRepairedNodeServesIfItMatchesSuspectsAndNobodyDiffers() {
+    own.origin().copied(2, 10);
+    own.restored(true);
+    checkpoint(10, 7);
+
+    hear(2, Health.SUSPECT, 0, new Checkpoint(10, 7));
+    hear(3, Health.SUSPECT, 0, new Checkpoint(10, 7));
+
+    assertThat(own.mayServe()).isTrue();
+  }
+
+  @Test
   void suspectsDoNotOutvoteARepairedNode() {
     own.restored(true);
     checkpoint(10, 7);
@@ -300,6 +343,7 @@ final class OwnHealthTest {
         true,
         health,
         copy,
+        false,
         agreed,
         1,
         0,
