@@ -4,6 +4,7 @@ import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.DigestComparison.Result;
 import dengine.engine.replica.DigestComparison.Verdict;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.replica.StateOrigin;
 import dengine.raft.Membership;
@@ -85,6 +86,11 @@ final class OwnHealth {
 
   boolean isOutvoted(int peer) {
     return outvoted.containsKey(peer);
+  }
+
+  /// Whether a difference is undecided, even if it is too recent to be reported as a dispute.
+  boolean hasOpenDispute() {
+    return dispute != null;
   }
 
   StateOrigin origin() {
@@ -232,10 +238,15 @@ final class OwnHealth {
     unverified = false;
   }
 
+  /// A peer that can no longer read its state may still have been right, and has its snapshots.
+  private boolean sustainsDispute(int peer) {
+    return isSoundWitness(peer) || reports.last(peer).filter(PeerReport::unreadable).isPresent();
+  }
+
   /// Lets disputes and agreements age.
   void tick(long now) {
     Result open = dispute;
-    if (open != null && open.differing().stream().noneMatch(this::isSoundWitness)) {
+    if (open != null && open.differing().stream().noneMatch(this::sustainsDispute)) {
       dispute = null;
       open = null;
     }

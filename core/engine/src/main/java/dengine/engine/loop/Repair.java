@@ -335,14 +335,18 @@ final class Repair {
 
   private String waitsFor() {
     int leader = raft.roleChange().leader();
-    if (own.health() == Health.SUSPECT) {
+    if (own.health() == Health.SUSPECT && own.mayServe()) {
       return "the node keeps serving until a majority of the voters is healthy without it";
     }
-    if (own.health() == Health.VERIFYING) {
+    if (own.health() != Health.QUARANTINED) {
       return "no healthy member has confirmed the new state yet";
     }
     if (leader == 0 || leader == self) {
       return "no healthy node leads";
+    }
+    if (!isUnreadable()
+        && reports.current(leader).filter(PeerReport::unconfirmedCopy).isPresent()) {
+      return "the leader's state is an unconfirmed copy; start or remove the missing voters";
     }
     return reports.current(leader).isEmpty()
         ? "the leader, node %d, runs release 0.2.0 or earlier; transfer leadership"
@@ -360,7 +364,9 @@ final class Repair {
   void help(int peer, PeerReport request, long now) {
     long index = request.neededIndex();
     boolean trusted =
-        (canHelp(own.health()) && (own.origin().isWitness() || request.unreadable()))
+        (own.health().isSound()
+                && !own.hasOpenDispute()
+                && (own.origin().isWitness() || request.unreadable()))
             || own.isDigestFaulty(raft.membership());
     if (!raft.leadsAndHasCaughtUp() || !trusted) {
       return;

@@ -11,7 +11,7 @@ import java.util.List;
 ///
 /// - The sender has agreed with a majority since it took the snapshot. This is the usual case.
 /// - Witnesses that are a majority of the voters match the copy.
-/// - All other voters match it, apart from quarantined ones. They may be copies too.
+/// - All other voters match it, apart from those quarantined as wrong. They may be copies too.
 public final class StateOrigin {
 
   private final int self;
@@ -62,7 +62,7 @@ public final class StateOrigin {
             membership, voter -> matching.contains(voter) && isWitness(voter))
         || membership.members().stream()
             .filter(node -> node != self && membership.isVoter(node))
-            .allMatch(voter -> matching.contains(voter) || isQuarantined(voter))) {
+            .allMatch(voter -> matching.contains(voter) || hasLeftAsWrong(voter))) {
       sender = 0;
     }
   }
@@ -76,7 +76,10 @@ public final class StateOrigin {
     return reports.last(peer).filter(it -> !it.unconfirmedCopy()).isPresent();
   }
 
-  private boolean isQuarantined(int peer) {
-    return reports.current(peer).filter(it -> it.health() == Health.QUARANTINED).isPresent();
+  private boolean hasLeftAsWrong(int peer) {
+    return reports
+        .current(peer)
+        .filter(it -> it.health() == Health.QUARANTINED && isWrong(it))
+        .isPresent();
   }
 }

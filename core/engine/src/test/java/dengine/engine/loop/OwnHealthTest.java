@@ -196,28 +196,24 @@ final class OwnHealthTest {
   void aCopyOfAStateThatHasBecomeUnreadableDoesNotYield() {
     own.origin().copied(2, 10);
     checkpoint(10, 7);
-    PeerReport.Acknowledged nothing = PeerReport.Acknowledged.NOTHING;
-    ClusterVersion version = new ClusterVersion(2, 2);
 
-    hear(
-        2,
-        new PeerReport(
-            "0.3.0",
-            version,
-            false,
-            Health.QUARANTINED,
-            false,
-            true,
-            0,
-            0,
-            0,
-            0,
-            11,
-            nothing,
-            false,
-            List.of(),
-            List.of()));
+    hear(2, unreadable());
     hear(3, Health.AGREES, 0, new Checkpoint(10, 666));
+    own.tick(6 * SECOND);
+
+    assertThat(own.health()).isEqualTo(Health.DISPUTED);
+  }
+
+  @Test
+  void aDisputeOutlastsTheOtherSideBecomingUnreadable() {
+    own.origin().copied(3, 10);
+    checkpoint(10, 666);
+    hear(2, Health.AGREES, 0, new Checkpoint(10, 7));
+
+    hear(2, unreadable());
+    hear(3, Health.DISPUTED, 0, new Checkpoint(10, 666));
+    own.tick(SECOND);
+    assertThat(own.hasOpenDispute()).isTrue();
     own.tick(6 * SECOND);
 
     assertThat(own.health()).isEqualTo(Health.DISPUTED);
@@ -329,6 +325,25 @@ final class OwnHealthTest {
   private void hear(int peer, PeerReport report, Membership membership) {
     reports.add(peer, report, 0);
     digests.compare(peer, report, membership).forEach(it -> own.compared(it, membership, 0));
+  }
+
+  private static PeerReport unreadable() {
+    return new PeerReport(
+        "0.3.0",
+        new ClusterVersion(2, 2),
+        false,
+        Health.QUARANTINED,
+        false,
+        true,
+        0,
+        0,
+        0,
+        0,
+        11,
+        PeerReport.Acknowledged.NOTHING,
+        false,
+        List.of(),
+        List.of());
   }
 
   private static PeerReport report(Health health, long heard, Checkpoint... latest) {
