@@ -57,6 +57,21 @@ final class RepairTest extends SumsFixture {
 
   @Test
   @Tag("slow")
+  void anUnreadableStateThatMayNotBeRepairedIsNamedByTheOthers() {
+    settings = builder -> builder.options(STEADY).autoRepair(false);
+    runAll(1, 1);
+    write("5");
+    untilAllHave(5);
+    int corrupt = follower();
+
+    sums.get(corrupt).reportCorruption();
+
+    assertThat(causeOfStop(corrupt)).hasMessageContaining("bad checksum");
+    until(() -> stateOf(corrupt, onLeader(Node::id)) == State.DIVERGED);
+  }
+
+  @Test
+  @Tag("slow")
   void twoUnreadableStatesAreRepairedByAThirdNodeThatNeedsASnapshotFirst() {
     settings = builder -> builder.options(SHORT_LOG);
     runAll(1, 1);
@@ -267,6 +282,7 @@ final class RepairTest extends SumsFixture {
 
     assertThat(causeOfStop(outdated)).hasMessageContaining("replaced by an older copy");
     assertThatThrownBy(() -> run(outdated, 1, 1)).hasMessageContaining("older copy");
+    until(() -> stateOf(outdated, onLeader(Node::id)) == State.DIVERGED);
   }
 
   @Test

@@ -160,12 +160,14 @@ final class Repair {
       return;
     }
     boolean alone = raft.membership().voters().equals(List.of(self));
+    String reason = "its state is corrupt: " + cause.getMessage();
+    corruption = cause;
     if (alone || obstacle(now).isPresent()) {
+      announceStop(reason);
       loop.fail(cause);
       return;
     }
-    corruption = cause;
-    leaveService("its state is corrupt: " + cause.getMessage(), now);
+    leaveService(reason, now);
     loop.components()
         .applier()
         .quarantine(
@@ -229,8 +231,15 @@ final class Repair {
     if (!stopping) {
       Quarantine quarantine = new Quarantine(raft.last().index(), true, reason);
       store(Optional.of(quarantine));
+      announceStop(reason);
       stop(reason);
     }
+  }
+
+  /// Tells the others why this node stops, or it would look like an ordinary outage to them.
+  private void announceStop(String reason) {
+    own.quarantined(reason);
+    loop.replicas().announce();
   }
 
   /// The log writer stores the quarantine before it closes.

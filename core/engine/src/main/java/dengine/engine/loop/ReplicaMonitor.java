@@ -292,10 +292,15 @@ public final class ReplicaMonitor {
       feed.notifySubscribers();
     }
     if (due || changed) {
-      announced = own.health();
-      announcedNeed = repair.neededIndex();
-      raft.membership().members().forEach(this::sendReport);
+      announce();
     }
+  }
+
+  /// Sends this node's report to all members.
+  void announce() {
+    announced = own.health();
+    announcedNeed = repair.neededIndex();
+    raft.membership().members().forEach(this::sendReport);
   }
 
   private void updateVersions() {
