@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ReplicaSimulationTest {
 
@@ -17,7 +18,7 @@ final class ReplicaSimulationTest {
   @Test
   @Tag("slow")
   void upgradesAndRollbacksKeepAllStatesEqual() {
-    SimulationBatch batch = batch(true, ReplicaWorkload.Bug.NONE);
+    SimulationBatch batch = batch(true, 0, ReplicaWorkload.Bug.NONE);
 
     assertNoFailure(batch);
 
@@ -25,10 +26,11 @@ final class ReplicaSimulationTest {
         .containsKeys("upgraded", "rolled back", "command held back");
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
   @Tag("slow")
-  void aWrongStateIsRepairedAndNoOtherNodeIsBlamed() {
-    SimulationBatch batch = batch(false, ReplicaWorkload.Bug.NONE);
+  void aWrongStateIsRepairedAndNoOtherNodeIsBlamed(int nodes) {
+    SimulationBatch batch = batch(false, nodes, ReplicaWorkload.Bug.NONE);
 
     assertNoFailure(batch);
 
@@ -41,7 +43,7 @@ final class ReplicaSimulationTest {
   void anInjectedBugIsFound(ReplicaWorkload.Bug bug) {
     boolean upgrades = bug != ReplicaWorkload.Bug.DIGEST_MISSES_DATA;
 
-    assertThat(batch(upgrades, bug).runHere(300))
+    assertThat(batch(upgrades, 3, bug).runHere(300))
         .hasValueSatisfying(
             failure ->
                 assertThat(failure.cause())
@@ -58,11 +60,13 @@ final class ReplicaSimulationTest {
   }
 
   /// A wrong state can only be outvoted while there are three voters or more.
-  private static SimulationBatch batch(boolean upgrades, ReplicaWorkload.Bug bug) {
+  ///
+  /// @param nodes how many voters there are; with upgrades, the seed decides instead
+  private static SimulationBatch batch(boolean upgrades, int nodes, ReplicaWorkload.Bug bug) {
     RunPlan plan = RunPlan.of(TestSeed.get());
     return new SimulationBatch(
         cluster -> new ReplicaWorkload(cluster, upgrades, bug),
-        upgrades ? plan : plan.nodes(3).without(FaultKind.CHANGES),
+        upgrades ? plan : plan.nodes(nodes).without(FaultKind.CHANGES),
         false);
   }
 }
