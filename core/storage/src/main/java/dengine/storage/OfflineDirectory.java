@@ -167,13 +167,16 @@ public final class OfflineDirectory implements AutoCloseable {
   }
 
   /// Refuses a directory whose node has found its own data wrong.
-  void requireTrusted() {
+  ///
+  /// @throws StorageException.Inconsistent with the node's reason
+  public void requireTrusted() {
     QuarantineFile.read(disk, directory)
         .ifPresent(
             quarantine -> {
               throw new StorageException.Inconsistent(
-                  ("the node in %s is out of service because %s. Use another node or a backup. To"
-                          + " use this data anyway, delete the file %s in it")
+                  ("the node in %s is out of service because %s. Replace the node, and do"
+                          + " not recover a cluster from it. Only if there is no other node and no"
+                          + " backup, delete the file %s in it and run `dengine recover`")
                       .formatted(directory, quarantine.reason(), QuarantineFile.NAME));
             });
   }

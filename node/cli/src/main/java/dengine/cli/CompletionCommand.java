@@ -13,7 +13,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "generate-completion",
     description = {
-      "Print a script that completes commands in bash and zsh. For the present shell:",
+      "Print a script that completes commands in bash and zsh.",
+      "To use it in the current shell:",
       "  source <(dengine generate-completion)"
     })
 final class CompletionCommand extends CliCommand implements Callable<Integer> {

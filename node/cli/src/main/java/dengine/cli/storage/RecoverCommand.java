@@ -78,6 +78,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
     PathCheck.folder(survivor, "data directory");
     PathCheck.toBeMade(target);
     try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), survivor)) {
+      opened.requireTrusted();
       nodeId = opened.inspect().owner().nodeId();
       facts = LogCommand.describe(opened.inspect());
       LogCommand.warn(opened.inspect(), context);

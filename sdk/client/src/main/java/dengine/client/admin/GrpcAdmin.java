@@ -130,7 +130,7 @@ public record GrpcAdmin(AdminRouting servers, Duration deadline) implements Admi
       throw new InvalidRequestException(
           "the cluster version cannot be raised: node "
               + server.status(StatusRequest.getDefaultInstance()).getId()
-              + " runs release 0.2.0 or earlier");
+              + " runs release 0.2.0 or earlier; `dengine status` lists all such members");
     }
   }
 
