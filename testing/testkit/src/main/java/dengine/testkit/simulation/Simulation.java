@@ -238,14 +238,14 @@ final class Simulation {
   }
 
   /// Members may have to take turns to receive a snapshot, in chunks as small as one byte. So the
-  /// time limit starts again whenever fewer members are behind than ever before.
+  /// time limit starts again whenever the members together lag less than ever before.
   private void awaitAgreement() {
     long end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
-    long fewestBehind = membersBehind();
+    long leastLag = lag();
     while (!agree()) {
       scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
-      if (membersBehind() < fewestBehind) {
-        fewestBehind = membersBehind();
+      if (lag() < leastLag) {
+        leastLag = lag();
         end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
       }
       if (scheduler.now() > end) {
@@ -276,17 +276,18 @@ final class Simulation {
 
   /// All nodes that are members in the end have applied the same entries.
   private boolean agree() {
-    return membersBehind() == 0 && !checker.memberships().last().isJoint();
+    return lag() == 0 && !checker.memberships().last().isJoint();
   }
 
-  /// The members that are down, or whose state is older than that of another member.
-  private long membersBehind() {
+  /// The number of entries that all members lack compared with the newest state. A member that is
+  /// down lacks at least one.
+  private long lag() {
     List<Long> positions =
         checker.memberships().last().members().stream()
             .map(id -> cluster.machine(id).running())
             .map(running -> running == null ? -1 : running.position())
             .toList();
-    long newest = Collections.max(positions);
-    return positions.stream().filter(position -> position < 0 || position < newest).count();
+    long newest = Math.max(0, Collections.max(positions));
+    return positions.stream().mapToLong(position -> newest - position).sum();
   }
 }
