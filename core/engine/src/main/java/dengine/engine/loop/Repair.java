@@ -231,6 +231,9 @@ final class Repair {
     if (!stopping) {
       Quarantine quarantine = new Quarantine(raft.last().index(), true, reason);
       store(Optional.of(quarantine));
+      if (own.health().isSound()) {
+        corruption = refusal(reason); // a lost log says nothing against the node's snapshots
+      }
       announceStop(reason);
       stop(reason);
     }
@@ -239,7 +242,7 @@ final class Repair {
   /// Tells the others why this node stops, or it would look like an ordinary outage to them.
   private void announceStop(String reason) {
     own.quarantined(reason);
-    loop.replicas().announce();
+    loop.replicas().announceStop();
   }
 
   /// The log writer stores the quarantine before it closes.
@@ -352,6 +355,9 @@ final class Repair {
     }
     if (leader == 0 || leader == self) {
       return "no healthy node leads";
+    }
+    if (healthOf(leader) == Health.DISPUTED) {
+      return "the leader's state is disputed; start the missing voters";
     }
     if (!isUnreadable()
         && reports.current(leader).filter(PeerReport::unconfirmedCopy).isPresent()) {

@@ -63,6 +63,7 @@ public final class ReplicaMonitor {
   private final ReplicaFeed feed;
 
   private boolean comparesDigests;
+  private boolean stopping;
   private long reportDue;
   private Health announced = Health.NOT_COMPARED;
   private long announcedNeed;
@@ -296,8 +297,13 @@ public final class ReplicaMonitor {
     }
   }
 
-  /// Sends this node's report to all members.
-  void announce() {
+  /// Sends a last report. What callers see stays as it is, because no repair follows.
+  void announceStop() {
+    stopping = true;
+    announce();
+  }
+
+  private void announce() {
     announced = own.health();
     announcedNeed = repair.neededIndex();
     raft.membership().members().forEach(this::sendReport);
@@ -361,6 +367,9 @@ public final class ReplicaMonitor {
   }
 
   private void publish() {
+    if (stopping) {
+      return;
+    }
     outOfService = own.mayServe() ? null : "repairing its state";
     TreeMap<Integer, ReplicaStatus.Member> members = new TreeMap<>();
     raft.membership().members().forEach(id -> members.put(id, statusOf(id)));
