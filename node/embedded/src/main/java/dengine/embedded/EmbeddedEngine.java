@@ -206,7 +206,8 @@ public final class EmbeddedEngine implements AutoCloseable {
     return new Leader(ready.leader(), cluster.address(ready.leader()), ready.term());
   }
 
-  /// The present leader, if known and serving.
+  /// The present leader, if known and serving. A follower knows that only after it has applied an
+  /// entry of the leader's term, which can be later than [#waitReady] returns.
   public Optional<Leader> leader() {
     return cluster.leader();
   }

@@ -60,7 +60,7 @@ final class CorruptStateTest {
   @Tag("slow")
   void aMemberThatFindsCorruptionWhileApplyingIsRepairedByTheOthers() throws IOException {
     startCluster(3);
-    int leader = servers.getFirst().engine().leader().orElseThrow().id();
+    int leader = servers.getFirst().engine().waitReady(LONG).id();
     int victim = leader % 3 + 1;
     Client client = servers.get(leader - 1).engine().client();
     writeAll(client, 1);
