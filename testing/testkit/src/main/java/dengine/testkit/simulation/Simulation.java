@@ -130,9 +130,34 @@ final class Simulation {
   /// A second, shorter run with the same founders and faults, whose members do not change.
   private void runRestored(SystemUnderTest restored) {
     RunPlan shorter = plan.horizon(plan.horizon() / 4).without(FaultKind.CHANGES);
-    Outcome outcome = new Simulation(shorter, restored).run();
-    coverage.addAll(outcome.marks());
-    checker.mix(outcome.trace());
+    Simulation second = new Simulation(shorter, restored);
+    try {
+      Outcome outcome = second.run();
+      coverage.addAll(outcome.marks());
+      checker.mix(outcome.trace());
+    } catch (Violation failure) {
+      if (!second.mustBeRestoredAgain()) {
+        throw failure;
+      }
+      coverage.hit("restored cluster lost a majority while it formed");
+    }
+  }
+
+  /// Whether one member has formed the cluster and a majority restarted before they had. Each start
+  /// makes a restored directory another disk, so that cluster can never elect its first leader.
+  private boolean mustBeRestoredAgain() {
+    return checker.elections() == 0
+        && machines().stream()
+            .filter(SimulatedMachine::takesPart)
+            .map(SimulatedMachine::membership)
+            .anyMatch(formed -> !hasMajority(formed.voters(), withOtherDisks(formed)));
+  }
+
+  private List<Integer> withOtherDisks(Membership formed) {
+    return formed.voters().stream()
+        .filter(id -> formed.member(id).incarnation() != 0)
+        .filter(id -> formed.member(id).incarnation() != cluster.machine(id).incarnation())
+        .toList();
   }
 
   private void simulate() {
