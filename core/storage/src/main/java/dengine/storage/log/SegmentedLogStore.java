@@ -9,7 +9,6 @@ import dengine.raft.HardState;
 import dengine.raft.Position;
 import dengine.raft.RecoveredLog;
 import dengine.storage.CutTail;
-import dengine.storage.Disk;
 import dengine.storage.StorageOptions;
 import dengine.storage.file.BackgroundDeletion;
 import dengine.storage.log.LogIndex.Placed;
@@ -283,8 +282,8 @@ public final class SegmentedLogStore implements LogStore {
   }
 
   /// Extends the batch with zeros, beyond the mark that will follow it and up to the end of a block
-  /// (see [Disk#blockBytes]). Later batches then write to blocks that are in memory, and recovery
-  /// finds zeros behind the last frame, in reused files too.
+  /// (see [dengine.storage.Disk#blockBytes]). Later batches then write to blocks that are in
+  /// memory, and recovery finds zeros behind the last frame, in reused files too.
   private void completeBlock(Segment segment) {
     int block = options.disk().blockBytes();
     int next = (end + FrameHeader.BYTES + block - 1) / block * block;
