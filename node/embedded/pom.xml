@@ -45,6 +45,10 @@
       <groupId>io.dengine</groupId>
       <artifactId>dengine-grpc</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.tomlj</groupId>
+      <artifactId>tomlj</artifactId>
+    </dependency>
     <!-- Applications with a module-info cannot be compiled without it, because those of engine and kv name it. -->
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -13,7 +13,7 @@
 
   <artifactId>dengine-server</artifactId>
   <name>dengine-server</name>
-  <description>A node as a server of its own: configuration, gRPC, HTTP health and metrics, and a page for browsers.</description>
+  <description>A node as a server of its own: gRPC, HTTP health and metrics, and a page for browsers.</description>
 
   <properties>
     <test.forks>2</test.forks>
@@ -41,10 +41,6 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tomlj</groupId>
-      <artifactId>tomlj</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>

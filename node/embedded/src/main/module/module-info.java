@@ -15,6 +15,8 @@ module dengine.embedded {
   requires com.google.gson;
   requires io.netty.codec.http2;
   requires io.netty.handler.proxy;
+  requires org.tomlj;
 
   exports dengine.embedded;
+  exports dengine.server.config;
 }

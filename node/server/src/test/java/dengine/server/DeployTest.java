@@ -2,6 +2,7 @@ package dengine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.Document;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ServerConfig;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dengine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.Document;
 import io.micrometer.core.instrument.Meter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

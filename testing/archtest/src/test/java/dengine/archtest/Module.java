@@ -19,7 +19,9 @@ enum Module {
   PROTO,
   TLS,
   GRPC(ENGINE, RAFT, API, KV, PROTO, TLS),
-  EMBEDDED(ENGINE, RAFT, API, KV, STORAGE, GRPC, TLS),
+  // The package server.config, which ships in the artifact of EMBEDDED.
+  CONFIG(ENGINE, RAFT, API, KV, TLS),
+  EMBEDDED(CONFIG, ENGINE, RAFT, API, KV, STORAGE, GRPC, TLS),
   ETCD(EMBEDDED, GRPC, ENGINE, RAFT, API, KV, PROTO),
   CLIENT(API, PROTO, TLS),
   // ENGINE for the errors of a data directory.
@@ -41,10 +43,17 @@ enum Module {
 
   /// The packages of this module, as ArchUnit writes them.
   String packages(String root) {
-    return root + "." + name().toLowerCase(Locale.ROOT) + "..";
+    return root + (this == CONFIG ? ".server." : ".") + name().toLowerCase(Locale.ROOT) + "..";
   }
 
-  /// The packages of all modules that this one must not see.
+  /// The packages of this module and of those that it may use.
+  String[] permitted(String root) {
+    var all = EnumSet.of(this);
+    all.addAll(uses);
+    return packages(root, all.toArray(Module[]::new));
+  }
+
+  /// The packages of all modules that this one must not see. They may enclose permitted ones.
   String[] forbidden(String root) {
     var others = EnumSet.complementOf(EnumSet.of(this));
     others.removeAll(uses);

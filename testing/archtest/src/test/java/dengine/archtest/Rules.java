@@ -45,8 +45,9 @@ final class Rules {
         .that()
         .resideInAPackage(module.packages(root))
         .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(module.forbidden(root))
+        .dependOnClassesThat(
+            resideInAnyPackage(module.forbidden(root))
+                .and(DescribedPredicate.not(resideInAnyPackage(module.permitted(root)))))
         .because("arrows between modules go one way");
   }
 

@@ -2,7 +2,7 @@ package dengine.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.server.Document;
+import dengine.fixtures.Document;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;

@@ -1,0 +1,6 @@
+/// The configuration of a node, whether it runs as a server or is embedded: its settings, the
+/// sources they come from, and error messages that name the place of each problem.
+@NullMarked
+package dengine.server.config;
+
+import org.jspecify.annotations.NullMarked;
