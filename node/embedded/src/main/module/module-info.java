@@ -19,4 +19,5 @@ module dengine.embedded {
 
   exports dengine.embedded;
   exports dengine.server.config;
+  exports dengine.machine;
 }

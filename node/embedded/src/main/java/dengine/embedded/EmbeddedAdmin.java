@@ -24,11 +24,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /// Administration through the node in this process.
+///
+/// @param users creates the administration of users for a deadline
 record EmbeddedAdmin(
-    CallerStore store, ClusterView cluster, NodeErrors errors, Duration deadline, Drain drain)
+    Node node,
+    ClusterView cluster,
+    NodeErrors errors,
+    Duration deadline,
+    Drain drain,
+    BiFunction<NodeErrors, Duration, Auth> users)
     implements Admin {
 
   private static final int PIECE_BYTES = 256 << 10;
@@ -37,13 +45,15 @@ record EmbeddedAdmin(
     EngineConfig.checkDeadline(deadline);
   }
 
-  private Node node() {
-    return store.node();
+  static EmbeddedAdmin of(NodeHost host, BiFunction<NodeErrors, Duration, Auth> users) {
+    NodeErrors errors = new NodeErrors(host.cluster());
+    return new EmbeddedAdmin(
+        host.node(), host.cluster(), errors, host.config().deadline(), host.drain(), users);
   }
 
   @Override
   public Auth auth() {
-    return new EmbeddedAuth(store, errors, deadline);
+    return users.apply(errors, deadline);
   }
 
   @Override
@@ -62,7 +72,7 @@ record EmbeddedAdmin(
 
   @Override
   public Admin withDeadline(Duration longest) {
-    return new EmbeddedAdmin(store, cluster, errors, longest, drain);
+    return new EmbeddedAdmin(node, cluster, errors, longest, drain, users);
   }
 
   @Override

@@ -3,47 +3,32 @@ package dengine.embedded;
 import dengine.api.Admin;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
-import dengine.api.Leader;
-import dengine.api.Lifecycle;
 import dengine.api.RejectedException;
-import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeBuilder;
-import dengine.engine.NodeOptions;
-import dengine.engine.NodeStatus;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
-import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.PeerSecurity;
-import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
-import dengine.kv.VersionHistory;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
-import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
-import dengine.tls.NodeCertificates;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -56,82 +41,59 @@ import org.jspecify.annotations.Nullable;
 ///   engine.client().put("greeting", "hello");
 /// }
 /// ```
-///
-/// A node without an address opens no port; any other listens on its address. The engine stops when
-/// its disk fails, see [#terminated]. It never exits the process, nor keeps the process from
-/// ending. The log reports an engine that was garbage collected without [#close].
-public final class EmbeddedEngine implements AutoCloseable {
-
+public final class EmbeddedEngine extends EmbeddedNode {
   private static final String IS_A_FILE =
       "it is not a directory: choose another path; to start with the configuration file of a"
           + " server, use"
           + " EmbeddedEngine.start(StandaloneEngine.engineConfig(ServerConfig.load(file))) of"
           + " dengine-server";
 
-  private final EngineConfig config;
-  private final Optional<StorageOptions> files;
-  private final Node node;
   private final GuardedStore store;
-  private final AccessGate gate;
   private final Watches watches;
-  private final RangeReads rangeReads;
-  private final Optional<NodeCertificates> certificates;
-  private final ClusterView cluster;
+
+  /// The store as the application sees it, which may do everything.
+  private final CallerStore application;
+
   private final EmbeddedClient client;
 
-  private final EngineShutdown shutdown;
-  private final Drain drain;
-
-  private EmbeddedEngine(
-      EngineConfig config,
-      Optional<StorageOptions> files,
-      Node node,
-      GuardedStore store,
-      AccessGate gate,
-      Watches watches,
-      Optional<NodeCertificates> certificates,
-      Execution execution,
-      @Nullable GrpcTransport own) {
-    this.config = config;
-    this.files = files;
-    this.node = node;
+  EmbeddedEngine(NodeHost host, GuardedStore store, AccessGate gate, Watches watches) {
+    super(host);
+    Node node = host.node();
     this.store = store;
-    this.gate = gate;
     this.watches = watches;
-    this.rangeReads =
+    RangeReads rangeReads =
         RangeReads.of(node::execute, node.clock(), node.memory(), !store.neverWaits());
-    this.certificates = certificates;
-    this.cluster = new ClusterView(node, config.members(), config.raft().electionTimeout());
-    this.shutdown = new EngineShutdown(node);
-    this.drain = new Drain(node, cluster, execution);
+    this.application =
+        new CallerStore(store, node, watches, gate, rangeReads, null, Route.THIS_NODE, null);
     // The client refers to this engine, so an application may keep the client alone.
     this.client = client(this::close);
     // However the node ends, watches get what was applied, and then their last event.
     var _ = node.terminated().whenComplete((_, _) -> watches.close());
-    if (own != null) {
-      shutdown.serve(
-          ClientServices.forMembers(
-              own,
-              client(shutdown::close),
-              admin(),
-              lifecycle(),
-              node::status,
-              node::replicas,
-              ServiceOptions.DEFAULT));
-    }
     ReleaseMarker.writeWhenNeeded(node, store);
-    shutdown.watch(this);
   }
 
   private EmbeddedClient client(Runnable onClose) {
     ClientScope scope = new ClientScope.WholeEngine(onClose);
+    ClusterView cluster = host().cluster();
     return new EmbeddedClient(
-        application(), cluster, new NodeErrors(cluster), config.deadline(), scope, 0);
+        application, cluster, new NodeErrors(cluster), config().deadline(), scope, 0);
   }
 
-  /// The store as the application sees it, which may do everything.
-  private CallerStore application() {
-    return new CallerStore(store, node, watches, gate, rangeReads, null, Route.THIS_NODE, null);
+  @Override
+  ClientServices serveMembers(GrpcTransport port) {
+    return ClientServices.forMembers(
+        port,
+        client(host().shutdown()::close),
+        admin(),
+        lifecycle(),
+        node()::status,
+        node()::replicas,
+        ServiceOptions.DEFAULT);
+  }
+
+  @Override
+  FailedCalls failedCalls() {
+    return client.failedCalls();
   }
 
   /// Starts a single node with its data in this directory.
@@ -176,15 +138,11 @@ public final class EmbeddedEngine implements AutoCloseable {
     return client.in(new ClientScope.ClientOnly(this));
   }
 
-  /// Administration: members, leadership, snapshots. With the configured deadline.
+  @Override
   public Admin admin() {
-    return new EmbeddedAdmin(
-        application(), cluster, new NodeErrors(cluster), config.deadline(), drain);
-  }
-
-  /// The states of this node: when it serves, which node leads, when it stops.
-  public Lifecycle lifecycle() {
-    return new EmbeddedLifecycle(node, cluster);
+    CallerStore caller = application;
+    return EmbeddedAdmin.of(
+        host(), (errors, deadline) -> new EmbeddedAuth(caller, errors, deadline));
   }
 
   /// The configuration with the id of the cluster filled in. A single node has the id in its data,
@@ -197,56 +155,6 @@ public final class EmbeddedEngine implements AutoCloseable {
     return ClusterJoin.locate(config, null, StorageOptions.DEFAULT, new SecureRandom());
   }
 
-  /// Waits until the cluster serves: a leader is known, and if it is this node, it has applied
-  /// everything its predecessors committed.
-  ///
-  /// @throws ClusterUnavailableException if that takes longer
-  public Leader waitReady(Duration timeout) {
-    Condition ready = new NodeErrors(cluster).call(() -> node.waitReady(timeout));
-    return new Leader(ready.leader(), cluster.address(ready.leader()), ready.term());
-  }
-
-  /// The present leader, if known and serving. A follower knows that only after it has applied an
-  /// entry of the leader's term, which can be later than [#waitReady] returns.
-  public Optional<Leader> leader() {
-    return cluster.leader();
-  }
-
-  /// Whether this node leads and has applied everything that was committed before its term.
-  public boolean isLeader() {
-    return node.isLeading();
-  }
-
-  /// This node's id.
-  public int nodeId() {
-    return node.id();
-  }
-
-  /// The configuration of this engine.
-  public EngineConfig config() {
-    return config;
-  }
-
-  /// Layout of the files in the data directory; empty if the application gave its own storage.
-  Optional<StorageOptions> files() {
-    return files;
-  }
-
-  /// The certificates by which the node speaks; empty if it speaks in the clear only.
-  Optional<NodeCertificates> certificates() {
-    return certificates;
-  }
-
-  /// The node's present status, for operators.
-  public NodeStatus status() {
-    return node.status();
-  }
-
-  /// The Raft node of this engine.
-  public Node node() {
-    return node;
-  }
-
   /// The state machine of this engine, for reading what this node has applied.
   public KeyValueStore store() {
     return store.unguarded();
@@ -257,30 +165,10 @@ public final class EmbeddedEngine implements AutoCloseable {
     return watches.activity();
   }
 
-  /// Transfers leadership to another voter; see [Admin#transferLeadership(int)].
-  ///
-  /// @param to the voter's id, or 0 for the most caught-up one
-  public void transferLeadership(int to) {
-    admin().transferLeadership(to);
-  }
-
-  /// Completes when the engine has stopped: normally after [#close], exceptionally with the cause
-  /// if an error stopped it.
-  public CompletableFuture<Void> terminated() {
-    return node.terminated();
-  }
-
-  /// Stops gracefully: calls in flight finish, leadership is transferred, the log is synced, files
-  /// and ports are released. Waits until that is done, even if the thread is interrupted; a second
-  /// call only waits. In a callback of the engine it cannot wait, and returns at once: see
-  /// [#terminated].
-  ///
-  /// Throws no exception. A step of the shutdown that fails is logged, and the others are still
-  /// done. An earlier error that stopped the engine is in [#terminated].
   @Override
   public void close() {
-    shutdown.close();
-    if (node.terminated().isDone()) {
+    super.close();
+    if (terminated().isDone()) {
       watches.close(); // the callback of terminated() may still be doing it
     }
   }
@@ -288,28 +176,18 @@ public final class EmbeddedEngine implements AutoCloseable {
   /// Sets the parts of an engine; those that are not set are the usual ones.
   public static final class Builder {
 
-    private final EngineConfig config;
-    private StorageOptions storageOptions = StorageOptions.DEFAULT;
-    private @Nullable StorageEngine storage;
+    private final NodeSetup setup;
     private @Nullable KeyValueStore store;
-    private @Nullable Transport transport;
-    private MemoryBudget memory = MemoryBudget.wholeHeap();
-    private Clock clock = Clock.SYSTEM;
-    private Execution execution = Execution.THREADS;
-    private RandomGenerator random = new SplittableRandom();
-    private boolean asks = true;
-    private boolean autoUpgrade = true;
-    private boolean autoRepair = true;
     private final List<Function<EmbeddedEngine, ? extends AutoCloseable>> ports = new ArrayList<>();
 
     private Builder(EngineConfig config) {
-      this.config = config;
+      this.setup = new NodeSetup(config);
     }
 
     /// Another storage than files in the data directory. If it was opened for a certain cluster,
     /// the configuration must say which.
     public Builder storage(StorageEngine engine) {
-      this.storage = engine;
+      setup.storage = engine;
       return this;
     }
 
@@ -332,58 +210,58 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// A custom [#store] must implement [KeyValueStore#setMemoryBudget], or [#start] throws an
     /// `IllegalArgumentException`. The budget does not apply to a custom [#transport].
     public Builder memory(MemoryBudget budget) {
-      this.memory = Objects.requireNonNull(budget, "budget");
+      setup.memory = Objects.requireNonNull(budget, "budget");
       return this;
     }
 
     /// Whether the cluster's version may rise as soon as every member can run the new one; true by
     /// default. See [NodeBuilder#autoUpgrade].
     public Builder autoUpgrade(boolean enabled) {
-      this.autoUpgrade = enabled;
+      setup.autoUpgrade = enabled;
       return this;
     }
 
     /// Whether this node replaces a state that is wrong, rather than stop; true by default. See
     /// [NodeBuilder#autoRepair].
     public Builder autoRepair(boolean enabled) {
-      this.autoRepair = enabled;
+      setup.autoRepair = enabled;
       return this;
     }
 
     /// How the files in the data directory are laid out.
     public Builder storageOptions(StorageOptions options) {
-      this.storageOptions = options;
+      setup.storageOptions = options;
       return this;
     }
 
     /// Another transport than gRPC at this node's address. The engine closes it.
     public Builder transport(Transport network) {
-      this.transport = network;
+      setup.transport = network;
       return this;
     }
 
     /// The node's clock; the machine's unless called.
     public Builder clock(Clock source) {
-      this.clock = source;
+      setup.clock = source;
       return this;
     }
 
     /// Runs the node's tasks; threads unless called.
     public Builder execution(Execution runs) {
-      this.execution = runs;
+      setup.execution = runs;
       return this;
     }
 
     /// The random source of election timeouts and the like.
     public Builder random(RandomGenerator source) {
-      this.random = source;
+      setup.random = source;
       return this;
     }
 
     /// A node that joins does not ask the cluster to add it. It waits until an operator does, see
     /// [Admin#add].
     public Builder addedByOthers() {
-      this.asks = false;
+      setup.asksToJoin = false;
       return this;
     }
 
@@ -396,8 +274,8 @@ public final class EmbeddedEngine implements AutoCloseable {
 
     /// Starts the node. If that fails, the parts that were given are closed.
     ///
-    /// @throws StorageException if the directory cannot be used; the message says why and what to
-    ///     do
+    /// @throws StorageException if the directory cannot be used, or holds the data of a [Replica];
+    ///     the message says why and what to do
     /// @throws IllegalArgumentException if a store was given that has other limits than the
     ///     configuration
     /// @throws UncheckedIOException if the engine cannot listen on the node's address
@@ -406,189 +284,14 @@ public final class EmbeddedEngine implements AutoCloseable {
     /// @throws RejectedException if the cluster refuses to add it
     /// @throws EngineStoppedException if the node stops itself before it has started
     public EmbeddedEngine start() {
-      EmbeddedEngine started = startNode();
+      KeyValueStore machine = store == null ? new KvStore(setup.config.limits()) : store;
+      EmbeddedEngine started = setup.start(new StoreContents(setup, machine));
       try {
-        ports.forEach(port -> started.shutdown.closeFirst(port.apply(started)));
+        ports.forEach(port -> started.host().shutdown().closeFirst(port.apply(started)));
         return started;
       } catch (RuntimeException failure) {
-        throw abandon(started.node, started::close, failure);
-      }
-    }
-
-    /// Ends a failed start, and returns the exception to throw. A node that stops itself closes its
-    /// transport, which makes the rest of the start fail in ways that hide the reason.
-    private static RuntimeException abandon(Node node, Runnable close, RuntimeException failure) {
-      Optional<Throwable> cause = node.condition().cause();
-      close.run();
-      return cause.isEmpty()
-          ? failure
-          : new EngineStoppedException(
-              "the node stopped itself: " + cause.get().getMessage(), cause.get());
-    }
-
-    private EmbeddedEngine startNode() {
-      StorageEngine engine = storage;
-      Transport network = transport;
-      KeyValueStore machine = store;
-      Node node = null;
-      try {
-        if (machine == null) {
-          machine = new KvStore(config.limits());
-        }
-        applyLimits(machine);
-        EngineConfig located = ClusterJoin.locate(config, engine, storageOptions, random);
-        MetaStore.Identity identity =
-            new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
-        if (engine == null) {
-          engine = FileStorageEngine.open(located.dataDir(), identity, storageOptions);
-        }
-        GrpcTransport own = null;
-        if (network == null && !located.self().address().isEmpty()) {
-          own = listen(config, identity);
-          network = own;
-        }
-        GuardedStore guarded = new GuardedStore(machine);
-        Watches watches = watches(located, machine);
-        keepHistory(located, machine);
-        AccessGate gate = gate(located, guarded);
-        guarded.whenRulesChange(watches::checkRights);
-        node = node(located, identity, engine, guarded, network).start();
-        Optional<StorageOptions> files =
-            storage == null ? Optional.of(storageOptions) : Optional.empty();
-        Optional<NodeCertificates> tls = certificates(network);
-        EmbeddedEngine started =
-            new EmbeddedEngine(located, files, node, guarded, gate, watches, tls, execution, own);
-        LeaderLog.follow(started, network);
-        if (asks) {
-          started.cluster.joined(ClusterJoin.join(located, node, engine, network));
-        }
-        return started;
-      } catch (RuntimeException failure) {
-        if (node != null) {
-          throw abandon(node, node::close, failure); // it closes what it was built with
-        }
-        release(network, engine, machine);
+        NodeSetup.stop(started.node(), started::close);
         throw failure;
-      }
-    }
-
-    private void applyLimits(KeyValueStore machine) {
-      if (!machine.limits().equals(config.limits())) {
-        throw new IllegalArgumentException(
-            "store with " + machine.limits() + ", but configured are " + config.limits());
-      }
-      machine.setMemoryBudget(memory);
-      if (!memory.equals(MemoryBudget.wholeHeap()) && !memory.equals(machine.memoryBudget())) {
-        throw new IllegalArgumentException(
-            "the store's memory budget is "
-                + machine.memoryBudget()
-                + ", but the engine's is "
-                + memory
-                + "; a store that wraps another must forward setMemoryBudget and memoryBudget,"
-                + " and any other store must implement them");
-      }
-    }
-
-    private static Optional<NodeCertificates> certificates(@Nullable Transport network) {
-      return network instanceof GrpcTransport grpc ? grpc.certificates() : Optional.empty();
-    }
-
-    /// Records changes to the access rules on disk, unless the application supplied the storage.
-    private AccessGate gate(EngineConfig located, GuardedStore guarded) {
-      if (storage != null) {
-        return new AccessGate(Optional.empty());
-      }
-      AccessMark mark = new AccessMark(located.dataDir());
-      guarded.whenRulesChange(() -> mark.write(guarded.revision()));
-      return new AccessGate(Optional.of(mark));
-    }
-
-    private void keepHistory(EngineConfig located, KeyValueStore machine) {
-      VersionHistory history =
-          new VersionHistory(BudgetedDefaults.fit(located.history(), memory.heapBytes()));
-      machine.keepHistory(history);
-      if (located.keepsHistory()) {
-        history.switchOn();
-      }
-    }
-
-    private Watches watches(EngineConfig located, KeyValueStore machine) {
-      Watches watches =
-          new Watches(
-              "dengine-" + located.nodeId() + "-watch",
-              BudgetedDefaults.fit(located.watch(), memory.heapBytes()),
-              memory,
-              machine.revision(),
-              clock,
-              execution,
-              random);
-      machine.tell(watches.recorder());
-      return watches;
-    }
-
-    private NodeBuilder node(
-        EngineConfig located,
-        MetaStore.Identity identity,
-        StorageEngine engine,
-        KeyValueStore machine,
-        @Nullable Transport network) {
-      NodeBuilder builder =
-          new NodeBuilder(identity, located.membership())
-              .address(located.self().address())
-              .storage(engine)
-              .stateMachine(machine)
-              .memory(memory)
-              .autoUpgrade(autoUpgrade)
-              .autoRepair(autoRepair)
-              .clock(clock)
-              .execution(execution)
-              .random(random)
-              .options(
-                  NodeOptions.DEFAULT
-                      .withRaft(BudgetedDefaults.fit(located.raft(), memory.heapBytes()))
-                      .withPersistence(located.persistence())
-                      .withSnapshots(located.snapshots()));
-      return network == null ? builder : builder.transport(network);
-    }
-
-    /// Listens on the node's address, and has the addresses of the configured members.
-    ///
-    /// @throws UncheckedIOException if the address cannot be listened on
-    private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity) {
-      TransportOptions options =
-          TransportOptions.of(config.self().address(), identity.clusterId(), identity.nodeId())
-              .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
-      GrpcTransport network;
-      try {
-        network = GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
-      } catch (IOException failure) {
-        throw new UncheckedIOException(failure);
-      }
-      try {
-        for (MemberAddress member : config.members()) {
-          if (member.id() != config.nodeId()) {
-            network.peer(member.id(), member.address());
-          }
-        }
-        return network;
-      } catch (RuntimeException failure) {
-        network.close();
-        throw failure;
-      }
-    }
-
-    private static void release(
-        @Nullable Transport network,
-        @Nullable StorageEngine engine,
-        @Nullable KeyValueStore machine) {
-      if (network != null) {
-        network.close();
-      }
-      if (engine != null) {
-        engine.close();
-      }
-      if (machine != null) {
-        machine.close();
       }
     }
   }

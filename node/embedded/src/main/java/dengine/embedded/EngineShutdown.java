@@ -24,7 +24,14 @@ final class EngineShutdown {
   /// Called on the thread that starts the engine: a report names that place.
   EngineShutdown(Node node) {
     this.node = node;
-    this.loss = LossReport.of("engine", node.id(), EngineShutdown.class, EmbeddedEngine.class);
+    this.loss =
+        LossReport.of(
+            "engine",
+            node.id(),
+            EngineShutdown.class,
+            NodeSetup.class,
+            EmbeddedEngine.class,
+            Replica.class);
     var _ = node.terminated().whenComplete((_, _) -> loss.ended());
   }
 
@@ -39,7 +46,7 @@ final class EngineShutdown {
   }
 
   /// Reports the engine if it is garbage collected before it is closed.
-  void watch(EmbeddedEngine engine) {
+  void watch(EmbeddedNode engine) {
     loss.watch(engine);
   }
 

@@ -24,7 +24,7 @@ final class LeaderLog {
   /// Reports until the node has stopped. A node without others has no leader worth a line.
   ///
   /// @param network over which the node reaches others; null without any
-  static void follow(EmbeddedEngine engine, @Nullable Transport network) {
+  static void follow(EmbeddedNode engine, @Nullable Transport network) {
     if (network instanceof GrpcTransport) {
       var _ = engine.lifecycle().watch(new LeaderLog(engine.nodeId())::report);
     }

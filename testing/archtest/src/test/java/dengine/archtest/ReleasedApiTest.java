@@ -37,6 +37,7 @@ class ReleasedApiTest {
           "dengine.etcd",
           "dengine.kv",
           "dengine.kv.watch",
+          "dengine.machine",
           "dengine.raft",
           "dengine.recipes",
           "dengine.rocksdb",

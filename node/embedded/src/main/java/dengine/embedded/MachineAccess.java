@@ -1,0 +1,89 @@
+package dengine.embedded;
+
+import dengine.engine.spi.StateMachine;
+import dengine.machine.SimpleStateMachine;
+import dengine.machine.typed.TypedAdapter;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// How a [Replica] gets commands into its state machine and answers out of it.
+interface MachineAccess<M, C> {
+
+  /// See [SimpleStateMachine#name].
+  String name();
+
+  /// The machine as the engine runs it.
+  StateMachine machine();
+
+  /// The bytes of a command.
+  byte[] encode(C command);
+
+  /// The version of the machine that a command needs.
+  int requiredVersion(C command, byte[] encoded);
+
+  /// Runs a query against the machine's current state.
+  <T extends @Nullable Object> T read(Function<? super M, T> query);
+
+  /// Whether commands are waiting for the calling thread.
+  default boolean isHeldByCurrentThread() {
+    return false;
+  }
+
+  /// The number of commands for which the machine has thrown an exception, and carried on.
+  default long failedCommands() {
+    return 0;
+  }
+
+  /// A simple state machine, which the engine isolates.
+  record Simple<M extends SimpleStateMachine<C, ?>, C>(TypedAdapter<M, C> machine)
+      implements MachineAccess<M, C> {
+    @Override
+    public String name() {
+      return machine.name();
+    }
+
+    @Override
+    public byte[] encode(C command) {
+      return machine.encode(command);
+    }
+
+    @Override
+    public int requiredVersion(C command, byte[] encoded) {
+      return machine.requiredVersionOf(command);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T read(Function<? super M, T> query) {
+      return machine.read(query);
+    }
+
+    @Override
+    public boolean isHeldByCurrentThread() {
+      return machine.isHeldByCurrentThread();
+    }
+
+    @Override
+    public long failedCommands() {
+      return machine.failedCommands();
+    }
+  }
+
+  /// A state machine that takes bytes, and isolates its readers itself.
+  record Direct<M extends StateMachine>(String name, M machine)
+      implements MachineAccess<M, byte[]> {
+    @Override
+    public byte[] encode(byte[] command) {
+      return command;
+    }
+
+    @Override
+    public int requiredVersion(byte[] command, byte[] encoded) {
+      return machine.requiredVersion(encoded);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T read(Function<? super M, T> query) {
+      return query.apply(machine);
+    }
+  }
+}

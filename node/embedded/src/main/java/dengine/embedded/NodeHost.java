@@ -1,0 +1,20 @@
+package dengine.embedded;
+
+import dengine.engine.Node;
+import dengine.storage.StorageOptions;
+import dengine.tls.NodeCertificates;
+import java.util.Optional;
+
+/// The running parts that every node has, whatever its state machine.
+///
+/// @param config with the cluster's id filled in
+/// @param files the layout of the data directory; empty if the application gave its own storage
+/// @param certificates empty without TLS
+record NodeHost(
+    EngineConfig config,
+    Node node,
+    ClusterView cluster,
+    Drain drain,
+    EngineShutdown shutdown,
+    Optional<StorageOptions> files,
+    Optional<NodeCertificates> certificates) {}

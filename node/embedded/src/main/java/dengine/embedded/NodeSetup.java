@@ -1,0 +1,191 @@
+package dengine.embedded;
+
+import dengine.api.EngineStoppedException;
+import dengine.engine.Node;
+import dengine.engine.NodeBuilder;
+import dengine.engine.NodeOptions;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.engine.spi.Transport;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.PeerSecurity;
+import dengine.grpc.peer.TransportOptions;
+import dengine.machine.session.MachineName;
+import dengine.storage.FileStorageEngine;
+import dengine.storage.StorageOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The one way to start a node: finds the cluster, opens the storage and the port, starts the node
+/// and joins. The builders of [EmbeddedEngine] and [Replica] set the fields.
+final class NodeSetup {
+
+  /// What differs between the kinds of node. The methods are called in this order.
+  interface Contents<N extends EmbeddedNode> {
+    /// Checks the configuration, and returns the name of the state machine.
+    String prepare();
+
+    /// The state machine for this storage, which holds no other machine's data.
+    StateMachine open(StorageEngine storage);
+
+    /// Wraps the running node.
+    N attach(NodeHost host);
+
+    /// Releases what the application has handed over, if no node could be started.
+    void release();
+  }
+
+  final EngineConfig config;
+  StorageOptions storageOptions = StorageOptions.DEFAULT;
+  @Nullable StorageEngine storage;
+  @Nullable Transport transport;
+  MemoryBudget memory = MemoryBudget.wholeHeap();
+  Clock clock = Clock.SYSTEM;
+  Execution execution = Execution.THREADS;
+  RandomGenerator random = new SplittableRandom();
+  boolean asksToJoin = true;
+  boolean autoUpgrade = true;
+  boolean autoRepair = true;
+
+  NodeSetup(EngineConfig config) {
+    this.config = Objects.requireNonNull(config, "config");
+  }
+
+  /// Starts the node. If that fails, the parts that were given are closed.
+  <N extends EmbeddedNode> N start(Contents<N> contents) {
+    StorageEngine engine = storage;
+    Transport network = transport;
+    Node node = null;
+    try {
+      String machineName = contents.prepare();
+      EngineConfig located = ClusterJoin.locate(config, engine, storageOptions, random);
+      MetaStore.Identity identity =
+          new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
+      if (engine == null) {
+        engine = FileStorageEngine.open(located.dataDir(), identity, storageOptions);
+      }
+      MachineName.requireOwner(machineName, engine, storage == null ? config.dataDir() : engine);
+      GrpcTransport own = null;
+      if (network == null && !located.self().address().isEmpty()) {
+        own = listen(located, identity);
+        network = own;
+      }
+      node = builder(located, identity, engine, contents.open(engine), network).start();
+      NodeHost host = host(located, node, network);
+      N started = contents.attach(host);
+      if (own != null) {
+        host.shutdown().serve(started.serveMembers(own));
+      }
+      host.shutdown().watch(started);
+      LeaderLog.follow(started, network);
+      if (asksToJoin) {
+        host.cluster().joined(ClusterJoin.join(located, node, engine, network));
+      }
+      return started;
+    } catch (RuntimeException | Error failure) {
+      if (node == null) {
+        release(network, engine, contents);
+        throw failure;
+      }
+      stop(node, node::close); // it closes what it was built with
+      throw failure;
+    }
+  }
+
+  /// Ends a failed start. A node that stops itself closes its transport, which makes the rest of
+  /// the start fail in ways that hide the reason.
+  ///
+  /// @throws EngineStoppedException if the node has stopped itself
+  static void stop(Node node, Runnable close) {
+    Optional<Throwable> cause = node.condition().cause();
+    close.run();
+    if (cause.isPresent()) {
+      throw new EngineStoppedException(
+          "the node stopped itself: " + cause.get().getMessage(), cause.get());
+    }
+  }
+
+  private NodeHost host(EngineConfig located, Node node, @Nullable Transport network) {
+    ClusterView cluster =
+        new ClusterView(node, located.members(), located.raft().electionTimeout());
+    return new NodeHost(
+        located,
+        node,
+        cluster,
+        new Drain(node, cluster, execution),
+        new EngineShutdown(node),
+        storage == null ? Optional.of(storageOptions) : Optional.empty(),
+        network instanceof GrpcTransport grpc ? grpc.certificates() : Optional.empty());
+  }
+
+  private NodeBuilder builder(
+      EngineConfig located,
+      MetaStore.Identity identity,
+      StorageEngine engine,
+      StateMachine machine,
+      @Nullable Transport network) {
+    NodeBuilder builder =
+        new NodeBuilder(identity, located.membership())
+            .address(located.self().address())
+            .storage(engine)
+            .stateMachine(machine)
+            .memory(memory)
+            .autoUpgrade(autoUpgrade)
+            .autoRepair(autoRepair)
+            .clock(clock)
+            .execution(execution)
+            .random(random)
+            .options(
+                NodeOptions.DEFAULT
+                    .withRaft(BudgetedDefaults.fit(located.raft(), memory.heapBytes()))
+                    .withPersistence(located.persistence())
+                    .withSnapshots(located.snapshots()));
+    return network == null ? builder : builder.transport(network);
+  }
+
+  /// Listens on the node's address, and has the addresses of the configured members.
+  ///
+  /// @throws UncheckedIOException if the address cannot be listened on
+  private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity) {
+    TransportOptions options =
+        TransportOptions.of(config.self().address(), identity.clusterId(), identity.nodeId())
+            .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
+    GrpcTransport network;
+    try {
+      network = GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+    try {
+      for (MemberAddress member : config.members()) {
+        if (member.id() != config.nodeId()) {
+          network.peer(member.id(), member.address());
+        }
+      }
+      return network;
+    } catch (RuntimeException failure) {
+      network.close();
+      throw failure;
+    }
+  }
+
+  private static void release(
+      @Nullable Transport network, @Nullable StorageEngine engine, Contents<?> contents) {
+    if (network != null) {
+      network.close();
+    }
+    if (engine != null) {
+      engine.close();
+    }
+    contents.release();
+  }
+}

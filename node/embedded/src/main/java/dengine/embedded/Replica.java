@@ -1,0 +1,370 @@
+package dengine.embedded;
+
+import dengine.api.Admin;
+import dengine.api.ClosedException;
+import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
+import dengine.api.EngineStoppedException;
+import dengine.api.InvalidRequestException;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.ReadPolicy;
+import dengine.api.RejectedException;
+import dengine.engine.Completion;
+import dengine.engine.NodeBuilder;
+import dengine.engine.NodeException;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.engine.spi.StorageException;
+import dengine.engine.spi.Transport;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.service.ClientServices;
+import dengine.machine.CommandFailedException;
+import dengine.machine.SimpleStateMachine;
+import dengine.machine.session.Envelope;
+import dengine.machine.session.Submitter;
+import dengine.machine.typed.TypedAdapter;
+import dengine.storage.StorageOptions;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// A node of a cluster that replicates the application's own state machine:
+///
+/// ```java
+/// try (var bank = Replica.start(EngineConfig.of(1, members, dir), Bank::new)) {
+///   bank.submit(new Transfer("ada", "bob", 30));
+///   long balance = bank.read(state -> state.balance("ada"));
+/// }
+/// ```
+///
+/// Commands and reads work on any node, and wait for a leader until their deadline, which is
+/// [EngineConfig#deadline] by default. Futures complete on virtual threads, so their callbacks may
+/// block.
+///
+/// @param <M> the state machine
+/// @param <C> its commands
+/// @param <R> their results
+public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNode {
+
+  /// Longer deadlines would overflow the clock's arithmetic.
+  private static final Duration MAX_DEADLINE = Duration.ofDays(36_500);
+
+  private final MachineAccess<M, C> access;
+  private final Submitter submitter;
+  private final Executor callbacks;
+  private final NodeErrors errors;
+  private final ReplicaReads reads;
+  private final int maxCommandBytes;
+
+  Replica(NodeHost host, MachineAccess<M, C> access, Submitter submitter, Executor callbacks) {
+    super(host);
+    this.access = access;
+    this.submitter = submitter;
+    this.callbacks = callbacks;
+    this.errors = new NodeErrors(host.cluster());
+    this.reads = new ReplicaReads(host.node(), errors, callbacks);
+    this.maxCommandBytes =
+        Math.min(
+            host.config().limits().maxRequestBytes(),
+            host.node().maxCommandBytes() - Envelope.BYTES);
+  }
+
+  /// Starts a node; see [#builder(EngineConfig, Supplier)] and [Builder#start].
+  public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Replica<M, C, R> start(EngineConfig config, Supplier<M> factory) {
+    return Replica.<M, C, R>builder(config, factory).start();
+  }
+
+  /// A node with replaced parts, such as its storage.
+  ///
+  /// @param factory creates an empty state machine. It is called more than once, because each
+  ///     snapshot is loaded into a new one. Use the machine only through [#read] and [#submit]
+  public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Builder<M, C, R> builder(EngineConfig config, Supplier<M> factory) {
+    return new Builder<>(config, new MachineAccess.Simple<>(new TypedAdapter<>(factory)));
+  }
+
+  /// A node around a state machine that handles batches, snapshots and concurrent readers itself.
+  /// The replica closes it. An exception from its `apply` stops the node.
+  ///
+  /// @param name identifies the kind of state machine, see [SimpleStateMachine#name]
+  public static <M extends StateMachine> Builder<M, byte[], @Nullable Object> builder(
+      EngineConfig config, String name, M machine) {
+    return new Builder<>(config, new MachineAccess.Direct<>(name, machine));
+  }
+
+  /// Applies a command exactly once on every node, and returns its result on this one. The command
+  /// is retried through leader changes until the deadline.
+  ///
+  /// @throws CommandFailedException if the state machine threw an exception
+  /// @throws RejectedException if the command was not applied and never will be: it is too large or
+  ///     cannot be encoded, the node is overloaded, the cluster's version is too old for it, or no
+  ///     leader took it in time
+  /// @throws OutcomeUnknownException if the command may have been applied, or may still be, at most
+  ///     once. Submitting it again makes a new command
+  /// @throws ClosedException if the replica is closed
+  /// @throws EngineStoppedException if an error has stopped the node
+  public R submit(C command) {
+    return submit(command, config().deadline());
+  }
+
+  /// Like [#submit(Object)], with another deadline.
+  public R submit(C command, Duration deadline) {
+    requireMayBlock();
+    CompletableFuture<Supplier<R>> outcome = new CompletableFuture<>();
+    send(command, deadline, (result, failure) -> outcome.complete(() -> resultOf(result, failure)));
+    try {
+      return outcome.get().get();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new OutcomeUnknownException("interrupted while the command was pending", interrupted);
+    } catch (ExecutionException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /// Like [#submit(Object)], without blocking. Commands that are pending at the same time may be
+  /// applied in any order. Cancelling the future does not withdraw the command.
+  public CompletableFuture<R> submitAsync(C command) {
+    return submitAsync(command, config().deadline());
+  }
+
+  /// Like [#submitAsync(Object)], with another deadline.
+  public CompletableFuture<R> submitAsync(C command, Duration deadline) {
+    CompletableFuture<R> future = new CompletableFuture<>();
+    try {
+      send(
+          command,
+          deadline,
+          (result, failure) -> callbacks.execute(() -> complete(future, result, failure)));
+    } catch (InvalidRequestException invalid) {
+      future.completeExceptionally(invalid);
+    }
+    return future;
+  }
+
+  private void complete(
+      CompletableFuture<R> future, @Nullable Object result, @Nullable NodeException failure) {
+    try {
+      future.complete(resultOf(result, failure));
+    } catch (RuntimeException failed) {
+      future.completeExceptionally(failed);
+    }
+  }
+
+  private void send(C command, Duration deadline, Completion completion) {
+    Duration timeout = checked(deadline);
+    byte[] payload = access.encode(Objects.requireNonNull(command, "command"));
+    if (payload.length > maxCommandBytes) {
+      throw new InvalidRequestException(
+          "command bytes",
+          payload.length,
+          "0 to " + maxCommandBytes + " (limits.max_request_size)");
+    }
+    int version = access.requiredVersion(command, payload);
+    int newest = access.machine().newestVersion();
+    if (version > newest) {
+      throw new InvalidRequestException(
+          "the command's requiredVersion", version, "at most the newestVersion, " + newest);
+    }
+    submitter.submit(payload, version, timeout, completion);
+  }
+
+  @SuppressWarnings({"unchecked", "NullAway"}) // it is what the state machine returned, as an R
+  private R resultOf(@Nullable Object result, @Nullable NodeException failure) {
+    if (failure != null) {
+      DEngineException exception = errors.toException(failure);
+      Optional<Throwable> stopped = node().condition().cause();
+      throw exception instanceof OutcomeUnknownException && stopped.isPresent()
+          ? new OutcomeUnknownException(
+              "the node stopped while the command was pending: " + stopped.get().getMessage(),
+              stopped.get())
+          : exception;
+    }
+    if (result instanceof TypedAdapter.Failure thrown) {
+      throw thrown.toException();
+    }
+    return (R) result;
+  }
+
+  /// Runs a query on this node's state, with [EngineConfig#defaultReadPolicy]. That is linearizable
+  /// by default: the query sees every command that has returned, on any node.
+  ///
+  /// A [SimpleStateMachine] does not change while the query runs, so keep queries short. A query
+  /// may run more than once. It must not change the state, nor return a mutable part of it: return
+  /// a copy instead. Its exceptions reach the caller unchanged.
+  ///
+  /// @throws ClusterUnavailableException if the policy cannot be met within the deadline
+  /// @throws ClosedException if the replica is closed
+  /// @throws EngineStoppedException if an error has stopped the node
+  public <T extends @Nullable Object> T read(Function<? super M, T> query) {
+    return read(query, config().defaultReadPolicy());
+  }
+
+  /// Like [#read(Function)], with another policy. On a node without the lease, `LEASE` is
+  /// linearizable.
+  public <T extends @Nullable Object> T read(Function<? super M, T> query, ReadPolicy policy) {
+    return read(query, policy, config().deadline());
+  }
+
+  /// Like [#read(Function)], with another policy and deadline.
+  public <T extends @Nullable Object> T read(
+      Function<? super M, T> query, ReadPolicy policy, Duration deadline) {
+    requireMayBlock();
+    return reads.read(() -> access.read(query), policy, checked(deadline));
+  }
+
+  /// Like [#read(Function)], without blocking.
+  public <T extends @Nullable Object> CompletableFuture<T> readAsync(Function<? super M, T> query) {
+    return readAsync(query, config().defaultReadPolicy());
+  }
+
+  /// Like [#read(Function, ReadPolicy)], without blocking.
+  public <T extends @Nullable Object> CompletableFuture<T> readAsync(
+      Function<? super M, T> query, ReadPolicy policy) {
+    return readAsync(query, policy, config().deadline());
+  }
+
+  /// Like [#read(Function, ReadPolicy, Duration)], without blocking.
+  public <T extends @Nullable Object> CompletableFuture<T> readAsync(
+      Function<? super M, T> query, ReadPolicy policy, Duration deadline) {
+    return reads.readAsync(() -> access.read(query), policy, checked(deadline));
+  }
+
+  private static Duration checked(Duration deadline) {
+    EngineConfig.checkDeadline(deadline);
+    return deadline.compareTo(MAX_DEADLINE) < 0 ? deadline : MAX_DEADLINE;
+  }
+
+  private void requireMayBlock() {
+    if (access.isHeldByCurrentThread()) {
+      throw new IllegalStateException(
+          "a blocking call from inside a query or apply would wait for itself; make it afterwards");
+    }
+  }
+
+  /// {@inheritDoc} A replica has no users, so [Admin#auth] throws an [InvalidRequestException].
+  @Override
+  public Admin admin() {
+    return EmbeddedAdmin.of(
+        host(),
+        (_, _) -> {
+          throw new InvalidRequestException("only the key-value store has users and roles");
+        });
+  }
+
+  @Override
+  ClientServices serveMembers(GrpcTransport port) {
+    return ClientServices.forMembers(
+        port, null, admin(), lifecycle(), node()::status, node()::replicas, ServiceOptions.DEFAULT);
+  }
+
+  @Override
+  FailedCalls failedCalls() {
+    return errors.counted();
+  }
+
+  Submitter submitter() {
+    return submitter;
+  }
+
+  long failedCommands() {
+    return access.failedCommands();
+  }
+
+  /// Sets the parts of a replica; those that are not set are the usual ones.
+  public static final class Builder<M, C, R extends @Nullable Object> {
+    private final NodeSetup setup;
+    private final MachineAccess<M, C> access;
+
+    private Builder(EngineConfig config, MachineAccess<M, C> access) {
+      this.setup = new NodeSetup(config);
+      this.access = access;
+    }
+
+    /// Another storage than files in the data directory; see [EmbeddedEngine.Builder#storage].
+    public Builder<M, C, R> storage(StorageEngine engine) {
+      setup.storage = engine;
+      return this;
+    }
+
+    /// How the files in the data directory are laid out.
+    public Builder<M, C, R> storageOptions(StorageOptions options) {
+      setup.storageOptions = options;
+      return this;
+    }
+
+    /// Another transport than gRPC at this node's address. The replica closes it.
+    public Builder<M, C, R> transport(Transport network) {
+      setup.transport = network;
+      return this;
+    }
+
+    /// The memory that the node sizes its queues and buffers for; the whole heap by default. Give
+    /// each node in a JVM a part, see [MemoryBudget]. The state itself is not limited by it.
+    public Builder<M, C, R> memory(MemoryBudget budget) {
+      setup.memory = Objects.requireNonNull(budget, "budget");
+      return this;
+    }
+
+    /// See [NodeBuilder#autoUpgrade]; true by default.
+    public Builder<M, C, R> autoUpgrade(boolean enabled) {
+      setup.autoUpgrade = enabled;
+      return this;
+    }
+
+    /// See [NodeBuilder#autoRepair]; true by default.
+    public Builder<M, C, R> autoRepair(boolean enabled) {
+      setup.autoRepair = enabled;
+      return this;
+    }
+
+    /// The node's clock; the system's by default.
+    public Builder<M, C, R> clock(Clock source) {
+      setup.clock = source;
+      return this;
+    }
+
+    /// Runs the node's tasks; threads by default.
+    public Builder<M, C, R> execution(Execution runs) {
+      setup.execution = runs;
+      return this;
+    }
+
+    /// The random source of election timeouts.
+    public Builder<M, C, R> random(RandomGenerator source) {
+      setup.random = source;
+      return this;
+    }
+
+    /// A joining node waits until an operator adds it, see [Admin#add], instead of asking.
+    public Builder<M, C, R> addedByOthers() {
+      setup.asksToJoin = false;
+      return this;
+    }
+
+    /// Starts the node. If that fails, the parts that were given are closed.
+    ///
+    /// @throws IllegalArgumentException if a setting applies only to the key-value store
+    /// @throws StorageException if the directory cannot be used, or holds the data of another kind
+    ///     of state machine
+    /// @throws UncheckedIOException if the node cannot listen on its address
+    /// @throws RejectedException if the node joins a cluster that refuses it or does not respond
+    /// @throws EngineStoppedException if the node stops itself before it has started
+    public Replica<M, C, R> start() {
+      return setup.start(new ReplicaContents<M, C, R>(setup, access));
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package dengine.embedded;
+
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.kv.Limits;
+import dengine.kv.VersionHistory;
+import dengine.kv.watch.WatchLimits;
+import dengine.machine.session.DeduplicatingMachine;
+import dengine.machine.session.MachineName;
+import dengine.machine.session.Submitter;
+import java.security.SecureRandom;
+import org.jspecify.annotations.Nullable;
+
+/// The application's state machine of a [Replica], with its sessions, while the node starts.
+final class ReplicaContents<M, C, R extends @Nullable Object>
+    implements NodeSetup.Contents<Replica<M, C, R>> {
+  private final NodeSetup setup;
+  private final MachineAccess<M, C> access;
+  private final Submitter submitter;
+
+  ReplicaContents(NodeSetup setup, MachineAccess<M, C> access) {
+    this.setup = setup;
+    this.access = access;
+    // Not from the builder's random source: with a fixed seed, a restart would reuse the session.
+    this.submitter = new Submitter(access.name(), new SecureRandom().nextLong(), setup.execution);
+  }
+
+  @Override
+  public String prepare() {
+    EngineConfig config = setup.config;
+    Limits limits = config.limits();
+    rejectChanged("limits.maxKeyBytes", limits.maxKeyBytes(), Limits.DEFAULT.maxKeyBytes());
+    rejectChanged("limits.maxValueBytes", limits.maxValueBytes(), Limits.DEFAULT.maxValueBytes());
+    rejectChanged(
+        "limits.maxKeysPerRead", limits.maxKeysPerRead(), Limits.DEFAULT.maxKeysPerRead());
+    rejectChanged("limits.maxDataBytes", limits.maxDataBytes(), Limits.DEFAULT.maxDataBytes());
+    rejectChanged("allowClientOverride", config.allowClientOverride(), true);
+    rejectChanged("watch", config.watch(), WatchLimits.DEFAULT);
+    rejectChanged("keepsHistory", config.keepsHistory(), false);
+    rejectChanged("history", config.history(), VersionHistory.Bounds.DEFAULT);
+    return MachineName.requireValid(access.name());
+  }
+
+  private static void rejectChanged(String setting, Object value, Object standard) {
+    if (!value.equals(standard)) {
+      throw new IllegalArgumentException(
+          "%s = %s applies only to the key-value store; for a Replica, leave it at its default, %s"
+              .formatted(setting, value, standard));
+    }
+  }
+
+  @Override
+  public StateMachine open(StorageEngine storage) {
+    var machine =
+        new DeduplicatingMachine(
+            access.name(), access.machine(), DeduplicatingMachine.MAX_SESSIONS, submitter);
+    machine.recoverSessions(storage);
+    return machine;
+  }
+
+  @Override
+  public Replica<M, C, R> attach(NodeHost host) {
+    submitter.attach(host.node());
+    return new Replica<>(host, access, submitter, setup.execution::execute);
+  }
+
+  @Override
+  public void release() {
+    access.machine().close();
+  }
+}

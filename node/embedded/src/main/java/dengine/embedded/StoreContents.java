@@ -1,0 +1,105 @@
+package dengine.embedded;
+
+import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.kv.KeyValueStore;
+import dengine.kv.VersionHistory;
+import dengine.kv.access.GuardedStore;
+import dengine.kv.watch.Watches;
+import dengine.machine.session.MachineName;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The key-value store of an [EmbeddedEngine], with its watches and access rules, while the node
+/// starts.
+final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
+  private final NodeSetup setup;
+  private final EngineConfig config;
+  private final MemoryBudget memory;
+  private final KeyValueStore machine;
+  private @Nullable Opened opened;
+
+  private record Opened(GuardedStore store, AccessGate gate, Watches watches) {}
+
+  StoreContents(NodeSetup setup, KeyValueStore machine) {
+    this.setup = setup;
+    this.config = setup.config;
+    this.memory = setup.memory;
+    this.machine = machine;
+  }
+
+  @Override
+  public String prepare() {
+    if (!machine.limits().equals(config.limits())) {
+      throw new IllegalArgumentException(
+          "store with " + machine.limits() + ", but configured are " + config.limits());
+    }
+    machine.setMemoryBudget(memory);
+    if (!memory.equals(MemoryBudget.wholeHeap()) && !memory.equals(machine.memoryBudget())) {
+      throw new IllegalArgumentException(
+          "the store's memory budget is "
+              + machine.memoryBudget()
+              + ", but the engine's is "
+              + memory
+              + "; a store that wraps another must forward setMemoryBudget and memoryBudget,"
+              + " and any other store must implement them");
+    }
+    return MachineName.STORE;
+  }
+
+  @Override
+  public StateMachine open(StorageEngine storage) {
+    GuardedStore guarded = new GuardedStore(machine);
+    Watches watches = watches();
+    keepHistory();
+    opened = new Opened(guarded, gate(guarded), watches);
+    guarded.whenRulesChange(watches::checkRights);
+    return guarded;
+  }
+
+  @Override
+  public EmbeddedEngine attach(NodeHost host) {
+    Opened parts = Objects.requireNonNull(opened);
+    return new EmbeddedEngine(host, parts.store(), parts.gate(), parts.watches());
+  }
+
+  @Override
+  public void release() {
+    machine.close();
+  }
+
+  /// Records changes to the access rules on disk, unless the application supplied the storage.
+  private AccessGate gate(GuardedStore guarded) {
+    if (setup.storage != null) {
+      return new AccessGate(Optional.empty());
+    }
+    AccessMark mark = new AccessMark(config.dataDir());
+    guarded.whenRulesChange(() -> mark.write(guarded.revision()));
+    return new AccessGate(Optional.of(mark));
+  }
+
+  private void keepHistory() {
+    VersionHistory history =
+        new VersionHistory(BudgetedDefaults.fit(config.history(), memory.heapBytes()));
+    machine.keepHistory(history);
+    if (config.keepsHistory()) {
+      history.switchOn();
+    }
+  }
+
+  private Watches watches() {
+    Watches watches =
+        new Watches(
+            "dengine-" + config.nodeId() + "-watch",
+            BudgetedDefaults.fit(config.watch(), memory.heapBytes()),
+            memory,
+            machine.revision(),
+            setup.clock,
+            setup.execution,
+            setup.random);
+    machine.tell(watches.recorder());
+    return watches;
+  }
+}

@@ -1,0 +1,253 @@
+package dengine.machine.session;
+
+import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.SnapshotStore;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.engine.spi.StorageException;
+import dengine.raft.Entry;
+import dengine.raft.RecoveredLog;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+
+/// Wraps an application's state machine so that it gets only the first copy of each command.
+///
+/// No results are stored. The submitting node applies every entry itself, so its [Submitter] gets
+/// the result of the first copy from here. The result that the engine sees is the [Verdict]. In a
+/// snapshot, the machine's name and the sessions precede the application's bytes.
+public final class DeduplicatingMachine implements StateMachine {
+
+  /// The number of sessions that a replica keeps. It is part of the format: all nodes must agree.
+  public static final int MAX_SESSIONS = 256;
+
+  private static final int READ_BYTES = 1 << 20;
+
+  private final String name;
+  private final int tag;
+  private final StateMachine inner;
+  private final SessionTable sessions;
+  private final Submitter submitter;
+
+  /// @param maxSessions [#MAX_SESSIONS], or fewer in a test
+  /// @param submitter this node's
+  public DeduplicatingMachine(
+      String name, StateMachine inner, int maxSessions, Submitter submitter) {
+    this.name = MachineName.requireValid(name);
+    this.tag = MachineName.tag(name);
+    this.inner = inner;
+    this.sessions = new SessionTable(maxSessions);
+    this.submitter = submitter;
+  }
+
+  /// Rebuilds the sessions up to the index at which a machine with its own storage continues. Call
+  /// it before the node starts. If that state does not match the log, the node's recovery discards
+  /// or replaces it, and these sessions with it.
+  public void recoverSessions(StorageEngine storage) {
+    long applied = inner.appliedIndex();
+    Optional<SnapshotStore.Snapshot> newest = storage.snapshots().latest();
+    long next = newest.map(snapshot -> snapshot.point().position().index()).orElse(0L) + 1;
+    RecoveredLog log = storage.log().recovered().log();
+    if (applied == 0 || applied < next - 1 || log.base().index() >= next) {
+      return;
+    }
+    newest.ifPresent(snapshot -> readSessions(storage.snapshots(), snapshot));
+    long last = Math.min(applied, log.lastIndex());
+    while (next <= last) {
+      for (Entry entry : storage.log().read(next, last, READ_BYTES)) {
+        if (entry.kind() == Entry.Kind.COMMAND) {
+          var _ = sessions.admit(open(entry.payload()), entry.index());
+        }
+        next++;
+      }
+    }
+  }
+
+  private void readSessions(SnapshotStore snapshots, SnapshotStore.Snapshot snapshot) {
+    try (SnapshotStore.Reading reading = snapshots.open(snapshot.point().position())) {
+      readSessions(reading.stream());
+    } catch (IOException failure) {
+      throw new StorageException.Inconsistent(
+          "the snapshot at " + snapshot.point().position() + " cannot be read: " + failure,
+          failure);
+    }
+  }
+
+  private void readSessions(InputStream snapshot) throws IOException {
+    if (!MachineName.inSnapshot(snapshot).equals(Optional.of(name))) {
+      throw new IOException("it was not written by the state machine \"" + name + '"');
+    }
+    sessions.read(new DataInputStream(snapshot));
+  }
+
+  private Envelope open(byte[] command) {
+    Envelope envelope = Envelope.of(command);
+    if (envelope.tag() != tag) {
+      throw new IllegalStateException("the command is not for the state machine \"" + name + '"');
+    }
+    return envelope;
+  }
+
+  @Override
+  public void apply(Batch batch) {
+    UnwrappedBatch unwrapped = new UnwrappedBatch(batch);
+    long[] ownNumbers = new long[batch.size()];
+    for (int i = 0; i < batch.size(); i++) {
+      // A command without an envelope came through Node.propose. Every node ignores it alike.
+      if (batch.isCommand(i) && Envelope.isIn(batch.command(i))) {
+        Envelope envelope = open(batch.command(i));
+        Verdict verdict = sessions.admit(envelope, batch.index(i));
+        batch.complete(i, verdict);
+        if (verdict == Verdict.FIRST) {
+          unwrapped.include(i);
+          ownNumbers[i] = envelope.session() == submitter.session() ? envelope.number() : 0;
+        }
+      }
+    }
+    inner.apply(unwrapped);
+    for (int i = 0; i < ownNumbers.length; i++) {
+      if (ownNumbers[i] != 0) {
+        submitter.applied(ownNumbers[i], unwrapped.result(i));
+      }
+    }
+    submitter.reachedTerm(batch.term(batch.size() - 1));
+  }
+
+  @Override
+  public Optional<View> view() {
+    ByteArrayOutputStream header = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(header)) {
+      MachineName.write(name, out);
+      sessions.write(out);
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
+    return inner.view().map(state -> new ViewWithHeader(header, state));
+  }
+
+  private record ViewWithHeader(ByteArrayOutputStream header, View state) implements View {
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+      header.writeTo(out);
+      state.writeTo(out);
+    }
+
+    @Override
+    public void close() {
+      state.close();
+    }
+  }
+
+  @Override
+  public void restore(InputStream snapshot, long index, long time) throws IOException {
+    restore(snapshot, index, 0, time);
+  }
+
+  @Override
+  public void restore(InputStream snapshot, long index, long term, long time) throws IOException {
+    submitter.skippingEntries();
+    readSessions(snapshot);
+    inner.restore(snapshot, index, term, time);
+    submitter.reachedTerm(term);
+  }
+
+  @Override
+  public OptionalLong digest() {
+    OptionalLong state = inner.digest();
+    return state.isEmpty() ? state : OptionalLong.of(state.getAsLong() + sessions.digest());
+  }
+
+  @Override
+  public boolean discard() {
+    sessions.clear();
+    return inner.discard();
+  }
+
+  @Override
+  public int requiredVersion(byte[] command) {
+    return Envelope.isIn(command) ? Envelope.of(command).requiredVersion() : 1;
+  }
+
+  @Override
+  public boolean mayTakeLong(byte[] command) {
+    return Envelope.isIn(command) && inner.mayTakeLong(Envelope.payload(command));
+  }
+
+  @Override
+  public long growth(byte[] command) {
+    return Envelope.isIn(command) ? inner.growth(Envelope.payload(command)) : 0;
+  }
+
+  @Override
+  public long bytesWritten(byte[] command) {
+    return Envelope.isIn(command) ? inner.bytesWritten(Envelope.payload(command)) : 0;
+  }
+
+  @Override
+  public long appliedIndex() {
+    return inner.appliedIndex();
+  }
+
+  @Override
+  public long appliedTerm() {
+    return inner.appliedTerm();
+  }
+
+  @Override
+  public long appliedTime() {
+    return inner.appliedTime();
+  }
+
+  @Override
+  public boolean belongsTo(MetaStore.Identity node, long incarnation) {
+    return inner.belongsTo(node, incarnation);
+  }
+
+  @Override
+  public boolean neverWaits() {
+    return inner.neverWaits();
+  }
+
+  @Override
+  public long nextDeadline() {
+    return inner.nextDeadline();
+  }
+
+  @Override
+  public Capacity capacity() {
+    return inner.capacity();
+  }
+
+  @Override
+  public int newestVersion() {
+    return inner.newestVersion();
+  }
+
+  @Override
+  public int oldestVersion() {
+    return inner.oldestVersion();
+  }
+
+  @Override
+  public void setVersion(int version) {
+    inner.setVersion(version);
+  }
+
+  @Override
+  public void onCorruption(Consumer<Throwable> report) {
+    inner.onCorruption(report);
+  }
+
+  @Override
+  public void close() {
+    inner.close();
+  }
+}

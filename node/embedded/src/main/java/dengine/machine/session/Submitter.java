@@ -1,0 +1,252 @@
+package dengine.machine.session;
+
+import dengine.engine.Completion;
+import dengine.engine.Node;
+import dengine.engine.NodeException;
+import dengine.engine.spi.Execution;
+import dengine.raft.Refusal;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/// Numbers one node's commands, and sends each of them again until it is applied or its deadline
+/// passes. [DeduplicatingMachine] skips the extra copies.
+///
+/// Every call has one latest attempt under way, and the end of that attempt retries or ends the
+/// call, so this class needs no timer. Any thread: the instance's monitor guards the pending calls,
+/// and is never held during a call to the node or a callback.
+public final class Submitter {
+
+  /// The most commands that may follow the oldest pending one. It bounds the size of a session.
+  public static final int MAX_PENDING = 1 << 16;
+
+  /// How long the first attempt may take. A new leader or a broken connection causes a retry at
+  /// once, so this only matters when a message is lost without notice. It doubles with each retry.
+  private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final int MAX_DOUBLINGS = 4;
+
+  private static final class Call {
+    final long number;
+    final long deadline;
+    final long skipsAtStart;
+    final Completion completion;
+    byte[] command;
+    int attempt;
+    long attemptDeadline;
+
+    /// This node's term when the latest attempt was sent; the maximum until it is sent.
+    long attemptTerm = Long.MAX_VALUE;
+
+    /// Whether an attempt before the latest one may be in the log.
+    boolean mayBeWritten;
+
+    Call(long number, byte[] command, long deadline, long skipsAtStart, Completion completion) {
+      this.number = number;
+      this.command = command;
+      this.deadline = deadline;
+      this.skipsAtStart = skipsAtStart;
+      this.completion = completion;
+    }
+  }
+
+  private final int tag;
+  private final long session;
+  private final Execution execution;
+  private final LongAdder retried = new LongAdder();
+  private volatile @Nullable Node node;
+
+  /// By ascending number.
+  private final LinkedHashMap<Long, Call> pending = new LinkedHashMap<>();
+
+  private long lastNumber;
+
+  /// How often this node has skipped entries by restoring a snapshot.
+  private long skips;
+
+  /// The term of the last applied entry. Owned by the thread that applies.
+  private long appliedTerm;
+
+  /// @param name the state machine's
+  /// @param session random; no other process of the cluster may ever use it
+  /// @param execution runs the retries
+  public Submitter(String name, long session, Execution execution) {
+    this.tag = MachineName.tag(name);
+    this.session = session;
+    this.execution = execution;
+  }
+
+  /// Sets the node that takes the commands. Called before the first [#submit].
+  public void attach(Node started) {
+    node = started;
+  }
+
+  private Node node() {
+    return Objects.requireNonNull(node);
+  }
+
+  long session() {
+    return session;
+  }
+
+  /// The number of commands that were submitted so far.
+  public synchronized long submitted() {
+    return lastNumber;
+  }
+
+  /// The number of times that a command was sent again.
+  public long retried() {
+    return retried.sum();
+  }
+
+  /// Submits a command. After any failure but [NodeException.OutcomeUnknown], it is never applied.
+  ///
+  /// @param completion gets the result of the application's state machine
+  public void submit(byte[] payload, int requiredVersion, Duration timeout, Completion completion) {
+    long deadline = node().clock().nanoTime() + timeout.toNanos();
+    byte[] command = new byte[Envelope.BYTES + payload.length];
+    System.arraycopy(payload, 0, command, Envelope.BYTES, payload.length);
+    Call call = register(command, requiredVersion, deadline, completion);
+    if (call == null) {
+      String limit = MAX_PENDING + " commands after the oldest one that has no result yet";
+      completion.ended(null, new NodeException.Refused(new Refusal.Overloaded(limit)));
+    } else {
+      send(call, 0);
+    }
+  }
+
+  private synchronized @Nullable Call register(
+      byte[] command, int requiredVersion, long deadline, Completion completion) {
+    long number = lastNumber + 1;
+    long oldest = pending.isEmpty() ? number : pending.firstEntry().getKey();
+    if (number - oldest >= MAX_PENDING) {
+      return null;
+    }
+    lastNumber = number;
+    new Envelope(tag, requiredVersion, session, number, oldest, node().appliedIndex())
+        .writeInto(command);
+    Call call = new Call(number, command, deadline, skips, completion);
+    pending.put(number, call);
+    return call;
+  }
+
+  private void send(Call call, int attempt) {
+    long now = node().clock().nanoTime();
+    long timeout = Math.min(call.deadline - now, ATTEMPT_NANOS << Math.min(attempt, MAX_DOUBLINGS));
+    byte[] command;
+    synchronized (this) {
+      if (!pending.containsKey(call.number)) {
+        return;
+      }
+      call.attemptDeadline = now + timeout;
+      call.attemptTerm = node().role().term();
+      command = call.command;
+    }
+    node()
+        .proposeViaLeader(
+            command,
+            Duration.ofNanos(timeout),
+            (verdict, failure) -> attemptEnded(call, attempt, verdict, failure));
+  }
+
+  /// Replaces the latest attempt with a new one. The caller holds the monitor.
+  private void retry(Call call) {
+    int attempt = ++call.attempt;
+    call.attemptTerm = Long.MAX_VALUE;
+    retried.increment();
+    execution.execute(() -> send(call, attempt));
+  }
+
+  private void attemptEnded(
+      Call call, int attempt, @Nullable Object verdict, @Nullable NodeException failure) {
+    if (verdict == Verdict.FIRST) {
+      return; // `applied` has delivered the result
+    }
+    NodeException outcome;
+    synchronized (this) {
+      if (attempt != call.attempt || !pending.containsKey(call.number)) {
+        return;
+      }
+      outcome = failure == null ? skipped(call, verdict) : failed(call, failure);
+      if (outcome == null) {
+        retry(call);
+        return;
+      }
+      pending.remove(call.number);
+    }
+    call.completion.ended(null, outcome);
+  }
+
+  /// The failure of a call whose latest copy was skipped, or null to retry it.
+  private @Nullable NodeException skipped(Call call, @Nullable Object verdict) {
+    if (verdict == Verdict.DUPLICATE) {
+      return new NodeException.OutcomeUnknown(
+          "the command was applied, but its result is unknown because this node received it as part"
+              + " of a snapshot; do not submit it again");
+    }
+    if (call.mayBeWritten && call.skipsAtStart != skips) {
+      return new NodeException.OutcomeUnknown(
+          "the cluster has evicted this node's session, and the command may be part of a snapshot"
+              + " that this node received");
+    }
+    // This node has seen every entry that can hold a copy, and the call is still pending, so no
+    // copy has been applied. Those still under way will expire like this one.
+    call.mayBeWritten = false;
+    call.command = call.command.clone();
+    Envelope.of(call.command).withSince(node().appliedIndex()).writeInto(call.command);
+    return null;
+  }
+
+  /// The failure of a call whose latest attempt has failed, or null to retry it.
+  private @Nullable NodeException failed(Call call, NodeException failure) {
+    long now = node().clock().nanoTime();
+    boolean unknown = failure instanceof NodeException.OutcomeUnknown;
+    boolean timedOut =
+        failure instanceof NodeException.DeadlinePassed && now - call.attemptDeadline >= 0;
+    call.mayBeWritten |= unknown;
+    if ((unknown || timedOut) && call.deadline - now > 0) {
+      return null;
+    }
+    if (unknown || !call.mayBeWritten) {
+      return failure;
+    }
+    return new NodeException.OutcomeUnknown(
+        "the command may be in the log, and its retry failed: " + failure.getMessage());
+  }
+
+  /// The first copy of one of this node's commands has been applied.
+  void applied(long number, @Nullable Object result) {
+    Call call;
+    synchronized (this) {
+      call = pending.remove(number);
+    }
+    if (call != null) {
+      call.completion.ended(result, null);
+    }
+  }
+
+  /// An entry of this term has been applied. An attempt that went to an earlier leader and is still
+  /// pending was lost, but the node would only find out when the log reaches its index.
+  void reachedTerm(long term) {
+    if (term <= appliedTerm) {
+      return;
+    }
+    appliedTerm = term;
+    synchronized (this) {
+      for (Call call : pending.values()) {
+        if (call.attemptTerm < term) {
+          call.mayBeWritten = true;
+          retry(call);
+        }
+      }
+    }
+  }
+
+  /// The node is about to restore a snapshot.
+  synchronized void skippingEntries() {
+    skips++;
+  }
+}

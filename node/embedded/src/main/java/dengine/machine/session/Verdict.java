@@ -1,0 +1,13 @@
+package dengine.machine.session;
+
+/// What every node decides about one copy of a command.
+public enum Verdict {
+  /// It is the first copy, and is applied.
+  FIRST,
+
+  /// It is skipped, because a copy was applied before or the submitter has given up on it.
+  DUPLICATE,
+
+  /// It is skipped, because an earlier copy may have been applied in a session that was evicted.
+  EXPIRED
+}
