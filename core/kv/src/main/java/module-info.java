@@ -10,5 +10,6 @@ module dengine.kv {
   exports dengine.kv.access;
   exports dengine.kv.encoding;
   exports dengine.kv.lease;
+  exports dengine.kv.provider;
   exports dengine.kv.watch;
 }

@@ -20,4 +20,6 @@ module dengine.embedded {
   exports dengine.embedded;
   exports dengine.server.config;
   exports dengine.machine;
+
+  uses dengine.kv.provider.StoreProvider;
 }

@@ -5,17 +5,11 @@ import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options that configure a node. They override the environment and the file.
 final class ConfigOptions {
-
-  static final String VARIABLE = "DENGINE_CONFIG";
-
-  /// The variable of the original.
-  private static final String ORIGINAL_VARIABLE = "CONFIG_PATH";
 
   @Option(
       names = {"-c", "--config"},
@@ -59,11 +53,7 @@ final class ConfigOptions {
     if (config != null) {
       builder.file(config);
     } else {
-      Stream.of(VARIABLE, ORIGINAL_VARIABLE)
-          .map(name -> environment.getOrDefault(name, ""))
-          .filter(path -> !path.isBlank())
-          .findFirst()
-          .ifPresent(path -> builder.file(Path.of(path)));
+      builder.fileNamedIn(environment);
     }
     set(builder, "cluster.db_root_dir", folder, "--dir");
     set(builder, "cluster.listen_address", listen, "--listen");

@@ -16,10 +16,11 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.service.ClientServices;
 import dengine.kv.KeyValueStore;
-import dengine.kv.KvStore;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
+import dengine.server.config.ConfigException;
+import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -43,10 +45,8 @@ import org.jspecify.annotations.Nullable;
 /// ```
 public final class EmbeddedEngine extends EmbeddedNode {
   private static final String IS_A_FILE =
-      "it is not a directory: choose another path; to start with the configuration file of a"
-          + " server, use"
-          + " EmbeddedEngine.start(StandaloneEngine.engineConfig(ServerConfig.load(file))) of"
-          + " dengine-server";
+      "it is not a directory: choose another path; to start from a configuration file, use"
+          + " EmbeddedEngine.startWith(file)";
 
   private final GuardedStore store;
   private final Watches watches;
@@ -114,9 +114,32 @@ public final class EmbeddedEngine extends EmbeddedNode {
     return builder(config).start();
   }
 
+  /// Starts a node like [#startWith], from the file that the environment variable `DENGINE_CONFIG`
+  /// or else `CONFIG_PATH` names. Without either, the defaults apply: a single node with its data
+  /// in `./data` that listens on `127.0.0.1:9081`.
+  public static EmbeddedEngine start() {
+    Map<String, String> variables = System.getenv();
+    return builder(ServerConfig.builder().fileNamedIn(variables).environment(variables).build())
+        .start();
+  }
+
+  /// Starts a node from a TOML file in the server's format, which environment variables override.
+  /// `docs/configuration.md` describes the settings, and lists the few that need a server.
+  ///
+  /// @throws ConfigException if the file or a variable is invalid; see also [Builder#start]
+  public static EmbeddedEngine startWith(Path configFile) {
+    return builder(ServerConfig.load(configFile)).start();
+  }
+
   /// An engine with replaced parts, such as another store.
   public static Builder builder(EngineConfig config) {
-    return new Builder(config);
+    return new Builder(new NodeSetup(config));
+  }
+
+  /// An engine with the settings of a file, see [ServerConfig#load]. The builder's methods override
+  /// them.
+  public static Builder builder(ServerConfig config) {
+    return new Builder(new NodeSetup(config));
   }
 
   /// The engine's own client, the same one at each call. **Closing it closes the engine**, so that
@@ -180,8 +203,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
     private @Nullable KeyValueStore store;
     private final List<Function<EmbeddedEngine, ? extends AutoCloseable>> ports = new ArrayList<>();
 
-    private Builder(EngineConfig config) {
-      this.setup = new NodeSetup(config);
+    private Builder(NodeSetup setup) {
+      this.setup = setup;
     }
 
     /// Another storage than files in the data directory. If it was opened for a certain cluster,
@@ -274,6 +297,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
     /// Starts the node. If that fails, the parts that were given are closed.
     ///
+    /// @throws ConfigException if a setting of the file needs a server, or a missing dependency
     /// @throws StorageException if the directory cannot be used, or holds the data of a [Replica];
     ///     the message says why and what to do
     /// @throws IllegalArgumentException if a store was given that has other limits than the
@@ -284,8 +308,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     /// @throws RejectedException if the cluster refuses to add it
     /// @throws EngineStoppedException if the node stops itself before it has started
     public EmbeddedEngine start() {
-      KeyValueStore machine = store == null ? new KvStore(setup.config.limits()) : store;
-      EmbeddedEngine started = setup.start(new StoreContents(setup, machine));
+      EmbeddedEngine started = setup.start(new StoreContents(setup, store));
       try {
         ports.forEach(port -> started.host().shutdown().closeFirst(port.apply(started)));
         return started;

@@ -8,6 +8,7 @@ import dengine.kv.VersionHistory;
 import dengine.kv.watch.WatchLimits;
 import dengine.raft.Membership;
 import dengine.raft.RaftOptions;
+import dengine.server.config.ServerConfig;
 import dengine.tls.NodeTls;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -138,6 +139,13 @@ public record EngineConfig(
   /// A member of a cluster with the defaults.
   public static EngineConfig of(int nodeId, List<MemberAddress> members, Path dataDir) {
     return builder(dataDir).node(nodeId, members).build();
+  }
+
+  /// The part of a configuration file that an `EngineConfig` can hold. That excludes, for example,
+  /// the listen address and the kind of store; to start a node with all settings, use
+  /// [EmbeddedEngine#builder(ServerConfig)].
+  public static EngineConfig from(ServerConfig config) {
+    return ServerSettings.translate(config);
   }
 
   /// A node that joins an existing cluster, with the defaults.

@@ -15,6 +15,7 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.machine.session.MachineName;
+import dengine.server.config.ServerConfig;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
 import java.io.IOException;
@@ -45,6 +46,10 @@ final class NodeSetup {
   }
 
   final EngineConfig config;
+
+  /// The source of [#config], if that is a configuration file.
+  @Nullable ServerConfig settings;
+
   StorageOptions storageOptions = StorageOptions.DEFAULT;
   @Nullable StorageEngine storage;
   @Nullable Transport transport;
@@ -60,6 +65,28 @@ final class NodeSetup {
     this.config = Objects.requireNonNull(config, "config");
   }
 
+  NodeSetup(ServerConfig settings) {
+    this(EngineConfig.from(settings));
+    this.settings = settings;
+    this.autoUpgrade = settings.autoUpgrade();
+    this.autoRepair = settings.autoRepair();
+  }
+
+  /// Reports the settings of the file that neither this node nor a server around it honors.
+  void checkSettings(boolean storesKeys) {
+    if (settings != null && serverPort().isEmpty()) {
+      UnsupportedSettings.check(settings, storesKeys);
+    }
+  }
+
+  /// The port that a server has opened for this node. Applications cannot supply one, because
+  /// [GrpcTransport] is internal.
+  private Optional<GrpcTransport> serverPort() {
+    return settings != null && transport instanceof GrpcTransport port
+        ? Optional.of(port)
+        : Optional.empty();
+  }
+
   /// Starts the node. If that fails, the parts that were given are closed.
   <N extends EmbeddedNode> N start(Contents<N> contents) {
     StorageEngine engine = storage;
@@ -67,7 +94,10 @@ final class NodeSetup {
     Node node = null;
     try {
       String machineName = contents.prepare();
-      EngineConfig located = ClusterJoin.locate(config, engine, storageOptions, random);
+      EngineConfig located =
+          serverPort()
+              .map(port -> config.withClusterId(port.identity().clusterId()))
+              .orElseGet(() -> ClusterJoin.locate(config, storage, storageOptions, random));
       MetaStore.Identity identity =
           new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
       if (engine == null) {
@@ -78,6 +108,9 @@ final class NodeSetup {
       if (network == null && !located.self().address().isEmpty()) {
         own = listen(located, identity);
         network = own;
+      }
+      if (network instanceof GrpcTransport port && (own != null || settings != null)) {
+        located = addMembers(located, port);
       }
       node = builder(located, identity, engine, contents.open(engine), network).start();
       NodeHost host = host(located, node, network);
@@ -152,30 +185,35 @@ final class NodeSetup {
     return network == null ? builder : builder.transport(network);
   }
 
-  /// Listens on the node's address, and has the addresses of the configured members.
+  /// Opens the port for peers and operators.
   ///
   /// @throws UncheckedIOException if the address cannot be listened on
   private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity) {
+    String address =
+        settings == null ? config.self().address() : settings.listenAddress().toString();
     TransportOptions options =
-        TransportOptions.of(config.self().address(), identity.clusterId(), identity.nodeId())
+        TransportOptions.of(address, identity.clusterId(), identity.nodeId())
             .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
-    GrpcTransport network;
     try {
-      network = GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
+      return GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
-    try {
-      for (MemberAddress member : config.members()) {
-        if (member.id() != config.nodeId()) {
-          network.peer(member.id(), member.address());
+  }
+
+  /// Tells the port where the other members are.
+  ///
+  /// @return the configuration with the address that this node advertises
+  private EngineConfig addMembers(EngineConfig config, GrpcTransport port) {
+    for (MemberAddress member : config.members()) {
+      if (member.id() != config.nodeId()) {
+        port.peer(member.id(), member.address());
+        if (settings != null) {
+          port.fallback(member.id(), member.address());
         }
       }
-      return network;
-    } catch (RuntimeException failure) {
-      network.close();
-      throw failure;
     }
+    return settings == null ? config : ServerSettings.reachableAt(settings, config, port.address());
   }
 
   private static void release(

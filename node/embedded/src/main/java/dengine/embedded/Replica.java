@@ -27,8 +27,12 @@ import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.Envelope;
 import dengine.machine.session.Submitter;
 import dengine.machine.typed.TypedAdapter;
+import dengine.server.config.ConfigException;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
 import dengine.storage.StorageOptions;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -87,13 +91,42 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return Replica.<M, C, R>builder(config, factory).start();
   }
 
+  /// Starts a node from the file that the environment names; see [EmbeddedEngine#start()].
+  public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Replica<M, C, R> start(Supplier<M> factory) {
+    return start(ServerConfig.builder().fileNamedIn(System.getenv()), factory);
+  }
+
+  /// Starts a node from a TOML file; see [EmbeddedEngine#startWith].
+  ///
+  /// @throws ConfigException if the file or a variable is invalid; see also [Builder#start]
+  public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Replica<M, C, R> startWith(Path configFile, Supplier<M> factory) {
+    return start(ServerConfig.builder().file(configFile), factory);
+  }
+
+  private static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Replica<M, C, R> start(ServerConfigBuilder settings, Supplier<M> factory) {
+    ServerConfig config = settings.environment(System.getenv()).forReplica().build();
+    return Replica.<M, C, R>builder(config, factory).start();
+  }
+
+  /// A node with the settings of a file, see [ServerConfig#load] and
+  /// [ServerConfigBuilder#forReplica]. The builder's methods override them.
+  public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Builder<M, C, R> builder(ServerConfig config, Supplier<M> factory) {
+    return new Builder<>(
+        new NodeSetup(config), new MachineAccess.Simple<>(new TypedAdapter<>(factory)));
+  }
+
   /// A node with replaced parts, such as its storage.
   ///
   /// @param factory creates an empty state machine. It is called more than once, because each
   ///     snapshot is loaded into a new one. Use the machine only through [#read] and [#submit]
   public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
       Builder<M, C, R> builder(EngineConfig config, Supplier<M> factory) {
-    return new Builder<>(config, new MachineAccess.Simple<>(new TypedAdapter<>(factory)));
+    return new Builder<>(
+        new NodeSetup(config), new MachineAccess.Simple<>(new TypedAdapter<>(factory)));
   }
 
   /// A node around a state machine that handles batches, snapshots and concurrent readers itself.
@@ -102,7 +135,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// @param name identifies the kind of state machine, see [SimpleStateMachine#name]
   public static <M extends StateMachine> Builder<M, byte[], @Nullable Object> builder(
       EngineConfig config, String name, M machine) {
-    return new Builder<>(config, new MachineAccess.Direct<>(name, machine));
+    return new Builder<>(new NodeSetup(config), new MachineAccess.Direct<>(name, machine));
   }
 
   /// Applies a command exactly once on every node, and returns its result on this one. The command
@@ -289,8 +322,8 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     private final NodeSetup setup;
     private final MachineAccess<M, C> access;
 
-    private Builder(EngineConfig config, MachineAccess<M, C> access) {
-      this.setup = new NodeSetup(config);
+    private Builder(NodeSetup setup, MachineAccess<M, C> access) {
+      this.setup = setup;
       this.access = access;
     }
 
@@ -357,7 +390,9 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
 
     /// Starts the node. If that fails, the parts that were given are closed.
     ///
-    /// @throws IllegalArgumentException if a setting applies only to the key-value store
+    /// @throws ConfigException if a setting of the file needs a server or the key-value store
+    /// @throws IllegalArgumentException if a value of an [EngineConfig] applies only to the
+    ///     key-value store
     /// @throws StorageException if the directory cannot be used, or holds the data of another kind
     ///     of state machine
     /// @throws UncheckedIOException if the node cannot listen on its address

@@ -27,6 +27,7 @@ final class ReplicaContents<M, C, R extends @Nullable Object>
 
   @Override
   public String prepare() {
+    setup.checkSettings(false);
     EngineConfig config = setup.config;
     Limits limits = config.limits();
     rejectChanged("limits.maxKeyBytes", limits.maxKeyBytes(), Limits.DEFAULT.maxKeyBytes());

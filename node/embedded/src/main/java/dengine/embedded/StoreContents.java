@@ -4,10 +4,13 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.kv.KeyValueStore;
+import dengine.kv.KvStore;
 import dengine.kv.VersionHistory;
 import dengine.kv.access.GuardedStore;
+import dengine.kv.provider.StoreProvider;
 import dengine.kv.watch.Watches;
 import dengine.machine.session.MachineName;
+import dengine.server.config.StateMachineKind;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,15 +18,19 @@ import org.jspecify.annotations.Nullable;
 /// The key-value store of an [EmbeddedEngine], with its watches and access rules, while the node
 /// starts.
 final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
+  private static final String STATE_DIRECTORY = "state";
+
   private final NodeSetup setup;
   private final EngineConfig config;
   private final MemoryBudget memory;
-  private final KeyValueStore machine;
+  private StoreProvider provider = (_, limits, _) -> new KvStore(limits);
+  private @Nullable KeyValueStore machine;
   private @Nullable Opened opened;
 
   private record Opened(GuardedStore store, AccessGate gate, Watches watches) {}
 
-  StoreContents(NodeSetup setup, KeyValueStore machine) {
+  /// @param machine the application's store; null for the one that the configuration selects
+  StoreContents(NodeSetup setup, @Nullable KeyValueStore machine) {
     this.setup = setup;
     this.config = setup.config;
     this.memory = setup.memory;
@@ -32,6 +39,17 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
 
   @Override
   public String prepare() {
+    setup.checkSettings(true);
+    if (machine != null) {
+      applyLimits(machine);
+    } else if (setup.settings != null
+        && setup.settings.stateMachine() == StateMachineKind.ROCKSDB) {
+      provider = ServerSettings.findRocksDb(setup.settings);
+    }
+    return MachineName.STORE;
+  }
+
+  private void applyLimits(KeyValueStore machine) {
     if (!machine.limits().equals(config.limits())) {
       throw new IllegalArgumentException(
           "store with " + machine.limits() + ", but configured are " + config.limits());
@@ -46,14 +64,19 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
               + "; a store that wraps another must forward setMemoryBudget and memoryBudget,"
               + " and any other store must implement them");
     }
-    return MachineName.STORE;
   }
 
   @Override
   public StateMachine open(StorageEngine storage) {
+    if (machine == null) {
+      machine =
+          provider.open(
+              config.dataDir().resolve(STATE_DIRECTORY), config.limits(), setup.autoRepair);
+      applyLimits(machine);
+    }
     GuardedStore guarded = new GuardedStore(machine);
-    Watches watches = watches();
-    keepHistory();
+    Watches watches = watches(machine);
+    keepHistory(machine);
     opened = new Opened(guarded, gate(guarded), watches);
     guarded.whenRulesChange(watches::checkRights);
     return guarded;
@@ -67,7 +90,9 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
 
   @Override
   public void release() {
-    machine.close();
+    if (machine != null) {
+      machine.close();
+    }
   }
 
   /// Records changes to the access rules on disk, unless the application supplied the storage.
@@ -80,7 +105,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
     return new AccessGate(Optional.of(mark));
   }
 
-  private void keepHistory() {
+  private void keepHistory(KeyValueStore machine) {
     VersionHistory history =
         new VersionHistory(BudgetedDefaults.fit(config.history(), memory.heapBytes()));
     machine.keepHistory(history);
@@ -89,7 +114,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
     }
   }
 
-  private Watches watches() {
+  private Watches watches(KeyValueStore machine) {
     Watches watches =
         new Watches(
             "dengine-" + config.nodeId() + "-watch",

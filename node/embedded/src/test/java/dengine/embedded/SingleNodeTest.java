@@ -35,7 +35,7 @@ final class SingleNodeTest {
 
     assertThatThrownBy(() -> EmbeddedEngine.start(file))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("StandaloneEngine.engineConfig(ServerConfig.load(file))");
+        .hasMessageContaining("EmbeddedEngine.startWith(file)");
   }
 
   @Test

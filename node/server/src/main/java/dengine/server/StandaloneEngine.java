@@ -16,13 +16,8 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
-import dengine.kv.KeyValueStore;
 import dengine.raft.Membership;
-import dengine.rocksdb.RocksOptions;
-import dengine.rocksdb.RocksStore;
-import dengine.server.config.ClusterMember;
 import dengine.server.config.ServerConfig;
-import dengine.server.config.StateMachineKind;
 import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
 import dengine.server.page.ClusterPage;
@@ -32,7 +27,6 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +45,6 @@ import org.jspecify.annotations.Nullable;
 public final class StandaloneEngine implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(StandaloneEngine.class.getName());
-  private static final String STATE_DIRECTORY = "state";
   private static final Duration LONGEST_REQUEST = Duration.ofMinutes(1);
 
   private final ServerConfig config;
@@ -104,17 +97,10 @@ public final class StandaloneEngine implements AutoCloseable {
     loss.watch(this);
   }
 
-  /// The configuration of the engine alone, for an application that embeds a node and keeps its
-  /// settings in a server's file:
-  ///
-  /// ```java
-  /// EmbeddedEngine.start(StandaloneEngine.engineConfig(ServerConfig.load(file)));
-  /// ```
-  ///
-  /// The result does not include [ServerConfig#autoUpgrade] and [ServerConfig#autoRepair]; pass
-  /// them to [EmbeddedEngine.Builder].
+  /// The same as [EngineConfig#from]. An application that keeps its settings in a server's file
+  /// needs neither: see [EmbeddedEngine#startWith].
   public static EngineConfig engineConfig(ServerConfig config) {
-    return EngineSetup.of(config);
+    return EngineConfig.from(config);
   }
 
   /// Starts a node and returns when it listens. [EmbeddedEngine#waitReady] waits until it serves.
@@ -146,20 +132,11 @@ public final class StandaloneEngine implements AutoCloseable {
 
   private static StandaloneEngine start(
       ServerConfig config, PeerSecurity security, @Nullable HttpEndpoints http) {
-    EngineConfig engineConfig = EmbeddedEngine.located(EngineSetup.of(config));
-    GrpcTransport transport = listen(config, security, engineConfig);
+    GrpcTransport transport = listen(config, security);
     transport.expectCalls();
     transport.expectServices(true); // a node that joins may take long to start
-    for (ClusterMember member : config.members()) {
-      if (member.id() != config.nodeId()) {
-        transport.peer(member.id(), member.address().toString());
-        transport.fallback(member.id(), member.address().toString());
-      }
-    }
     // The engine owns the transport from here on, and closes it if it cannot start.
-    EmbeddedEngine engine =
-        start(
-            config, EngineSetup.reachableAt(config, engineConfig, transport.address()), transport);
+    EmbeddedEngine engine = EmbeddedEngine.builder(config).transport(transport).start();
     StandaloneEngine server = null;
     try {
       server = new StandaloneEngine(config, transport, engine, http);
@@ -228,33 +205,6 @@ public final class StandaloneEngine implements AutoCloseable {
                   .map(why -> HttpAnswer.text(401, why + "\n"))
                   .orElseGet(() -> HttpAnswer.text(200, scrape(counted, scraped))));
       new ClusterPage(engine, callers, statuses, config.tls().clientCertificates()).answer(http);
-    }
-  }
-
-  private static EmbeddedEngine start(
-      ServerConfig config, EngineConfig engineConfig, GrpcTransport transport) {
-    EmbeddedEngine.Builder builder =
-        EmbeddedEngine.builder(engineConfig)
-            .transport(transport)
-            .autoUpgrade(config.autoUpgrade())
-            .autoRepair(config.autoRepair());
-    if (config.stateMachine() == StateMachineKind.MEMORY) {
-      return builder.start();
-    }
-    KeyValueStore store;
-    try {
-      Path directory = config.dataDir().resolve(STATE_DIRECTORY);
-      RocksOptions options = RocksOptions.of(directory).withLimits(config.limits());
-      store = config.autoRepair() ? RocksStore.openOrRebuild(options) : RocksStore.open(options);
-    } catch (RuntimeException | Error failure) {
-      transport.close();
-      throw failure;
-    }
-    try {
-      return builder.store(store).start();
-    } catch (RuntimeException | Error failure) {
-      store.close();
-      throw failure;
     }
   }
 
@@ -350,13 +300,10 @@ public final class StandaloneEngine implements AutoCloseable {
     LOG.log(System.Logger.Level.INFO, event + " node={0}", String.valueOf(config.nodeId()));
   }
 
-  private static GrpcTransport listen(
-      ServerConfig config, PeerSecurity security, EngineConfig engineConfig) {
+  private static GrpcTransport listen(ServerConfig config, PeerSecurity security) {
+    long cluster = EmbeddedEngine.located(EngineConfig.from(config)).effectiveClusterId();
     TransportOptions options =
-        TransportOptions.of(
-                config.listenAddress().toString(),
-                engineConfig.effectiveClusterId(),
-                config.nodeId())
+        TransportOptions.of(config.listenAddress().toString(), cluster, config.nodeId())
             .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
     try {
       return GrpcTransport.listen(options, security);

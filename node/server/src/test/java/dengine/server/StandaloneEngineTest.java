@@ -10,6 +10,7 @@ import dengine.api.ClusterMembership;
 import dengine.api.ReadPolicy;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.spi.StorageException;
+import dengine.rocksdb.RocksStore;
 import dengine.server.config.ServerConfig;
 import io.grpc.ManagedChannel;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -20,6 +21,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -100,6 +102,30 @@ final class StandaloneEngineTest {
         assertThat(third.engine().client().get(Bytes.of("greeting"), ReadPolicy.EVENTUAL))
             .isPresent();
       }
+    }
+  }
+
+  @Test
+  void anEmbeddedEngineTakesOverAServersRocksDbFromTheSameFile() throws Exception {
+    String settings =
+        """
+        cluster.listen_address = '127.0.0.1:0'
+        cluster.db_root_dir = '%s'
+        storage.state_machine = 'rocksdb'
+        """
+            .formatted(folder.resolve("data"));
+    Path file = Files.writeString(folder.resolve("dengine.toml"), settings);
+    try (StandaloneEngine server = StandaloneEngine.start(ServerConfig.load(file))) {
+      server.engine().waitReady(LONG);
+      server.engine().client().put("greeting", "hello");
+      assertThat(server.engine().store()).isInstanceOf(RocksStore.class);
+    }
+
+    try (EmbeddedEngine engine = EmbeddedEngine.startWith(file)) {
+      engine.waitReady(LONG);
+
+      assertThat(engine.store()).isInstanceOf(RocksStore.class);
+      assertThat(engine.client().get("greeting").orElseThrow().text()).isEqualTo("hello");
     }
   }
 

@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The validated configuration of a server. `docs/configuration.md` describes each setting.
+/// The validated configuration of a server, or of an embedded node that starts from a file.
+/// `docs/configuration.md` describes each setting.
 ///
 /// @param nodeId this node's id
 /// @param clusterId the cluster's id; empty to derive it from the members

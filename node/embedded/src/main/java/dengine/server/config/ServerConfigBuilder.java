@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a [ServerConfig]. Independent of the order of calls, values set by the program override
@@ -32,6 +33,7 @@ public final class ServerConfigBuilder {
   private Map<String, RawValue> file = new HashMap<>();
   private Map<String, RawValue> environment = new HashMap<>();
   private final Map<String, RawValue> program = new HashMap<>();
+  private boolean storesKeys = true;
 
   ServerConfigBuilder() {}
 
@@ -39,6 +41,17 @@ public final class ServerConfigBuilder {
   public ServerConfigBuilder file(Path path) {
     file = ConfigFile.read(path, problems);
     return this;
+  }
+
+  /// Reads settings from the file that the variable `DENGINE_CONFIG` names, or else `CONFIG_PATH`.
+  /// Does nothing if both are unset or empty.
+  public ServerConfigBuilder fileNamedIn(Map<String, String> variables) {
+    return Stream.of("DENGINE_CONFIG", "CONFIG_PATH")
+        .map(name -> variables.getOrDefault(name, ""))
+        .filter(path -> !path.isBlank())
+        .findFirst()
+        .map(path -> file(Path.of(path)))
+        .orElse(this);
   }
 
   /// Reads settings from environment variables `DENGINE__SECTION__KEY`.
@@ -66,6 +79,13 @@ public final class ServerConfigBuilder {
     } else {
       program.put(name, new RawValue(value.strip(), origin));
     }
+    return this;
+  }
+
+  /// Declares that the configuration is for a `Replica`. It stores no keys, so
+  /// `limits.max_request_size` may be smaller than the largest key and value.
+  public ServerConfigBuilder forReplica() {
+    storesKeys = false;
     return this;
   }
 
@@ -122,7 +142,7 @@ public final class ServerConfigBuilder {
                         values.get(Settings.NODE_ID), values.get(Settings.LISTEN_ADDRESS), false)));
   }
 
-  private static void checkCombinations(ResolvedSettings values, List<ClusterMember> members) {
+  private void checkCombinations(ResolvedSettings values, List<ClusterMember> members) {
     int self = values.get(Settings.NODE_ID);
     checkHttp(values);
     checkTls(values);
@@ -145,8 +165,9 @@ public final class ServerConfigBuilder {
           Settings.ELECTION_TIMEOUT_MAX,
           "must be more than election_timeout_min = " + shown(values));
     }
-    if (values.get(Settings.MAX_REQUEST)
-        < values.get(Settings.MAX_KEY) + values.get(Settings.MAX_VALUE)) {
+    if (storesKeys
+        && values.get(Settings.MAX_REQUEST)
+            < values.get(Settings.MAX_KEY) + values.get(Settings.MAX_VALUE)) {
       values.rejectValue(
           Settings.MAX_REQUEST,
           "a request must hold one key and one value of the largest sizes (max_key_size +"

@@ -1,4 +1,4 @@
-package dengine.server;
+package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

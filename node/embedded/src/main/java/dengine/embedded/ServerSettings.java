@@ -1,23 +1,23 @@
-package dengine.server;
+package dengine.embedded;
 
-import dengine.embedded.EngineConfig;
-import dengine.embedded.Join;
-import dengine.embedded.MemberAddress;
 import dengine.engine.Persistence;
+import dengine.kv.provider.StoreProvider;
+import dengine.server.config.ConfigException;
 import dengine.server.config.HostPort;
 import dengine.server.config.JoinSettings;
 import dengine.server.config.ServerConfig;
 import java.util.List;
+import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
-/// Translates a server's configuration into that of its engine.
-final class EngineSetup {
+/// Applies a [ServerConfig] to a node, for servers and embedded nodes alike.
+final class ServerSettings {
 
-  private static final System.Logger LOG = System.getLogger(EngineSetup.class.getName());
+  private static final System.Logger LOG = System.getLogger(ServerSettings.class.getName());
 
-  private EngineSetup() {}
+  private ServerSettings() {}
 
-  static EngineConfig of(ServerConfig config) {
+  static EngineConfig translate(ServerConfig config) {
     List<MemberAddress> members =
         config.members().stream()
             .map(m -> new MemberAddress(m.id(), m.address().toString(), m.learner()))
@@ -52,6 +52,15 @@ final class EngineSetup {
             settings.readOnly(),
             settings.replaces(),
             settings.timeout());
+  }
+
+  /// Finds the service of `dengine-rocksdb`.
+  ///
+  /// @throws ConfigException if the application does not have RocksDB
+  static StoreProvider findRocksDb(ServerConfig config) {
+    return ServiceLoader.load(StoreProvider.class, StoreProvider.class.getClassLoader())
+        .findFirst()
+        .orElseThrow(() -> UnsupportedSettings.missingRocksDb(config));
   }
 
   /// Replaces the address of a single node by the one at which it really listens: with port 0 in

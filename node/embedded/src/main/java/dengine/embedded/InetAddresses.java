@@ -1,4 +1,4 @@
-package dengine.server;
+package dengine.embedded;
 
 import java.net.Inet4Address;
 import java.net.InetAddress;

@@ -1,0 +1,15 @@
+package dengine.kv.provider;
+
+import dengine.kv.KeyValueStore;
+import dengine.kv.Limits;
+import java.nio.file.Path;
+
+/// Opens a kind of store. `dengine-rocksdb` provides one as a service, which the setting
+/// `storage.state_machine = "rocksdb"` selects.
+public interface StoreProvider {
+
+  /// Opens the store in a directory, or creates an empty one there.
+  ///
+  /// @param rebuild whether to replace a database that is too corrupt to open with an empty one
+  KeyValueStore open(Path directory, Limits limits, boolean rebuild);
+}

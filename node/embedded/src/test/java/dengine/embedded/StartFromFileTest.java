@@ -1,0 +1,255 @@
+package dengine.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dengine.api.ClusterMember;
+import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.Launcher;
+import dengine.kv.KvStore;
+import dengine.machine.Codec;
+import dengine.machine.SimpleStateMachine;
+import dengine.server.config.ConfigException;
+import dengine.server.config.ServerConfig;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+final class StartFromFileTest {
+
+  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final String ANY_PORT = "127.0.0.1:0";
+
+  @TempDir Path folder;
+
+  @Test
+  void anEngineUsesTheSettingsInItsFile() throws IOException {
+    Path file = file(7, ANY_PORT, "auto_upgrade = false", "[limits]", "max_value_size = 4");
+
+    try (EmbeddedEngine engine = EmbeddedEngine.startWith(file)) {
+      assertThat(engine.waitReady(SOON).address()).startsWith("127.0.0.1:").doesNotEndWith(":0");
+
+      engine.client().put("key", "fits");
+      assertThatThrownBy(() -> engine.client().put("key", "too long"))
+          .hasMessageContaining("limits.max_value_size");
+      assertThat(engine.node().replicas().member(7).orElseThrow().holdsUpgrade()).isTrue();
+      assertThat(data(7)).isNotEmptyDirectory();
+    }
+  }
+
+  @Test
+  void aNodeListensAtListenAddressAndAdvertisesItsMemberAddress() throws IOException {
+    int port = TestPorts.port();
+    String advertised = TestPorts.address();
+    Path file = file(1, "0.0.0.0:" + port, "initial_cluster = '1=" + advertised + "'");
+
+    try (EmbeddedEngine engine = EmbeddedEngine.startWith(file);
+        Socket connection = new Socket("127.0.0.1", port)) {
+      assertThat(connection.isConnected()).isTrue();
+      assertThat(engine.waitReady(SOON).address()).isEqualTo(advertised);
+    }
+  }
+
+  @Test
+  void aNodeJoinsAtThePortThatTheSystemChose() throws IOException {
+    try (EmbeddedEngine first = EmbeddedEngine.startWith(file(1, ANY_PORT))) {
+      String seed = first.waitReady(SOON).address();
+
+      try (EmbeddedEngine second =
+          EmbeddedEngine.startWith(file(2, ANY_PORT, "join = ['" + seed + "']"))) {
+        second.waitReady(SOON);
+
+        assertThat(first.admin().members())
+            .extracting(ClusterMember::address)
+            .containsExactly(seed, second.config().self().address());
+      }
+    }
+  }
+
+  @Test
+  void securitySettingsThatNeedAServerAreRejectedBeforeAnythingIsWritten() throws IOException {
+    Path admin = Files.writeString(folder.resolve("admin"), "root\nsecret\n");
+    Path file =
+        file(1, ANY_PORT, "[security]", "administrator_file = '" + admin + "'", "audit_file = 'a'");
+
+    List<String> problems = problemsOf(() -> EmbeddedEngine.startWith(file));
+
+    assertThat(problems).hasSize(2);
+    assertThat(problems.get(0)).startsWith(file + ":6:1: security.administrator_file = ");
+    assertThat(problems.get(1)).startsWith(file + ":7:1: security.audit_file = \"a\": only a");
+    assertThat(data(1)).doesNotExist();
+  }
+
+  @Test
+  void harmlessServerSettingsCauseAWarning() throws IOException {
+    Path file =
+        file(
+            1,
+            ANY_PORT,
+            "[monitoring]",
+            "http_address = '127.0.0.1:0'",
+            "[raft]",
+            "read_consistency.default_policy = 'LeaseRead'",
+            "read_consistency.allow_client_override = true",
+            "election.election_timeout_max = '10m'");
+    List<String> warnings = new ArrayList<>();
+    Logger logger = Logger.getLogger(UnsupportedSettings.class.getName());
+
+    logger.setFilter(line -> warnings.add(line.getMessage()));
+    try {
+      EmbeddedEngine.startWith(file).close();
+    } finally {
+      logger.setFilter(null);
+    }
+
+    assertThat(warnings)
+        .allMatch(line -> line.startsWith(file + ":") && line.contains("has no effect"))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("raft.election.election_timeout_max"),
+            line -> assertThat(line).contains("raft.read_consistency.default_policy"),
+            line -> assertThat(line).contains(":6:1: monitoring.http_address"));
+  }
+
+  @Test
+  void rocksDbWithoutItsArtifactIsRejectedUnlessTheApplicationGivesAStore() throws IOException {
+    Path file = file(1, ANY_PORT, "[storage]", "state_machine = 'rocksdb'");
+    KvStore store = new KvStore();
+
+    assertThat(problemsOf(() -> EmbeddedEngine.startWith(file)))
+        .containsExactly(
+            file
+                + ":6:1: storage.state_machine = \"rocksdb\": add the dependency"
+                + " io.dengine:dengine-rocksdb");
+    assertThat(data(1)).doesNotExist();
+
+    try (var engine = EmbeddedEngine.builder(ServerConfig.load(file)).store(store).start()) {
+      assertThat(engine.store()).isSameAs(store);
+    }
+  }
+
+  @Test
+  void aMissingFileIsAnError() {
+    Path file = folder.resolve("missing.toml");
+
+    assertThatThrownBy(() -> EmbeddedEngine.startWith(file))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageStartingWith(file + ": no such file");
+  }
+
+  @Test
+  void aReplicaRejectsSettingsForKeysByTheirNames() throws IOException {
+    Path file =
+        file(
+            1,
+            ANY_PORT,
+            "[raft.watch]",
+            "max_watcher_count = 5",
+            "[storage]",
+            "state_machine = 'rocksdb'",
+            "history.enable = true",
+            "[limits]",
+            "max_key_size = 10",
+            "[raft.read_consistency]",
+            "allow_client_override = false");
+
+    List<String> problems = problemsOf(() -> Replica.startWith(file, Length::new));
+
+    assertThat(problems)
+        .allMatch(line -> line.contains("applies only to the key-value store"))
+        .map(line -> line.substring(file.toString().length(), line.indexOf(" = ")))
+        .containsExactly(
+            ":13:1: raft.read_consistency.allow_client_override",
+            ":6:1: raft.watch.max_watcher_count",
+            ":8:1: storage.state_machine",
+            ":9:1: storage.history.enable",
+            ":11:1: limits.max_key_size");
+    assertThat(data(1)).doesNotExist();
+  }
+
+  @Test
+  @Tag("slow")
+  void startUsesTheDefaultsWithoutAFile() {
+    Launcher application =
+        Launcher.java(Application.class, "engine")
+            .directory(folder)
+            .environment("CONFIG_PATH", "")
+            .environment("RAFT__CLUSTER__LISTEN_ADDRESS", ANY_PORT);
+
+    assertThat(application.run().requireSuccess().lines()).contains("node 1 in data");
+    assertThat(folder.resolve("data")).isNotEmptyDirectory();
+  }
+
+  private Path data(int id) {
+    return folder.resolve("data-" + id);
+  }
+
+  /// Writes a file whose further lines start at line 5, in the table `cluster`.
+  private Path file(int id, String listen, String... lines) throws IOException {
+    String head =
+        """
+        [cluster]
+        node_id = %d
+        listen_address = '%s'
+        db_root_dir = '%s'
+        """
+            .formatted(id, listen, data(id));
+    return Files.writeString(folder.resolve(id + ".toml"), head + String.join("\n", lines));
+  }
+
+  private static List<String> problemsOf(Runnable start) {
+    return catchThrowableOfType(ConfigException.class, start::run).problems();
+  }
+
+  /// Adds up the lengths of its commands.
+  static final class Length implements SimpleStateMachine<String, Integer> {
+    private int total;
+
+    @Override
+    public Codec<String> codec() {
+      return Codec.string();
+    }
+
+    @Override
+    public Integer apply(String command) {
+      total += command.length();
+      return total;
+    }
+
+    @Override
+    public void save(OutputStream out) throws IOException {
+      new DataOutputStream(out).writeInt(total);
+    }
+
+    @Override
+    public void load(InputStream in) throws IOException {
+      total = new DataInputStream(in).readInt();
+    }
+  }
+
+  static final class Application {
+    private Application() {}
+
+    public static void main(String[] arguments) {
+      try (EmbeddedNode node =
+          arguments[0].equals("replica") ? Replica.start(Length::new) : EmbeddedEngine.start()) {
+        node.waitReady(SOON);
+        System.out.println("node " + node.nodeId() + " in " + node.config().dataDir());
+      }
+    }
+  }
+}
