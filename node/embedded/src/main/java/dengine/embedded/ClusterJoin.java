@@ -27,8 +27,11 @@ final class ClusterJoin {
   /// Fills in the cluster's id: the one in the node's data or, on a new disk, the one of the
   /// cluster to join. A single node on a new disk gets a random id, so that two single nodes that
   /// use one address one after the other are never mistaken for each other.
+  ///
+  /// @param machine the name of the node's state machine, which the cluster to join must run too
   static EngineConfig locate(
       EngineConfig config,
+      String machine,
       @Nullable StorageEngine given,
       StorageOptions options,
       RandomGenerator random) {
@@ -40,15 +43,18 @@ final class ClusterJoin {
             ? FileStorageEngine.owner(config.dataDir(), options)
             : given.meta().identity();
     long cluster =
-        owner.map(MetaStore.Identity::clusterId).orElseGet(() -> clusterOfNewDisk(config, random));
+        owner
+            .map(MetaStore.Identity::clusterId)
+            .orElseGet(() -> clusterOfNewDisk(config, machine, random));
     return config.withClusterId(cluster);
   }
 
-  private static long clusterOfNewDisk(EngineConfig config, RandomGenerator random) {
+  private static long clusterOfNewDisk(
+      EngineConfig config, String machine, RandomGenerator random) {
     Join join = config.join();
     if (join != null) {
       try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-        return JoinClient.find(join.seeds(), security, join.timeout()).clusterId();
+        return JoinClient.find(join.seeds(), security, machine, join.timeout()).clusterId();
       }
     }
     long drawn = random.nextLong();
@@ -62,7 +68,11 @@ final class ClusterJoin {
   ///
   /// @return the members' addresses by id, if the cluster had to be asked
   static Map<Integer, String> join(
-      EngineConfig config, Node node, StorageEngine storage, @Nullable Transport transport) {
+      EngineConfig config,
+      String machine,
+      Node node,
+      StorageEngine storage,
+      @Nullable Transport transport) {
     Join join = config.join();
     if (join == null || transport == null || node.membership().membership().isMember(node.id())) {
       return Map.of();
@@ -70,8 +80,8 @@ final class ClusterJoin {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
       Map<Integer, String> members =
           node.membership().membership().equals(Membership.NONE)
-              ? join(config, join, security, node, storage)
-              : rejoin(join, security, node);
+              ? join(config, machine, join, security, node, storage)
+              : rejoin(machine, join, security, node);
       members.forEach(
           (id, address) -> {
             if (id != node.id()) {
@@ -83,7 +93,12 @@ final class ClusterJoin {
   }
 
   private static Map<Integer, String> join(
-      EngineConfig config, Join join, PeerSecurity security, Node node, StorageEngine storage) {
+      EngineConfig config,
+      String machine,
+      Join join,
+      PeerSecurity security,
+      Node node,
+      StorageEngine storage) {
     NewMember self =
         new NewMember(
             node.id(),
@@ -97,15 +112,22 @@ final class ClusterJoin {
             .flatMap(ReplicaStatus.Member::newestVersion)
             .orElseThrow();
     return JoinClient.join(
-            join.seeds(), security, node.identity().clusterId(), self, newest, join.timeout())
+            join.seeds(),
+            security,
+            node.identity().clusterId(),
+            self,
+            machine,
+            newest,
+            join.timeout())
         .members();
   }
 
   /// A node that was removed must not join again just because it is started as before. It comes
   /// back only if an operator has added it again.
-  private static Map<Integer, String> rejoin(Join join, PeerSecurity security, Node node) {
+  private static Map<Integer, String> rejoin(
+      String machine, Join join, PeerSecurity security, Node node) {
     Map<Integer, String> members =
-        JoinClient.find(join.seeds(), security, join.timeout()).members();
+        JoinClient.find(join.seeds(), security, machine, join.timeout()).members();
     if (!members.containsKey(node.id())) {
       throw new InvalidRequestException(
           "node "

@@ -12,6 +12,7 @@ import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageException;
+import dengine.grpc.admin.ReadIndexSource;
 import dengine.raft.Membership;
 import dengine.raft.MembershipChange;
 import dengine.raft.Refusal;
@@ -37,7 +38,7 @@ record EmbeddedAdmin(
     Duration deadline,
     Drain drain,
     BiFunction<NodeErrors, Duration, Auth> users)
-    implements Admin {
+    implements Admin, ReadIndexSource {
 
   private static final int PIECE_BYTES = 256 << 10;
 
@@ -144,6 +145,11 @@ record EmbeddedAdmin(
   @Override
   public String upgrade() {
     return errors.call(() -> node().upgrade(deadline).toString());
+  }
+
+  @Override
+  public long readIndex() {
+    return errors.call(() -> node.read(true, node::appliedIndex, deadline));
   }
 
   @Override

@@ -12,13 +12,12 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
-import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.service.ClientServices;
 import dengine.kv.KeyValueStore;
+import dengine.kv.access.CallerAware;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
+import dengine.machine.session.MachineName;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
@@ -80,15 +79,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
   }
 
   @Override
-  ClientServices serveMembers(GrpcTransport port) {
-    return ClientServices.forMembers(
-        port,
-        client(host().shutdown()::close),
-        admin(),
-        lifecycle(),
-        node()::status,
-        node()::replicas,
-        ServiceOptions.DEFAULT);
+  CallerAware users() {
+    return client(host().shutdown()::close);
   }
 
   @Override
@@ -175,7 +167,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// @throws ClusterUnavailableException if no member answers in time
   /// @throws StorageException if the directory cannot be used
   public static EngineConfig located(EngineConfig config) {
-    return ClusterJoin.locate(config, null, StorageOptions.DEFAULT, new SecureRandom());
+    return ClusterJoin.locate(
+        config, MachineName.STORE, null, StorageOptions.DEFAULT, new SecureRandom());
   }
 
   /// The state machine of this engine, for reading what this node has applied.

@@ -7,13 +7,16 @@ import dengine.api.Lifecycle;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;
+import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
+import dengine.kv.access.CallerAware;
 import dengine.storage.StorageOptions;
 import dengine.tls.NodeCertificates;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// A node inside an application, apart from its data: what an [EmbeddedEngine] and a [Replica] have
 /// in common. Safe for any number of threads.
@@ -38,7 +41,16 @@ public abstract class EmbeddedNode implements AutoCloseable {
 
   /// Serves joining nodes and operators on the node's own port. The services must not refer to this
   /// object, or its loss would never be noticed.
-  abstract ClientServices serveMembers(GrpcTransport port);
+  MemberServices serveMembers(GrpcTransport port) {
+    var member =
+        new MemberServices.Member(admin(), lifecycle(), node::status, node::replicas, users());
+    return MemberServices.on(port, member, ServiceOptions.DEFAULT);
+  }
+
+  /// The users who may call the port; null for a state machine that has none.
+  @Nullable CallerAware users() {
+    return null;
+  }
 
   /// The calls that have failed on this node so far.
   abstract FailedCalls failedCalls();

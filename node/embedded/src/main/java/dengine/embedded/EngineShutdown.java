@@ -1,7 +1,7 @@
 package dengine.embedded;
 
 import dengine.engine.Node;
-import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ final class EngineShutdown {
 
   /// Services for joining nodes and operators; null if this node opens no port, or the transport
   /// was given by the application, which then serves on it.
-  private volatile @Nullable ClientServices services;
+  private volatile @Nullable MemberServices services;
 
   /// Called on the thread that starts the engine: a report names that place.
   EngineShutdown(Node node) {
@@ -36,7 +36,7 @@ final class EngineShutdown {
   }
 
   /// Closes these services before the node.
-  void serve(ClientServices opened) {
+  void serve(MemberServices opened) {
     services = opened;
   }
 
@@ -61,7 +61,7 @@ final class EngineShutdown {
             .log(System.Logger.Level.WARNING, "event=port-not-closed", failure);
       }
     }
-    ClientServices present = services;
+    MemberServices present = services;
     if (present != null) {
       present.close();
     }

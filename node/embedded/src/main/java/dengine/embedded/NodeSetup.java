@@ -12,6 +12,7 @@ import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.MachineKind;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.machine.session.MachineName;
@@ -97,7 +98,8 @@ final class NodeSetup {
       EngineConfig located =
           serverPort()
               .map(port -> config.withClusterId(port.identity().clusterId()))
-              .orElseGet(() -> ClusterJoin.locate(config, storage, storageOptions, random));
+              .orElseGet(
+                  () -> ClusterJoin.locate(config, machineName, storage, storageOptions, random));
       MetaStore.Identity identity =
           new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
       if (engine == null) {
@@ -106,7 +108,7 @@ final class NodeSetup {
       MachineName.requireOwner(machineName, engine, storage == null ? config.dataDir() : engine);
       GrpcTransport own = null;
       if (network == null && !located.self().address().isEmpty()) {
-        own = listen(located, identity);
+        own = listen(located, identity, machineName);
         network = own;
       }
       if (network instanceof GrpcTransport port && (own != null || settings != null)) {
@@ -121,7 +123,7 @@ final class NodeSetup {
       host.shutdown().watch(started);
       LeaderLog.follow(started, network);
       if (asksToJoin) {
-        host.cluster().joined(ClusterJoin.join(located, node, engine, network));
+        host.cluster().joined(ClusterJoin.join(located, machineName, node, engine, network));
       }
       return started;
     } catch (RuntimeException | Error failure) {
@@ -188,11 +190,12 @@ final class NodeSetup {
   /// Opens the port for peers and operators.
   ///
   /// @throws UncheckedIOException if the address cannot be listened on
-  private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity) {
+  private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity, String machine) {
     String address =
         settings == null ? config.self().address() : settings.listenAddress().toString();
     TransportOptions options =
         TransportOptions.of(address, identity.clusterId(), identity.nodeId())
+            .withMachine(new MachineKind(machine, MachineName.tag(machine)))
             .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
     try {
       return GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);

@@ -19,9 +19,6 @@ import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
-import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.service.ClientServices;
 import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.Envelope;
@@ -296,12 +293,6 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
         (_, _) -> {
           throw new InvalidRequestException("only the key-value store has users and roles");
         });
-  }
-
-  @Override
-  ClientServices serveMembers(GrpcTransport port) {
-    return ClientServices.forMembers(
-        port, null, admin(), lifecycle(), node()::status, node()::replicas, ServiceOptions.DEFAULT);
   }
 
   @Override

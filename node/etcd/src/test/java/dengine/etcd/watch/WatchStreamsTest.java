@@ -15,6 +15,7 @@ import dengine.etcd.EtcdServices;
 import dengine.grpc.call.RequestHeaders;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.MachineKind;
 import dengine.grpc.peer.TransportOptions;
 import dengine.kv.VersionHistory;
 import dengine.kv.access.AccessRules;
@@ -76,7 +77,8 @@ final class WatchStreamsTest {
     Duration time = Duration.ofSeconds(1);
     port =
         GrpcTransport.listen(
-            new TransportOptions("127.0.0.1:0", 1, 1, 1 << 20, 4 << 20, CALLS, time, time));
+            new TransportOptions(
+                "127.0.0.1:0", 1, 1, 1 << 20, 4 << 20, CALLS, time, time, MachineKind.STORE));
     services = EtcdServices.on(port, engine, ServiceOptions.DEFAULT);
     channel = NettyChannelBuilder.forTarget(port.address()).usePlaintext().build();
     var _ = engine.waitReady(Duration.ofSeconds(30));

@@ -17,6 +17,8 @@ import dengine.proto.v1.DrainRequest;
 import dengine.proto.v1.DrainResponse;
 import dengine.proto.v1.ListMembersRequest;
 import dengine.proto.v1.Membership;
+import dengine.proto.v1.ReadIndexRequest;
+import dengine.proto.v1.ReadIndexResponse;
 import dengine.proto.v1.SaveSnapshotRequest;
 import dengine.proto.v1.SaveSnapshotResponse;
 import dengine.proto.v1.SnapshotInfo;
@@ -28,6 +30,7 @@ import dengine.proto.v1.UpgradeRequest;
 import dengine.proto.v1.UpgradeResponse;
 import dengine.proto.v1.WatchMembersRequest;
 import dengine.raft.RoleChange;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Consumer;
@@ -36,11 +39,13 @@ import java.util.function.Supplier;
 /// The service `dengine.v1.Admin`: reports how this node sees itself and its peers, and carries out
 /// what operators ask for.
 ///
+/// @param machine the name of the state machine; empty for the key-value store
 /// @param activity requests served so far
 /// @param drained learns whether the node was taken out of service, or back into it
 /// @param warnings what an operator should change
 public record AdminService(
     AdminCalls calls,
+    String machine,
     Supplier<NodeStatus> status,
     Supplier<ReplicaStatus> replicas,
     Supplier<ServiceActivity> activity,
@@ -131,6 +136,19 @@ public record AdminService(
   }
 
   @Override
+  public void readIndex(ReadIndexRequest request, StreamObserver<ReadIndexResponse> caller) {
+    // It waits for a majority, so it must not use up the permits that status calls need.
+    calls.change(
+        caller,
+        admin -> {
+          if (!(admin instanceof ReadIndexSource source)) {
+            throw Status.UNIMPLEMENTED.asRuntimeException();
+          }
+          return ReadIndexResponse.newBuilder().setIndex(source.readIndex()).build();
+        });
+  }
+
+  @Override
   public void createSnapshot(CreateSnapshotRequest request, StreamObserver<SnapshotInfo> caller) {
     calls.snapshot(caller, AdminMessages::snapshot);
   }
@@ -147,6 +165,7 @@ public record AdminService(
         StatusResponse.newBuilder()
             .setId(node.id())
             .setClusterId(node.clusterId())
+            .setStateMachine(machine)
             .setRole(role(node.role()))
             .setTerm(node.term())
             .setLeaderId(node.leader())

@@ -3,10 +3,8 @@ package dengine.grpc.admin;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.Leader;
-import dengine.grpc.call.UnaryResponder;
-import dengine.grpc.request.Request;
-import dengine.grpc.request.RequestPipeline;
-import dengine.grpc.request.RequestPipelines;
+import dengine.api.Lifecycle;
+import dengine.api.NodeState;
 import dengine.proto.cluster.ClusterConfChangeRequest;
 import dengine.proto.cluster.ClusterConfUpdateResponse;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
@@ -18,15 +16,11 @@ import dengine.proto.cluster.LeaderDiscoveryResponse;
 import dengine.proto.cluster.MetadataRequest;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.CompletableFuture;
 
 /// The cluster service of the original d-engine, by package, name and numbers. Every node answers,
 /// learners too.
 public record ClusterManagementService(
-    RequestPipelines pipelines,
-    UnaryResponder responder,
-    AdminCalls calls,
-    JoinRequests joinRequests)
+    Lifecycle lifecycle, AdminCalls calls, JoinRequests joinRequests)
     implements ClusterManagementServiceGrpc.AsyncService {
 
   @Override
@@ -38,21 +32,18 @@ public record ClusterManagementService(
   @Override
   public void discoverLeader(
       LeaderDiscoveryRequest request, StreamObserver<LeaderDiscoveryResponse> caller) {
-    RequestPipeline pipeline = pipelines.forCall();
-    responder.answer(caller, () -> leader(pipeline, request), ClusterManagementService::discovered);
+    calls.read(caller, _ -> discovered(leader(request)));
   }
 
-  private static CompletableFuture<Leader> leader(
-      RequestPipeline pipeline, LeaderDiscoveryRequest request) {
+  /// The leader, once this node has applied an entry of its term.
+  private Leader leader(LeaderDiscoveryRequest request) {
     if (request.getNodeId() == 0) {
       throw new InvalidRequestException("node_id", 0, "1 or more");
     }
-    return pipeline
-        .submit(new Request.FindLeader())
-        .thenApply(
-            leader ->
-                leader.orElseThrow(
-                    () -> new ClusterUnavailableException("no leader is known at present")));
+    NodeState now = lifecycle.state();
+    return now.leader()
+        .filter(_ -> now.firstCommit().isPresent())
+        .orElseThrow(() -> new ClusterUnavailableException("no leader is known at present"));
   }
 
   private static LeaderDiscoveryResponse discovered(Leader leader) {

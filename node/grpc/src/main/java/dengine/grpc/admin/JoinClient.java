@@ -20,6 +20,7 @@ import dengine.proto.error.ErrorCode;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.Failure;
 import dengine.proto.v1.StatusRequest;
+import dengine.proto.v1.StatusResponse;
 import dengine.raft.ClusterVersion;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -93,9 +94,13 @@ public final class JoinClient {
   ///
   /// @param seeds `host:port` of members
   /// @param security protects the connections to them
+  /// @param machine the name of the node's state machine; empty for the key-value store
+  /// @throws InvalidRequestException if the cluster runs another kind of state machine
   /// @throws ClusterUnavailableException if none answers in time; the message says why
-  public static Cluster find(List<String> seeds, PeerSecurity security, Duration timeout) {
-    return new JoinClient(seeds, security, timeout).retry("looking-for-cluster", JoinClient::ask);
+  public static Cluster find(
+      List<String> seeds, PeerSecurity security, String machine, Duration timeout) {
+    return new JoinClient(seeds, security, timeout)
+        .retry("looking-for-cluster", (channel, longest) -> ask(channel, machine, longest));
   }
 
   /// Joins the cluster. Returns when the node is a member.
@@ -104,6 +109,7 @@ public final class JoinClient {
   /// @param security protects the connections to them
   /// @param clusterId the expected cluster; 0 for whichever the seeds belong to
   /// @param node its incarnation must be known
+  /// @param machine the name of its state machine; empty for the key-value store
   /// @param newest the highest cluster version that the node can run
   /// @return the members, with the new one
   /// @throws InvalidRequestException if the cluster refuses the node for good
@@ -116,6 +122,7 @@ public final class JoinClient {
       PeerSecurity security,
       long clusterId,
       NewMember node,
+      String machine,
       ClusterVersion newest,
       Duration timeout) {
     if (node.incarnation() == 0) {
@@ -130,23 +137,25 @@ public final class JoinClient {
             .setIncarnation(node.incarnation())
             .setReplaces(node.replaces())
             .setClusterId(clusterId)
+            .setStateMachine(machine)
             .setNewestClusterVersion(newest.toString())
             .build();
     return new JoinClient(seeds, security, timeout)
         .retry("joining", (channel, longest) -> ask(channel, request, longest));
   }
 
-  private static Cluster ask(ManagedChannel channel, Deadline longest) {
-    long clusterId =
+  private static Cluster ask(ManagedChannel channel, String machine, Deadline longest) {
+    StatusResponse status =
         AdminGrpc.newBlockingStub(channel)
             .withDeadline(longest)
-            .status(StatusRequest.getDefaultInstance())
-            .getClusterId();
+            .status(StatusRequest.getDefaultInstance());
+    JoinRequests.requireSameMachine(machine, status.getStateMachine());
     ClusterMembership members =
         ClusterManagementServiceGrpc.newBlockingStub(channel)
             .withDeadline(longest)
             .getClusterMetadata(MetadataRequest.getDefaultInstance());
-    return new Cluster(clusterId, members.getCurrentLeaderId(), addresses(members.getNodesList()));
+    return new Cluster(
+        status.getClusterId(), members.getCurrentLeaderId(), addresses(members.getNodesList()));
   }
 
   private static Cluster ask(ManagedChannel channel, JoinRequest request, Deadline longest) {

@@ -8,6 +8,7 @@ import dengine.api.NewMember;
 import dengine.api.NotLeaderException;
 import dengine.engine.spi.MetaStore;
 import dengine.grpc.call.WireError;
+import dengine.grpc.peer.MachineKind;
 import dengine.grpc.peer.NodeAddress;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.cluster.JoinRequest;
@@ -28,10 +29,12 @@ import java.util.function.Supplier;
 ///
 /// Blocks; any thread.
 ///
+/// @param machine the name of the cluster's state machine; empty for the key-value store
 /// @param version the cluster's current version
 /// @param dial connects to another member at `host:port`
 public record JoinRequests(
     MetaStore.Identity identity,
+    String machine,
     Supplier<ClusterVersion> version,
     Function<String, ManagedChannel> dial) {
 
@@ -67,6 +70,10 @@ public record JoinRequests(
           Long.toHexString(request.getClusterId()),
           Long.toHexString(identity.clusterId()) + ", the cluster of the node that was asked");
     }
+    // An operator's tool that asks on behalf of a node does not know its state machine.
+    if (request.getIncarnation() != 0 || !request.getStateMachine().isEmpty()) {
+      requireSameMachine(request.getStateMachine(), machine);
+    }
     int role = request.getNodeRole();
     if (role != NodeRole.NODE_ROLE_UNSPECIFIED.getNumber()
         && role != NodeRole.NODE_ROLE_LEARNER.getNumber()) {
@@ -77,6 +84,18 @@ public record JoinRequests(
       NodeAddress.parse(request.getAddress());
     } catch (IllegalArgumentException e) {
       throw new InvalidRequestException("address", request.getAddress(), "host:port");
+    }
+  }
+
+  /// Rejects a joining node that runs another kind of state machine than the cluster.
+  static void requireSameMachine(String ofNode, String ofCluster) {
+    if (!ofNode.equals(ofCluster)) {
+      throw new InvalidRequestException(
+          "the node cannot join: it runs "
+              + MachineKind.describe(ofNode)
+              + ", but the cluster runs "
+              + MachineKind.describe(ofCluster)
+              + "; check the addresses to join, and which application was started");
     }
   }
 

@@ -3,6 +3,8 @@ package dengine.grpc.auth;
 import dengine.api.DEngineException;
 import dengine.api.NotLeaderException;
 import dengine.grpc.call.Calls;
+import dengine.grpc.call.ParseErrorInterceptor;
+import dengine.grpc.call.PartLimitMarshaller;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestHeaders;
 import dengine.grpc.call.WireError;
@@ -19,6 +21,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.security.cert.Certificate;
@@ -33,17 +37,30 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /// Finds out who calls, by a token or else by the certificate of the connection, and refuses those
-/// who may not call a method. While nobody has to sign in, it does nothing.
+/// who may not call a method. While users do not have to authenticate, it only keeps others than
+/// peers from joining. A state machine without users has no administrators either, so there only
+/// peers may administer the cluster.
 public final class CallerInterceptor implements ServerInterceptor {
 
   private static final Context.Key<Caller> CALLER = Context.key("dengine-caller");
 
-  private final CallerAware engine;
+  private final @Nullable CallerAware engine;
   private final ConnectionTrust trust;
 
-  public CallerInterceptor(CallerAware engine, ConnectionTrust trust) {
+  /// @param engine null for a state machine without users
+  public CallerInterceptor(@Nullable CallerAware engine, ConnectionTrust trust) {
     this.engine = engine;
     this.trust = trust;
+  }
+
+  /// Adds to a service the checks of its callers and of their requests.
+  public ServerServiceDefinition guard(ServerServiceDefinition service) {
+    return ServerInterceptors.intercept(
+        ParseErrorInterceptor.around(PartLimitMarshaller.around(service)), this);
+  }
+
+  private AccessRules rules() {
+    return engine == null ? AccessRules.NONE : engine.rules();
   }
 
   /// Who makes the call that is being handled; nobody while users do not have to sign in.
@@ -55,7 +72,7 @@ public final class CallerInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (!engine.hasCaughtUp() && !isForFindingTheCluster(call)) {
+    if (engine != null && !engine.hasCaughtUp() && !isForFindingTheCluster(call)) {
       // Clients of the original ask the next node only after the status of a missing leader.
       return isOfTheOriginal(call.getMethodDescriptor())
           ? end(call, new NotLeaderException(0, ""))
@@ -74,7 +91,7 @@ public final class CallerInterceptor implements ServerInterceptor {
               "the certificate comes from the authority of nodes, not from that of clients"));
     }
     if (AuditLog.isOn()) {
-      AuditedCall<Q, R> audited = new AuditedCall<>(call, caller(headers, session, engine.rules()));
+      AuditedCall<Q, R> audited = new AuditedCall<>(call, caller(headers, session, rules()));
       return Contexts.interceptCall(
           audited.context(), audited, headers, (one, its) -> intercept(one, its, next));
     }
@@ -95,12 +112,18 @@ public final class CallerInterceptor implements ServerInterceptor {
 
   private <Q, R> ServerCall.Listener<Q> intercept(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    AccessRules now = engine.rules();
+    AccessRules now = rules();
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     String method = call.getMethodDescriptor().getFullMethodName();
     Optional<MethodPermission> right = MethodPermission.of(method);
     if (right.filter(MethodPermission::isForAdministrators).isPresent()) {
-      if (engine.isNewLeader()) {
+      if (engine == null && !trust.isPeer(session)) {
+        return Calls.reject(
+            call,
+            Status.PERMISSION_DENIED.withDescription(
+                "the cluster has no users, so this call requires a node's certificate"));
+      }
+      if (engine != null && engine.isNewLeader()) {
         return Calls.reject(
             call, Status.UNAVAILABLE.withDescription("the node has just been elected; try again"));
       }

@@ -62,6 +62,7 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getTransferLeadershipMethod(),
         AdminGrpc.getDrainMethod(),
         AdminGrpc.getUpgradeMethod(),
+        AdminGrpc.getReadIndexMethod(),
         AdminGrpc.getCreateSnapshotMethod(),
         AdminGrpc.getSaveSnapshotMethod(),
         AuthGrpc.getListUsersMethod(),

@@ -157,9 +157,7 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
 
   /// As a gRPC status, with a [Failure] and, if it is known, the leader in the trailers.
   public StatusRuntimeException asDetailedStatus() {
-    Metadata trailers = leaderTrailer();
-    trailers.put(FAILURE_TRAILER, failure.toByteArray());
-    return status.toStatus().withDescription(failure.getMessage()).asRuntimeException(trailers);
+    return status.toStatus().withDescription(failure.getMessage()).asRuntimeException(trailers());
   }
 
   /// The trailers of another node's answer that may be passed on. The others belong to its
@@ -172,8 +170,10 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
     return own;
   }
 
-  private Metadata leaderTrailer() {
+  /// New trailers with the [Failure] and, if it is known, the leader.
+  public Metadata trailers() {
     Metadata trailers = new Metadata();
+    trailers.put(FAILURE_TRAILER, failure.toByteArray());
     ErrorMetadata metadata = failure.getMetadata();
     if (metadata.hasLeaderId()) {
       JsonObject leader = new JsonObject();

@@ -197,6 +197,11 @@ public final class GrpcTransport implements Transport {
     return new MetaStore.Identity(options.clusterId(), options.nodeId());
   }
 
+  /// The kind of state machine that this node and its peers run.
+  public MachineKind machine() {
+    return options.machine();
+  }
+
   /// Most bytes of one received message.
   public int maxMessageBytes() {
     return options.maxMessageBytes();
@@ -332,8 +337,7 @@ public final class GrpcTransport implements Transport {
 
   private PeerLink link(int id, Supplier<@Nullable String> address, Receiver messages) {
     EventLoop loop = loops.next();
-    Handshake handshake =
-        new Handshake(options.clusterId(), options.nodeId(), id, PeerCodec.VERSION);
+    Handshake handshake = Handshake.to(id, options);
     Connection.Factory factory =
         (target, failures, owner) ->
             new PeerConnection(target, security.tls(failures), handshake, options, loop, owner);

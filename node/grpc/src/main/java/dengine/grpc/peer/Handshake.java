@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// @param cluster the sender's cluster id
 /// @param from the sender's node id
 /// @param to the node id the sender expects at the other end
-/// @param version the protocol version the sender speaks
+/// @param version the sender's protocol version in the low byte, and above it the tag of its
+///     [MachineKind]. The store's tag is 0, so its handshake is that of earlier releases
 record Handshake(long cluster, int from, int to, int version) {
 
   /// Its length as the first frame of a [FramedStream].
@@ -45,6 +46,12 @@ record Handshake(long cluster, int from, int to, int version) {
   private static final Metadata.Key<String> FROM = key("dengine-from");
   private static final Metadata.Key<String> TO = key("dengine-to");
   private static final Metadata.Key<String> VERSION = key("dengine-protocol");
+
+  /// The handshake that a node sends to a peer.
+  static Handshake to(int peer, TransportOptions own) {
+    int version = own.machine().tag() << Byte.SIZE | PeerCodec.VERSION;
+    return new Handshake(own.clusterId(), own.nodeId(), peer, version);
+  }
 
   byte[] encode() {
     return ByteBuffer.allocate(BYTES)
@@ -87,11 +94,12 @@ record Handshake(long cluster, int from, int to, int version) {
   }
 
   /// [Status#OK], or the reason why a node refuses this connection.
-  Status check(long ownCluster, int ownId) {
-    if (version != PeerCodec.VERSION) {
+  Status check(long ownCluster, int ownId, MachineKind ownMachine) {
+    int protocol = version & 0xff;
+    if (protocol != PeerCodec.VERSION) {
       return refused(
           "peer protocol version is "
-              + version
+              + protocol
               + ", node "
               + ownId
               + " speaks "
@@ -106,6 +114,19 @@ record Handshake(long cluster, int from, int to, int version) {
     }
     if (from < 1 || from == ownId) {
       return refused("sent by node " + from + ", which cannot be a peer of node " + ownId);
+    }
+    int tag = version >>> Byte.SIZE;
+    if (tag != ownMachine.tag()) {
+      return refused(
+          "node "
+              + from
+              + " runs "
+              + (tag == 0 ? MachineKind.describe("") : "a different state machine")
+              + ", but node "
+              + ownId
+              + " runs "
+              + MachineKind.describe(ownMachine.name())
+              + "; all members must run the same kind");
     }
     return Status.OK;
   }

@@ -91,7 +91,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
       return refuse(
           call, "unknown", Status.FAILED_PRECONDITION.withDescription("no valid handshake"));
     }
-    Status verdict = handshake.check(options.clusterId(), options.nodeId());
+    Status verdict = handshake.check(options.clusterId(), options.nodeId(), options.machine());
     if (!verdict.isOk()) {
       return refuse(call, "node " + handshake.from(), verdict);
     }

@@ -16,6 +16,7 @@ import java.time.Duration;
 /// @param connectTimeout longest time until a peer must have accepted a connection
 /// @param silenceTimeout longest time until a connected peer must have answered a check, before the
 ///     connection is given up
+/// @param machine the kind of state machine; connections from a peer with another one are rejected
 public record TransportOptions(
     String listen,
     long clusterId,
@@ -24,7 +25,8 @@ public record TransportOptions(
     int maxMessageBytes,
     int maxCallsPerConnection,
     Duration connectTimeout,
-    Duration silenceTimeout) {
+    Duration silenceTimeout,
+    MachineKind machine) {
 
   // Bytes of a message beside keys and values: ids, lengths, headers.
   private static final int ENVELOPE_BYTES = 64 << 10;
@@ -48,7 +50,8 @@ public record TransportOptions(
         4 << 20,
         4096,
         Duration.ofSeconds(1),
-        Duration.ofSeconds(2));
+        Duration.ofSeconds(2),
+        MachineKind.STORE);
   }
 
   /// The same with another bound on the bytes that wait for one peer.
@@ -61,7 +64,8 @@ public record TransportOptions(
         maxMessageBytes,
         maxCallsPerConnection,
         connectTimeout,
-        silenceTimeout);
+        silenceTimeout,
+        machine);
   }
 
   /// The same with a bound on a received message that no message of the core and no request
@@ -79,7 +83,8 @@ public record TransportOptions(
         Math.max(largest, maxMessageBytes),
         maxCallsPerConnection,
         connectTimeout,
-        silenceTimeout);
+        silenceTimeout,
+        machine);
   }
 
   /// The largest command that fits into a message which peers with these options accept in any
@@ -104,7 +109,22 @@ public record TransportOptions(
         maxMessageBytes,
         maxCallsPerConnection,
         connect,
-        silence);
+        silence,
+        machine);
+  }
+
+  /// The same for a node that runs this kind of state machine.
+  public TransportOptions withMachine(MachineKind kind) {
+    return new TransportOptions(
+        listen,
+        clusterId,
+        nodeId,
+        maxQueuedBytes,
+        maxMessageBytes,
+        maxCallsPerConnection,
+        connectTimeout,
+        silenceTimeout,
+        kind);
   }
 
   private static void require(boolean holds, String name, Object value, String range) {

@@ -1,6 +1,7 @@
 package dengine.grpc.server;
 
 import dengine.grpc.call.RequestMemory;
+import dengine.grpc.call.WireError;
 import dengine.grpc.direct.DirectMethods;
 import dengine.tls.NodeCertificates;
 import io.grpc.Attributes;
@@ -155,6 +156,12 @@ public final class GrpcServer {
   /// Sets whether calls to unknown services fail with `UNAVAILABLE` instead of `UNIMPLEMENTED`.
   public void expectServices(boolean more) {
     services.expectMore(more);
+  }
+
+  /// Adds this error to the `UNIMPLEMENTED` status of calls to unknown services, so that clients
+  /// report it instead of retrying.
+  public void rejectOtherCalls(WireError why) {
+    services.rejectOthers(why);
   }
 
   /// Sets what the health service reports. The server as a whole, and services that need a leader,

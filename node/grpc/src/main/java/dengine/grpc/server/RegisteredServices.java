@@ -1,10 +1,12 @@
 package dengine.grpc.server;
 
 import com.google.protobuf.Empty;
-import dengine.grpc.call.Calls;
+import dengine.grpc.call.WireError;
 import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -19,6 +21,7 @@ final class RegisteredServices extends HandlerRegistry {
 
   private final MutableHandlerRegistry registered = new MutableHandlerRegistry();
   private volatile boolean incomplete;
+  private volatile @Nullable WireError rejection;
 
   void register(ServerServiceDefinition service) {
     var _ = registered.addService(service);
@@ -27,6 +30,11 @@ final class RegisteredServices extends HandlerRegistry {
   /// Sets whether more services will be registered.
   void expectMore(boolean more) {
     incomplete = more;
+  }
+
+  /// Sets the error that explains why other services are not offered.
+  void rejectOthers(WireError why) {
+    rejection = why;
   }
 
   @Override
@@ -40,10 +48,22 @@ final class RegisteredServices extends HandlerRegistry {
     // The flag is read first: once nothing more is expected, every service is in the registry.
     boolean startingUp = incomplete;
     ServerMethodDefinition<?, ?> found = registered.lookupMethod(name, authority);
-    return found == null && startingUp ? unavailable(name) : found;
+    if (found != null) {
+      return found;
+    }
+    if (startingUp) {
+      Status starting = Status.UNAVAILABLE.withDescription("the node is starting; try again");
+      return failing(name, starting, new Metadata());
+    }
+    WireError why = rejection;
+    return why == null
+        ? null
+        : failing(
+            name, Status.UNIMPLEMENTED.withDescription(why.failure().getMessage()), why.trailers());
   }
 
-  private static ServerMethodDefinition<Empty, Empty> unavailable(String name) {
+  private static ServerMethodDefinition<Empty, Empty> failing(
+      String name, Status status, Metadata trailers) {
     // The call is closed before any message is read, so the message type does not matter.
     MethodDescriptor.Marshaller<Empty> unused = ProtoUtils.marshaller(Empty.getDefaultInstance());
     MethodDescriptor<Empty, Empty> method =
@@ -53,8 +73,9 @@ final class RegisteredServices extends HandlerRegistry {
             .build();
     return ServerMethodDefinition.create(
         method,
-        (call, _) ->
-            Calls.reject(
-                call, Status.UNAVAILABLE.withDescription("the node is starting; try again")));
+        (call, _) -> {
+          call.close(status, trailers);
+          return new ServerCall.Listener<>() {};
+        });
   }
 }

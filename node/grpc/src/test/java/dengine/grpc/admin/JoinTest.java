@@ -91,7 +91,13 @@ final class JoinTest {
                 assertThatThrownBy(
                         () ->
                             JoinClient.join(
-                                seeds(follower), PLAIN, 7, NODE_9, NEWEST, Duration.ofMillis(300)))
+                                seeds(follower),
+                                PLAIN,
+                                7,
+                                NODE_9,
+                                "",
+                                NEWEST,
+                                Duration.ofMillis(300)))
                     .isInstanceOf(ClusterUnavailableException.class)
                     .hasMessageContaining("does not lead"));
     assertThat(leader.admin.asked).isEmpty();
@@ -102,13 +108,14 @@ final class JoinTest {
     String dead = TestPorts.address();
 
     JoinClient.Cluster found =
-        JoinClient.find(List.of(dead, follower.transport.address()), PLAIN, LONG);
+        JoinClient.find(List.of(dead, follower.transport.address()), PLAIN, "", LONG);
     JoinClient.Cluster joined =
         JoinClient.join(
             List.of(dead, leader.transport.address()),
             PLAIN,
             found.clusterId(),
             NODE_9,
+            "",
             NEWEST,
             LONG);
 
@@ -130,7 +137,7 @@ final class JoinTest {
               () -> {
                 lines.clear();
                 assertThatThrownBy(
-                        () -> JoinClient.find(List.of(dead), PLAIN, Duration.ofMillis(1900)))
+                        () -> JoinClient.find(List.of(dead), PLAIN, "", Duration.ofMillis(1900)))
                     .isInstanceOf(ClusterUnavailableException.class)
                     .hasMessageContaining("Connection refused");
 
@@ -195,7 +202,7 @@ final class JoinTest {
     assertThatThrownBy(() -> join(leader, NODE_9))
         .isInstanceOf(MembershipChangeRefusedException.class)
         .hasMessage("2 of 3 are away");
-    assertThatThrownBy(() -> JoinClient.join(seeds(follower), PLAIN, 8, NODE_9, NEWEST, LONG))
+    assertThatThrownBy(() -> JoinClient.join(seeds(follower), PLAIN, 8, NODE_9, "", NEWEST, LONG))
         .isInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("cluster_id = 8, permitted: 7");
   }
@@ -258,9 +265,9 @@ final class JoinTest {
     NewMember unknown = new NewMember(9, "127.0.0.1:789", false, 0, 0);
 
     assertThatThrownBy(() -> join(leader, unknown)).hasMessageContaining("incarnation = 0");
-    assertThatThrownBy(() -> JoinClient.find(List.of(), PLAIN, LONG))
+    assertThatThrownBy(() -> JoinClient.find(List.of(), PLAIN, "", LONG))
         .hasMessageContaining("no member");
-    assertThatThrownBy(() -> JoinClient.find(List.of("nowhere"), PLAIN, LONG))
+    assertThatThrownBy(() -> JoinClient.find(List.of("nowhere"), PLAIN, "", LONG))
         .hasMessageContaining("permitted: host:port");
   }
 
@@ -298,7 +305,7 @@ final class JoinTest {
   void unknownAddressesAreEmpty() {
     leader.admin.put(4, "", Standing.VOTER, false, 0);
 
-    assertThat(JoinClient.find(seeds(leader), PLAIN, LONG).members())
+    assertThat(JoinClient.find(seeds(leader), PLAIN, "", LONG).members())
         .isEqualTo(
             Map.of(
                 1,
@@ -312,7 +319,7 @@ final class JoinTest {
   }
 
   private static JoinClient.Cluster join(FakeNode at, NewMember node) {
-    return JoinClient.join(seeds(at), PLAIN, 7, node, NEWEST, LONG);
+    return JoinClient.join(seeds(at), PLAIN, 7, node, "", NEWEST, LONG);
   }
 
   private static List<String> seeds(FakeNode... nodes) {

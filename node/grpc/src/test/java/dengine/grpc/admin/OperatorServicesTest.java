@@ -33,7 +33,6 @@ import io.grpc.reflection.v1.ServiceResponse;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -65,7 +64,7 @@ final class OperatorServicesTest {
 
   @Test
   void withoutALeaderTheMetadataNameNone() {
-    node.store.leader = Optional.empty();
+    node.lifecycle.waits(4);
     node.admin.leader = 0;
 
     assertThat(
@@ -76,10 +75,14 @@ final class OperatorServicesTest {
 
   @Test
   void theLeaderIsDiscovered() {
+    node.lifecycle.leads(3, 0);
+    assertThat(code(() -> cluster.discoverLeader(asking(9)))).isEqualTo(Status.Code.UNAVAILABLE);
+    node.lifecycle.leads(3, 90);
+
     LeaderDiscoveryResponse leader = cluster.discoverLeader(asking(9));
 
     assertThat(leader.getLeaderId()).isEqualTo(1);
-    assertThat(leader.getLeaderAddress()).isEqualTo("127.0.0.1:781");
+    assertThat(leader.getLeaderAddress()).isEqualTo("h:1");
     assertThat(leader.getTerm()).isEqualTo(3);
     assertThat(code(() -> cluster.discoverLeader(asking(0))))
         .isEqualTo(Status.Code.INVALID_ARGUMENT);

@@ -96,7 +96,8 @@ final class MethodPermissionTest {
         .containsEntry("ClusterManagementService/UpdateClusterConf", "administrator ")
         .containsEntry("ClusterManagementService/GetClusterMetadata", "user administrator node")
         .containsEntry("ClusterManagementService/DiscoverLeader", "user administrator node")
-        .hasSize(24);
+        .containsEntry("Admin/ReadIndex", "administrator ")
+        .hasSize(25);
   }
 
   @Test

@@ -221,16 +221,43 @@ final class GrpcTransportTest {
   }
 
   @Test
+  void peersWithDifferentStateMachinesRejectEachOther() {
+    MachineKind bank = new MachineKind("Bank", 0x7fffff);
+    TransportOptions store = TransportOptions.of("127.0.0.1:0", 7, 1);
+    Handshake ofStore = Handshake.to(2, store);
+    Handshake ofBank = Handshake.of(Handshake.to(2, store.withMachine(bank)).headers());
+
+    assertThat(ofStore).isEqualTo(new Handshake(7, 1, 2, 2)); // as in released versions
+    assertThat(ofBank.check(7, 2, bank).isOk()).isTrue();
+    assertThat(ofBank.check(7, 2, new MachineKind("Shop", 1)).getDescription())
+        .contains(
+            "node 1 runs a different state machine, but node 2 runs the state machine 'Shop'");
+    assertThat(ofBank.check(7, 2, MachineKind.STORE).getDescription())
+        .contains("but node 2 runs the key-value store");
+    assertThat(ofStore.check(7, 2, bank).getDescription())
+        .contains("node 1 runs the key-value store, but node 2 runs the state machine 'Bank'");
+  }
+
+  @Test
   void handshakesThatDoNotFitAreRefusedWithTheReason() {
-    assertThat(new Handshake(7, 1, 2, PeerCodec.VERSION).check(7, 2).isOk()).isTrue();
-    assertThat(new Handshake(8, 1, 2, PeerCodec.VERSION).check(7, 2).getDescription())
+    assertThat(new Handshake(7, 1, 2, PeerCodec.VERSION).check(7, 2, MachineKind.STORE).isOk())
+        .isTrue();
+    assertThat(
+            new Handshake(8, 1, 2, PeerCodec.VERSION)
+                .check(7, 2, MachineKind.STORE)
+                .getDescription())
         .contains("cluster id is 8", "cluster 7");
-    assertThat(new Handshake(7, 1, 3, PeerCodec.VERSION).check(7, 2).getDescription())
+    assertThat(
+            new Handshake(7, 1, 3, PeerCodec.VERSION)
+                .check(7, 2, MachineKind.STORE)
+                .getDescription())
         .contains("meant for node 3", "this is node 2");
-    assertThat(new Handshake(7, 1, 2, 9).check(7, 2).getDescription())
+    assertThat(new Handshake(7, 1, 2, 9).check(7, 2, MachineKind.STORE).getDescription())
         .contains("version is 9", "speaks 2");
-    assertThat(new Handshake(7, 2, 2, PeerCodec.VERSION).check(7, 2).isOk()).isFalse();
-    assertThat(new Handshake(7, 0, 2, PeerCodec.VERSION).check(7, 2).isOk()).isFalse();
+    assertThat(new Handshake(7, 2, 2, PeerCodec.VERSION).check(7, 2, MachineKind.STORE).isOk())
+        .isFalse();
+    assertThat(new Handshake(7, 0, 2, PeerCodec.VERSION).check(7, 2, MachineKind.STORE).isOk())
+        .isFalse();
   }
 
   @Test

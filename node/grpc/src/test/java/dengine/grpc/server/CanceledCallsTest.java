@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Empty;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.MachineKind;
 import dengine.grpc.peer.TransportOptions;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -57,7 +58,8 @@ final class CanceledCallsTest {
     Duration patience = Duration.ofSeconds(60);
     server =
         GrpcTransport.listen(
-            new TransportOptions("127.0.0.1:0", 7, 1, 32L << 20, 4 << 20, 4, patience, patience));
+            new TransportOptions(
+                "127.0.0.1:0", 7, 1, 32L << 20, 4 << 20, 4, patience, patience, MachineKind.STORE));
     server
         .server()
         .register(

@@ -16,6 +16,7 @@ import dengine.proto.v1.DemoteMember;
 import dengine.proto.v1.ListMembersRequest;
 import dengine.proto.v1.Membership;
 import dengine.proto.v1.PromoteMembers;
+import dengine.proto.v1.ReadIndexRequest;
 import dengine.proto.v1.ReaddressMember;
 import dengine.proto.v1.RemoveMembers;
 import dengine.proto.v1.StatusRequest;
@@ -31,6 +32,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /// Administration over gRPC. Calls go to the leader; those that any node can answer go to another
@@ -131,6 +133,23 @@ public record GrpcAdmin(AdminRouting servers, Duration deadline) implements Admi
           "the cluster version cannot be raised: node "
               + server.status(StatusRequest.getDefaultInstance()).getId()
               + " runs release 0.2.0 or earlier; `dengine status` lists all such members");
+    }
+  }
+
+  /// An index that covers every write acknowledged before this call, as confirmed by a majority.
+  /// Empty if the server runs release 0.2.0 or earlier.
+  public OptionalLong readIndex() {
+    return servers.read(deadline, GrpcAdmin::readIndex);
+  }
+
+  private static OptionalLong readIndex(AdminBlockingStub server) {
+    try {
+      return OptionalLong.of(server.readIndex(ReadIndexRequest.getDefaultInstance()).getIndex());
+    } catch (StatusRuntimeException failure) {
+      if (failure.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw failure;
+      }
+      return OptionalLong.empty();
     }
   }
 

@@ -172,9 +172,9 @@ public final class CallDispatcher {
   private void route(PendingCall<?> call) {
     Endpoint endpoint = pick(call).orElse(null);
     if (endpoint == null) {
-      Optional<String> denied = routing.refusal();
+      Optional<RejectedException> denied = routing.refusal();
       if (denied.isPresent()) {
-        fail(call, new PermissionDeniedException(denied.get(), true));
+        fail(call, denied.get());
       } else {
         waiting.add(call);
       }

@@ -1,6 +1,7 @@
 package dengine.client.connection;
 
 import dengine.api.InvalidRequestException;
+import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
 import dengine.proto.v1.Reply;
 import dengine.proto.v1.SessionResponse;
@@ -18,6 +19,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// One server: its session, which is reopened whenever it breaks, and the calls sent to it.
@@ -48,7 +50,7 @@ final class Endpoint {
   private @Nullable Future<?> retry;
   private @Nullable Future<?> ticks;
   private String lastFailure = "";
-  private boolean refused;
+  private @Nullable Supplier<RejectedException> rejection;
   private boolean ready;
   private boolean suspect;
   private boolean closed;
@@ -105,9 +107,9 @@ final class Endpoint {
     return lastFailure;
   }
 
-  /// Whether the server does not let this client in; [#lastFailure] says why.
-  boolean isRefused() {
-    return refused;
+  /// Creates the error of a call if the server rejects this client; otherwise empty.
+  Optional<RejectedException> rejection() {
+    return Optional.ofNullable(rejection).map(Supplier::get);
   }
 
   /// Whether the server takes commands.
@@ -250,7 +252,7 @@ final class Endpoint {
       return;
     }
     failures = 0;
-    refused = false;
+    rejection = null;
     ready = true;
     nodeId = welcome.getNodeId();
     maxInFlight = Math.max(1, welcome.getMaxInFlight());
@@ -296,18 +298,20 @@ final class Endpoint {
   }
 
   /// The server does not let this client in, and will not until somebody changes that.
-  void refused(SessionStream from, String why) {
-    broken(from, why, true);
+  ///
+  /// @param error creates the exception for each call that fails because of it
+  void refused(SessionStream from, String why, Supplier<RejectedException> error) {
+    broken(from, why, error);
   }
 
   /// The connection broke, or could not be made.
   void lost(SessionStream from, String why) {
-    broken(from, why, false);
+    broken(from, why, null);
   }
 
-  private void broken(SessionStream from, String why, boolean byRefusal) {
+  private void broken(SessionStream from, String why, @Nullable Supplier<RejectedException> error) {
     if (from == session && !closed) {
-      refused = byRefusal;
+      rejection = error;
       reconnectLater(why);
       owner.broken(this, takeOutgoing(), takeSent(call -> true), why);
     }

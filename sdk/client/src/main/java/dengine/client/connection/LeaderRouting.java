@@ -1,6 +1,7 @@
 package dengine.client.connection;
 
 import dengine.api.Member;
+import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
 import dengine.proto.v1.Welcome;
 import java.util.ArrayList;
@@ -114,10 +115,10 @@ public final class LeaderRouting {
   }
 
   /// Why the servers do not let this client in. Empty if one does, or may still do so.
-  Optional<String> refusal() {
+  Optional<RejectedException> refusal() {
     return endpoints.stream().anyMatch(one -> one.isReady() || one.lastFailure().isEmpty())
         ? Optional.empty()
-        : endpoints.stream().filter(Endpoint::isRefused).map(Endpoint::lastFailure).findFirst();
+        : endpoints.stream().flatMap(one -> one.rejection().stream()).findFirst();
   }
 
   List<Endpoint> all() {

@@ -1,5 +1,7 @@
 package dengine.client.connection;
 
+import dengine.api.InvalidRequestException;
+import dengine.api.PermissionDeniedException;
 import dengine.client.ClientLoop;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Reply;
@@ -263,13 +265,19 @@ final class SessionStream {
             if (closed) {
               return;
             }
+            String why = String.valueOf(status.getDescription());
             // With unary calls the end of the stream says nothing about them.
             if (status.isOk() && unaryCalls == null) {
               owner.ended(SessionStream.this, "the server is stopping");
             } else if (tlsProblem(status).isEmpty()
                 && (status.getCode() == Status.Code.PERMISSION_DENIED
                     || status.getCode() == Status.Code.UNAUTHENTICATED)) {
-              owner.refused(SessionStream.this, String.valueOf(status.getDescription()));
+              owner.refused(
+                  SessionStream.this, why, () -> new PermissionDeniedException(why, true));
+            } else if (status.getCode() == Status.Code.UNIMPLEMENTED
+                && WireErrors.failure(status.asRuntimeException(trailers)) != null) {
+              // The cluster runs an application's state machine, so it will never serve keys.
+              owner.refused(SessionStream.this, why, () -> new InvalidRequestException(why));
             } else {
               owner.lost(SessionStream.this, reason(status));
             }

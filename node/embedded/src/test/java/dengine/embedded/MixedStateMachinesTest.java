@@ -1,0 +1,109 @@
+package dengine.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dengine.api.InvalidRequestException;
+import dengine.fixtures.TestPorts;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.machine.Codec;
+import dengine.machine.SimpleStateMachine;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Nodes with different kinds of state machine never end up in one cluster.
+@Timeout(120)
+final class MixedStateMachinesTest {
+
+  private static final Duration LONG = Duration.ofSeconds(60);
+
+  @TempDir Path folder;
+
+  @Test
+  void aJoiningNodeIsRejectedBeforeItWritesAnything() {
+    String seed = TestPorts.address();
+    Path data = folder.resolve("2");
+    EngineConfig joining = EngineConfig.joining(2, TestPorts.address(), Join.through(seed), data);
+    EngineConfig first =
+        EngineConfig.of(1, List.of(MemberAddress.voter(1, seed)), folder.resolve("1"));
+    try (var bank = start(first, "Bank")) {
+      bank.waitReady(LONG);
+
+      assertThatThrownBy(() -> start(joining, "Shop"))
+          .isInstanceOf(InvalidRequestException.class)
+          .hasMessageContaining("'Shop', but the cluster runs the state machine 'Bank'");
+      assertThatThrownBy(() -> EmbeddedEngine.start(joining))
+          .isInstanceOf(InvalidRequestException.class)
+          .hasMessageContaining("it runs the key-value store, but");
+
+      assertThat(data).doesNotExist();
+      assertThat(bank.admin().members()).hasSize(1);
+      try (var _ = start(joining, "Bank")) {
+        assertThat(bank.admin().members()).hasSize(2);
+      }
+    }
+  }
+
+  @Test
+  void initialMembersRejectEachOtherUntilTheyRunTheSameMachine() {
+    List<MemberAddress> members =
+        List.of(
+            MemberAddress.voter(1, TestPorts.address()),
+            MemberAddress.voter(2, TestPorts.address()));
+    EngineConfig second = EngineConfig.of(2, members, folder.resolve("2"));
+    Logger log = Logger.getLogger(GrpcTransport.class.getName());
+    List<String> lines = new CopyOnWriteArrayList<>();
+    log.setFilter(line -> lines.add(line.getLevel() + " " + line.getMessage()));
+    try (var bank = start(EngineConfig.of(1, members, folder.resolve("1")), "Bank")) {
+      try (var shop = start(second, "Shop")) {
+        await().atMost(LONG).until(() -> warned(lines, 1, "Bank") && warned(lines, 2, "Shop"));
+
+        assertThat(bank.status().lastIndex()).isZero();
+        assertThat(shop.status().lastIndex()).isZero();
+      }
+      try (var corrected = start(second, "Bank")) {
+        corrected.waitReady(LONG);
+      }
+    } finally {
+      log.setFilter(null);
+    }
+  }
+
+  private static boolean warned(List<String> lines, int node, String machine) {
+    String reason =
+        "runs a different state machine, but node %s runs the state machine '%s'"
+            .formatted(node, machine);
+    return lines.stream().anyMatch(line -> line.startsWith("WARNING") && line.contains(reason));
+  }
+
+  private static Replica<Stateless, String, String> start(EngineConfig config, String name) {
+    return Replica.start(config, () -> new Stateless(name));
+  }
+
+  private record Stateless(String name) implements SimpleStateMachine<String, String> {
+    @Override
+    public Codec<String> codec() {
+      return Codec.string();
+    }
+
+    @Override
+    public String apply(String command) {
+      return command;
+    }
+
+    @Override
+    public void save(OutputStream out) {}
+
+    @Override
+    public void load(InputStream in) {}
+  }
+}

@@ -1,0 +1,134 @@
+package dengine.grpc.service;
+
+import static io.grpc.ServerInterceptors.intercept;
+
+import dengine.api.Admin;
+import dengine.api.InvalidRequestException;
+import dengine.api.Lifecycle;
+import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
+import dengine.engine.spi.MetaStore;
+import dengine.grpc.admin.AdminCalls;
+import dengine.grpc.admin.AdminService;
+import dengine.grpc.admin.AuthService;
+import dengine.grpc.admin.ClusterManagementService;
+import dengine.grpc.admin.JoinRequests;
+import dengine.grpc.admin.LifecycleService;
+import dengine.grpc.auth.AuditedCall;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.auth.ConnectionTrust;
+import dengine.grpc.auth.PasswordAuthenticator;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestCounter;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.call.WireError;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.MachineKind;
+import dengine.kv.access.CallerAware;
+import dengine.proto.cluster.ClusterManagementServiceGrpc;
+import dengine.proto.v1.AdminGrpc;
+import dengine.proto.v1.AuthGrpc;
+import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The gRPC services that every member offers, whatever its state machine: joining,
+/// administration, lifecycle and health. They serve no keys, so they are all that an embedded
+/// member registers.
+public final class MemberServices implements AutoCloseable {
+
+  /// The node behind the services.
+  ///
+  /// @param admin its calls may block
+  /// @param status this node's view of itself; called on any thread
+  /// @param replicas this node's view of the members' versions and states; called on any thread
+  /// @param users the key-value store's users; null for a state machine that has none
+  public record Member(
+      Admin admin,
+      Lifecycle lifecycle,
+      Supplier<NodeStatus> status,
+      Supplier<ReplicaStatus> replicas,
+      @Nullable CallerAware users) {}
+
+  /// What the services need from the port, which a simulation replaces.
+  ///
+  /// @param machine the name of the state machine; empty for the key-value store
+  /// @param dial connects to another member at `host:port`
+  record Port(
+      MetaStore.Identity identity,
+      String machine,
+      Function<String, ManagedChannel> dial,
+      RequestCounter requests,
+      Supplier<List<String>> warnings,
+      ConnectionTrust trust) {}
+
+  final Port port;
+  final AdminCalls calls;
+  final PasswordAuthenticator passwords = new PasswordAuthenticator(System::nanoTime);
+  final List<ServerServiceDefinition> services;
+  private final LifecycleService lifecycle;
+
+  MemberServices(Port port, Member member, ServiceOptions options) {
+    this.port = port;
+    this.calls = new AdminCalls(member.admin(), options);
+    this.lifecycle = new LifecycleService(member.lifecycle(), port.identity());
+    var joins =
+        new JoinRequests(
+            port.identity(), port.machine(), () -> member.replicas().get().version(), port.dial());
+    var cluster = new ClusterManagementService(member.lifecycle(), calls, joins);
+    var operators =
+        new AdminService(
+            calls,
+            port.machine(),
+            member.status(),
+            member.replicas(),
+            port.requests()::activity,
+            lifecycle::drained,
+            port.warnings());
+    List<ServerServiceDefinition> all = new ArrayList<>();
+    all.add(ClusterManagementServiceGrpc.bindService(cluster));
+    all.add(AdminGrpc.bindService(operators));
+    all.add(lifecycle.bindService());
+    CallerAware users = member.users();
+    if (users != null) {
+      var auth = new AuthService(calls, users, passwords);
+      all.add(intercept(AuthGrpc.bindService(auth), new RemoteAddressInterceptor()));
+    }
+    var callers = new CallerInterceptor(users, port.trust());
+    this.services = all.stream().map(one -> callers.guard(AuditedCall.around(one))).toList();
+  }
+
+  /// Creates the services and registers them with a transport.
+  public static MemberServices on(GrpcTransport transport, Member member, ServiceOptions options) {
+    Port port =
+        new Port(
+            transport.identity(),
+            transport.machine().name(),
+            transport::dial,
+            transport.requestCounter(),
+            transport::warnings,
+            transport.trust());
+    MemberServices created = new MemberServices(port, member, options);
+    created.services.forEach(service -> transport.server().register(service, false));
+    created.lifecycle.publishHealth(transport);
+    if (!port.machine().isEmpty()) {
+      String why =
+          "the cluster runs "
+              + MachineKind.describe(port.machine())
+              + ", which has no keys and no users; its port serves administration only";
+      transport.server().rejectOtherCalls(WireError.of(new InvalidRequestException(why)));
+    }
+    return created;
+  }
+
+  /// Ends the streams of states and members. Other calls end at their deadline, or with the node.
+  @Override
+  public void close() {
+    lifecycle.close();
+    calls.close();
+  }
+}
