@@ -170,7 +170,7 @@ final class ConfigAndDoctorTest {
   void doctorSaysHowFullTheNodeIsThatRunsHere() {
     NodeReport.Details details =
         new NodeReport.Details(
-            1, Optional.empty(), 0, 0, 0, 850, 1000, false, List.of(), Optional.empty());
+            1, Optional.empty(), 0, 0, 0, 850, 1000, false, List.of(), Optional.empty(), "");
     shell.reports.add(
         new NodeReport.Answered(
             "h:1",

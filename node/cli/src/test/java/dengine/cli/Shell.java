@@ -3,10 +3,12 @@ package dengine.cli;
 import static org.awaitility.Awaitility.await;
 
 import dengine.api.Admin;
+import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMember.Standing;
 import dengine.api.Lifecycle;
+import dengine.api.ReadPolicy;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.Connector;
 import dengine.cli.context.Connector.AdminConnection;
@@ -22,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -125,8 +128,11 @@ public final class Shell implements Connector {
       }
 
       @Override
-      public Client client() {
-        return store.blockingClient();
+      public long readIndex(Duration timeout) {
+        return store
+            .blockingClient()
+            .getMany(List.of(Bytes.of("k")), ReadPolicy.LINEARIZABLE)
+            .revision();
       }
 
       @Override
@@ -149,6 +155,15 @@ public final class Shell implements Connector {
   public List<NodeReport> status(List<String> where, Duration longest) {
     endpoints = where;
     return reports;
+  }
+
+  @Override
+  public Map<String, Integer> members(String address, Duration longest) {
+    Map<String, Integer> ids = new LinkedHashMap<>();
+    if (store.failure == null) {
+      store.members.forEach(member -> ids.put(member.address(), member.id()));
+    }
+    return ids;
   }
 
   @Override

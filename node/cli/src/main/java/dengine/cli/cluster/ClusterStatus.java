@@ -8,6 +8,7 @@ import dengine.cli.output.Json;
 import dengine.cli.output.Table;
 import dengine.engine.ReplicaStatus;
 import dengine.grpc.admin.ReplicaSummary;
+import dengine.grpc.peer.MachineKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -54,6 +55,26 @@ record ClusterStatus(
             .filter(NodeReport.Answered::leads)
             .max(Comparator.comparingLong(NodeReport.Answered::term));
     return new ClusterStatus(leader, distinct, ids);
+  }
+
+  /// The node whose view of the cluster is the most recent: the leader, or else the one with the
+  /// highest commit index.
+  Optional<NodeReport.Answered> bestInformed() {
+    return leader.or(
+        () ->
+            reports.stream()
+                .filter(NodeReport.Answered.class::isInstance)
+                .map(NodeReport.Answered.class::cast)
+                .max(Comparator.comparingLong(NodeReport.Answered::commitIndex)));
+  }
+
+  /// The name of the application's state machine; empty for the key-value store.
+  Optional<String> stateMachine() {
+    return bestInformed().flatMap(ClusterStatus::stateMachine);
+  }
+
+  private static Optional<String> stateMachine(NodeReport.Answered node) {
+    return node.details().map(NodeReport.Details::stateMachine).filter(name -> !name.isEmpty());
   }
 
   /// Whether a node is there but silent, for instance because it pauses: it may lead.
@@ -190,6 +211,15 @@ record ClusterStatus(
         node.details().stream()
             .flatMap(known -> known.warnings().stream())
             .forEach(warning -> warnings.add("node " + node.id() + ": " + warning));
+        if (!stateMachine(node).equals(stateMachine())) {
+          warnings.add(
+              "node "
+                  + node.id()
+                  + " runs "
+                  + MachineKind.describe(stateMachine(node).orElse(""))
+                  + ", so it cannot form a cluster with nodes that run "
+                  + MachineKind.describe(stateMachine().orElse("")));
+        }
       }
     }
     return warnings;
@@ -251,6 +281,7 @@ record ClusterStatus(
         object.put("id", node.id());
         object.put("reachable", true);
         object.put("cluster_id", Long.toHexString(node.clusterId()));
+        stateMachine(node).ifPresent(name -> object.put("state_machine", name));
         object.put("role", node.role());
         object.put("standing", node.standing().name().toLowerCase(Locale.ROOT));
         object.put("term", node.term());

@@ -1,6 +1,7 @@
 package dengine.cli.cluster;
 
-import dengine.api.Member;
+import dengine.api.Admin;
+import dengine.api.ClusterMember;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
@@ -27,8 +28,8 @@ public final class DrainCommand extends ClusterCommand {
 
   @Override
   public Integer call() {
-    List<Member> members = cluster.withClient(context, client -> client.members());
-    Member wanted =
+    List<ClusterMember> members = cluster.withAdmin(context, Admin::members);
+    ClusterMember wanted =
         members.stream()
             .filter(member -> member.id() == node)
             .findFirst()
@@ -38,7 +39,7 @@ public final class DrainCommand extends ClusterCommand {
     return ExitCode.OK;
   }
 
-  private String notAMember(List<Member> members) {
+  private String notAMember(List<ClusterMember> members) {
     return "node "
         + node
         + " is no member of the cluster; the members are "

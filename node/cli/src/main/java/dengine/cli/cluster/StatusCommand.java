@@ -28,15 +28,15 @@ public final class StatusCommand extends ClusterCommand {
   @Override
   public Integer call() {
     ConnectionOptions.Endpoints endpoints = cluster.endpoints(context);
-    ClusterStatus status;
-    try (StatusPoller poller =
-        new StatusPoller(cluster.connector(context), endpoints, cluster.timeout())) {
-      status = pollUntilLeader(poller);
-    }
+    ClusterStatus status =
+        pollUntilLeader(new StatusPoller(cluster.connector(context), endpoints, cluster.timeout()));
     ReplicaSummary replicas = status.replicas();
     switch (format.outputOr(OutputFormat.TABLE)) {
       case TABLE -> {
         context.out().print(status.table());
+        status
+            .stateMachine()
+            .ifPresent(name -> context.out().println("State machine: " + name + "."));
         replicas.lines().forEach(context.out()::println);
       }
       case JSON -> context.out().println(Json.of(status.json()));

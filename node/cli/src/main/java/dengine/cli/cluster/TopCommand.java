@@ -52,9 +52,8 @@ public final class TopCommand extends ClusterCommand {
     }
     Screen screen = output == OutputFormat.TABLE ? Screen.of(context) : Screen.plain(context);
     SignalHandling signals = SignalHandling.onSignal(screen::close);
-    try (screen;
-        StatusPoller poller =
-            new StatusPoller(cluster.connector(context), endpoints, cluster.timeout())) {
+    try (screen) {
+      var poller = new StatusPoller(cluster.connector(context), endpoints, cluster.timeout());
       return show(poller, screen, output, pause, endpoints);
     } finally {
       signals.completed();

@@ -5,6 +5,7 @@ import dengine.api.Client;
 import dengine.api.Lifecycle;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /// Opens connections to clusters.
 public interface Connector {
@@ -31,6 +32,11 @@ public interface Connector {
   /// @return one report per endpoint, in the same order
   List<NodeReport> status(List<String> endpoints, Duration timeout);
 
+  /// Asks one node for the members that it knows. Needs no leader and no key-value store.
+  ///
+  /// @return their ids by address, in the order of the ids; empty if the node does not answer
+  Map<String, Integer> members(String address, Duration timeout);
+
   /// Takes a node out of service, or back into it.
   ///
   /// @param address of that node
@@ -44,8 +50,8 @@ public interface Connector {
     /// Changes members, leadership and snapshots.
     Admin admin();
 
-    /// Reads and writes keys of the same cluster.
-    Client client();
+    /// An index that covers every write acknowledged before this call, as confirmed by a majority.
+    long readIndex(Duration timeout);
 
     /// The states of the cluster, as seen by one node at a time.
     Lifecycle lifecycle();

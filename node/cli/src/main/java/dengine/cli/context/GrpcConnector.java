@@ -1,14 +1,18 @@
 package dengine.cli.context;
 
 import dengine.api.Admin;
+import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.Lifecycle;
+import dengine.api.ReadPolicy;
 import dengine.client.GrpcClient;
+import dengine.client.admin.GrpcAdmin;
 import dengine.grpc.admin.ReplicaMessages;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.DrainRequest;
 import dengine.proto.v1.DrainResponse;
+import dengine.proto.v1.ListMembersRequest;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
@@ -22,8 +26,10 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -97,8 +103,10 @@ public final class GrpcConnector implements Connector {
       }
 
       @Override
-      public Client client() {
-        return client;
+      public long readIndex(Duration longest) {
+        return ((GrpcAdmin) client.admin().withDeadline(longest))
+            .readIndex()
+            .orElseGet(() -> readAnyKey(client.withDeadline(longest)));
       }
 
       @Override
@@ -118,6 +126,11 @@ public final class GrpcConnector implements Connector {
     };
   }
 
+  /// Gets a read index from a server of release 0.2.0 or earlier. The key need not exist.
+  private static long readAnyKey(Client client) {
+    return client.getMany(List.of(Bytes.of("dengine")), ReadPolicy.LINEARIZABLE).revision();
+  }
+
   /// Asks each node on a connection of its own: the answer must come from that node, while a client
   /// may ask any member.
   @Override
@@ -131,6 +144,25 @@ public final class GrpcConnector implements Connector {
     }
     // Closing the executor has waited for all of them.
     return answers.stream().map(Future::resultNow).toList();
+  }
+
+  @Override
+  public Map<String, Integer> members(String address, Duration timeout) {
+    Map<String, Integer> ids = new LinkedHashMap<>();
+    ManagedChannel channel = channel(target(address));
+    try {
+      admin(channel, timeout)
+          .listMembers(ListMembersRequest.getDefaultInstance())
+          .getMembersList()
+          .stream()
+          .filter(member -> !member.getAddress().isEmpty())
+          .forEach(member -> ids.put(member.getAddress(), member.getId()));
+      return ids;
+    } catch (StatusRuntimeException unanswered) {
+      return Map.of();
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   @Override
@@ -228,7 +260,8 @@ public final class GrpcConnector implements Connector {
             answer.getDataLimitBytes(),
             answer.getDraining(),
             answer.getWarningsList(),
-            ReplicaMessages.decode(answer)));
+            ReplicaMessages.decode(answer),
+            answer.getStateMachine()));
   }
 
   private static NodeReport.SnapshotInfo snapshot(StatusResponse.KeptSnapshot snapshot) {

@@ -25,7 +25,8 @@ record NodeFailure(String reason, String remedy) {
           new NodeFailure("users have to sign in", "sign in with --user and --password-file");
       case PERMISSION_DENIED ->
           new NodeFailure(
-              String.valueOf(status.getDescription()), "check --user and --password-file");
+              String.valueOf(status.getDescription()),
+              "check --user and --password-file, or --cert and --key");
       default -> new NodeFailure(String.valueOf(status.getDescription()), "");
     };
   }

@@ -99,6 +99,7 @@ public sealed interface NodeReport {
   /// @param draining whether the node was taken out of service
   /// @param warnings what an operator should change
   /// @param replicas the node's view of all members; empty if it runs release 0.2.0 or earlier
+  /// @param stateMachine the name of an application's state machine; empty for the key-value store
   record Details(
       long firstIndex,
       Optional<SnapshotInfo> snapshot,
@@ -109,7 +110,8 @@ public sealed interface NodeReport {
       long dataLimitBytes,
       boolean draining,
       List<String> warnings,
-      Optional<ReplicaStatus> replicas) {
+      Optional<ReplicaStatus> replicas,
+      String stateMachine) {
 
     public Details {
       warnings = List.copyOf(warnings);

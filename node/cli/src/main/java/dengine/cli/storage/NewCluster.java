@@ -1,10 +1,14 @@
 package dengine.cli.storage;
 
 import dengine.cli.context.CommandContext;
+import dengine.cli.output.Json;
+import dengine.raft.Membership;
+import dengine.storage.NewDirectory.Founding;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// What `snapshot restore` and `recover` share: both write the data directory of a node that starts
 /// a new cluster.
@@ -23,19 +27,13 @@ final class NewCluster {
     return id;
   }
 
-  /// The command line that starts the node on its new data directory. The user can paste it into a
+  /// The command line that starts a server on its new data directory. The user can paste it into a
   /// shell in the same working directory.
   ///
-  /// @param address the address at which other nodes reach this one, and on which it listens
   /// @param settings additional settings, each as `name=value`
   static String startCommand(
-      CommandContext context,
-      Path directory,
-      int nodeId,
-      long clusterId,
-      String members,
-      String address,
-      List<String> settings) {
+      CommandContext context, Path directory, Founding founding, List<String> settings) {
+    int nodeId = founding.owner().nodeId();
     List<String> arguments =
         new ArrayList<>(
             List.of(
@@ -45,12 +43,28 @@ final class NewCluster {
                 "--node-id",
                 Integer.toString(nodeId),
                 "--listen",
-                address,
+                founding.members().member(nodeId).address(),
                 "--initial-cluster",
-                members,
+                LogCommand.text(founding.members()),
                 "--set",
-                "cluster.cluster_id=" + Long.toHexString(clusterId)));
+                "cluster.cluster_id=" + Long.toHexString(founding.owner().clusterId())));
     settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
     return context.commandLine(arguments);
+  }
+
+  /// The Java expression that configures an application's node for its new data directory.
+  static String engineConfig(Path directory, Founding founding) {
+    Membership members = founding.members();
+    return "EngineConfig.of(%s, List.of(%s), Path.of(%s)).withClusterId(0x%xL)"
+        .formatted(
+            founding.owner().nodeId(),
+            members.members().stream()
+                .map(
+                    id ->
+                        "MemberAddress.voter(%s, %s)"
+                            .formatted(id, Json.of(members.member(id).address())))
+                .collect(Collectors.joining(", ")),
+            Json.of(directory.toString()),
+            founding.owner().clusterId());
   }
 }

@@ -53,6 +53,15 @@ public final class NewMemberOptions {
       CommandContext context,
       List<String> settings,
       BiConsumer<Path, NewDirectory.Founding> writer) {
+    NewDirectory.Founding founding = founding();
+    writer.accept(directory, founding);
+    Map<String, @Nullable Object> facts = describe(founding);
+    facts.put("start_with", NewCluster.startCommand(context, directory, founding, settings));
+    return facts;
+  }
+
+  /// Checks the options, and returns the node and cluster that they describe.
+  NewDirectory.Founding founding() {
     List<ClusterMember> all = parseMembers();
     if (clusterId == null && all.size() > 1) {
       throw CommandException.usage(
@@ -67,26 +76,19 @@ public final class NewMemberOptions {
                 member.id(), new Membership.Member(member.address().toString(), 0, false, 0)));
     Membership membership = Membership.of(details.keySet()).withDetails(details);
     PathCheck.toBeMade(directory);
-    writer.accept(
-        directory,
-        new NewDirectory.Founding(
-            new MetaStore.Identity(cluster, nodeId), NewCluster.randomId(), membership));
+    return new NewDirectory.Founding(
+        new MetaStore.Identity(cluster, nodeId), NewCluster.randomId(), membership);
+  }
+
+  /// What to print about the new directory.
+  Map<String, @Nullable Object> describe(NewDirectory.Founding founding) {
     return Json.object(
         "dir",
         directory.toString(),
         "node_id",
         nodeId,
         "cluster_id",
-        Long.toHexString(cluster),
-        "start_with",
-        NewCluster.startCommand(
-            context,
-            directory,
-            nodeId,
-            cluster,
-            members,
-            membership.member(nodeId).address(),
-            settings));
+        Long.toHexString(founding.owner().clusterId()));
   }
 
   /// The members of the new cluster, all of them voters.

@@ -25,8 +25,8 @@ record OfflineStore(long dataBytes) {
   /// In memory, small records take several times their size on disk.
   private static final int HEAP_PER_BYTE = 16;
 
-  /// Empty unless the survivor has data, and all of it is known to be the key-value store's. A
-  /// directory does not name its state machine, and applying another one's log would lose its data.
+  /// Empty if any of the survivor's data belongs to another state machine: applying that to the
+  /// store would lose it.
   static Optional<OfflineStore> of(OfflineDirectory survivor) {
     long bytes = 0;
     Optional<SnapshotFile> newest = survivor.newestIntact();
@@ -51,7 +51,13 @@ record OfflineStore(long dataBytes) {
       }
       next += entries.size();
     }
-    return bytes == 0 ? Optional.empty() : Optional.of(new OfflineStore(bytes));
+    return Optional.of(new OfflineStore(bytes));
+  }
+
+  /// Whether there is a snapshot or a command. Without either, the directory may be that of any
+  /// state machine.
+  boolean hasData() {
+    return dataBytes > 0;
   }
 
   /// Opens an empty store: on RocksDB in the scratch directory if the data may not fit in memory.

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -82,7 +81,11 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
       nodeId = opened.inspect().owner().nodeId();
       facts = LogCommand.describe(opened.inspect());
       LogCommand.warn(opened.inspect(), context);
-      store = store(opened);
+      store = OfflineStore.of(opened);
+    }
+    Optional<OfflineStore> applied = store.filter(OfflineStore::hasData);
+    if (applied.isEmpty() && gap.revisions() > 0) {
+      cannotSkipRevisions();
     }
     if (!accepted) {
       output.print(context, facts);
@@ -93,48 +96,43 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
               + " majority can come back, repeat with --accept-data-loss");
       return ExitCode.NEGATIVE;
     }
-    long cluster = NewCluster.randomId();
-    long incarnation = NewCluster.randomId();
-    TreeMap<Integer, Membership.Member> details = new TreeMap<>();
-    details.put(nodeId, new Membership.Member(where, incarnation, false, 0));
-    Optional<StorageException> unfenced =
-        recover(
-            store,
-            new NewDirectory.Founding(
-                new MetaStore.Identity(cluster, nodeId),
-                incarnation,
-                Membership.of(nodeId).withDetails(details)));
+    NewDirectory.Founding founding = founding(nodeId, where);
+    Optional<StorageException> unfenced = recover(applied, founding);
     facts.put("new_dir", target.toString());
-    facts.put("new_cluster_id", Long.toHexString(cluster));
-    facts.put(
-        "start_with",
-        NewCluster.startCommand(
-            context, target, nodeId, cluster, nodeId + "=" + where, where, List.of()));
+    facts.put("new_cluster_id", Long.toHexString(founding.owner().clusterId()));
+    // A directory without data gets both, because it does not show which program it belongs to.
+    if (store.isPresent()) {
+      facts.put("start_with", NewCluster.startCommand(context, target, founding, List.of()));
+    }
+    if (applied.isEmpty()) {
+      facts.put("engine_config", NewCluster.engineConfig(target, founding));
+    }
     output.print(context, facts);
     return unfenced.map(this::notFenced).orElse(ExitCode.OK);
   }
 
-  /// The store that is needed to skip revisions; empty if none are skipped.
-  private Optional<OfflineStore> store(OfflineDirectory opened) {
-    if (gap.revisions() == 0) {
-      return Optional.empty();
+  private static NewDirectory.Founding founding(int nodeId, String address) {
+    long incarnation = NewCluster.randomId();
+    return new NewDirectory.Founding(
+        new MetaStore.Identity(NewCluster.randomId(), nodeId),
+        incarnation,
+        Membership.of(nodeId)
+            .withDetails(Map.of(nodeId, new Membership.Member(address, incarnation, false, 0))));
+  }
+
+  private void cannotSkipRevisions() {
+    String why =
+        "cannot skip revisions, because the survivor has no data, or data of an application's"
+            + " own state machine, which this command cannot run";
+    if (gap.isExplicit()) {
+      throw CommandException.usage(why + "; repeat without --bump-revision");
     }
-    Optional<OfflineStore> store = OfflineStore.of(opened);
-    if (store.isEmpty()) {
-      String why =
-          "cannot skip revisions, because the survivor has no data, or data of an application's"
-              + " own state machine, which this command cannot run";
-      if (gap.isExplicit()) {
-        throw CommandException.usage(why + "; repeat without --bump-revision");
-      }
-      context.report("warning: " + why + "; the new cluster may issue the same log indexes again");
-    }
-    return store;
+    context.report("warning: " + why + "; the new cluster may issue the same log indexes again");
   }
 
   private Optional<StorageException> recover(
       Optional<OfflineStore> store, NewDirectory.Founding founding) {
-    if (store.isEmpty()) {
+    if (store.isEmpty() || gap.revisions() == 0) {
       return NewDirectory.recover(StorageOptions.DEFAULT, survivor, target, founding);
     }
     return NewDirectory.recover(

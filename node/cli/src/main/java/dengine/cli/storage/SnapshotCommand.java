@@ -169,17 +169,22 @@ public final class SnapshotCommand {
 
     @Override
     public Integer call() {
-      output.print(context, member.create(context, List.of(), this::restore));
-      return ExitCode.OK;
-    }
-
-    private void restore(Path directory, NewDirectory.Founding founding) {
+      NewDirectory.Founding founding = member.founding();
+      Path directory = member.directory;
+      Map<String, @Nullable Object> facts = member.describe(founding);
       PathCheck.file(file, "backup");
       try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
         NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(backup));
+        if (RevisionGap.isOfStore(backup)) {
+          facts.put("start_with", NewCluster.startCommand(context, directory, founding, List.of()));
+        } else {
+          facts.put("engine_config", NewCluster.engineConfig(directory, founding));
+        }
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);
       }
+      output.print(context, facts);
+      return ExitCode.OK;
     }
   }
 

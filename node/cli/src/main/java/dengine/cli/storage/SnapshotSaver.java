@@ -1,12 +1,10 @@
 package dengine.cli.storage;
 
 import dengine.api.Admin;
-import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
-import dengine.api.ReadPolicy;
 import dengine.api.Snapshot;
 import dengine.api.SnapshotFailedException;
 import dengine.cli.context.CommandException;
@@ -17,7 +15,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -42,9 +39,6 @@ final class SnapshotSaver {
 
   private static final int MAX_ATTEMPTS = 3;
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  /// The key of the linearizable read; it need not exist.
-  private static final Bytes ANY_KEY = Bytes.of("dengine");
 
   private final AdminConnection connection;
   private final PrintStream err;
@@ -157,11 +151,7 @@ final class SnapshotSaver {
   /// An index that a majority confirms as committed now.
   private long readCommittedIndex() {
     try {
-      return connection
-          .client()
-          .withDeadline(left(search))
-          .getMany(List.of(ANY_KEY), ReadPolicy.LINEARIZABLE)
-          .revision();
+      return connection.readIndex(left(search));
     } catch (ClusterUnavailableException | NotLeaderException e) {
       throw new ClusterUnavailableException(
           "no majority confirms the present state of the cluster ("

@@ -57,7 +57,8 @@ final class TopCommandTest {
                 1000,
                 false,
                 List.of(),
-                Optional.empty())));
+                Optional.empty(),
+                "")));
   }
 
   private static NodeReport leader(long commit) {
@@ -84,7 +85,8 @@ final class TopCommandTest {
                 1000,
                 true,
                 List.of(),
-                Optional.empty())));
+                Optional.empty(),
+                "")));
   }
 
   @Test
@@ -197,18 +199,17 @@ final class TopCommandTest {
 
   @Test
   void knownMembersAreStillPolledWhenNoNodeSaysWhoTheMembersAre() {
-    try (StatusPoller look =
+    StatusPoller look =
         new StatusPoller(
             shell,
             new ConnectionOptions.Endpoints(List.of("h:1"), "--endpoints"),
-            Duration.ofSeconds(1))) {
-      look.poll();
-      shell.store.failure = new ClusterUnavailableException("no node answered");
+            Duration.ofSeconds(1));
+    look.poll();
+    shell.store.failure = new ClusterUnavailableException("no node answered");
 
-      look.poll();
+    look.poll();
 
-      assertThat(shell.endpoints).containsExactly("h:1", "h:2", "h:3");
-    }
+    assertThat(shell.endpoints).containsExactly("h:1", "h:2", "h:3");
   }
 
   @Test
