@@ -35,7 +35,7 @@ public final class FrameTarget implements Target {
       FrameReader frames = new FrameReader();
       byte[] first = frames.nextCopy(in, Handshake.BYTES);
       if (first != null) {
-        Status _ = Handshake.decode(first).check(7, 1);
+        Status _ = Handshake.decode(first).check(7, 1, MachineKind.STORE);
       }
       while (in.isReadable()) {
         var _ = frames.next(in, LONGEST_FRAME);

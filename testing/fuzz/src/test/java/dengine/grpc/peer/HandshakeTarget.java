@@ -39,7 +39,7 @@ public final class HandshakeTarget implements Target {
         () -> {
           Handshake handshake = Handshake.of(headers);
           if (handshake != null) {
-            Status _ = handshake.check(12345, 1);
+            Status _ = handshake.check(12345, 1, MachineKind.STORE);
           }
         });
   }
