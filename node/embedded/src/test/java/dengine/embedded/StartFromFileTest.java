@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dengine.api.ClusterMember;
+import dengine.api.InvalidRequestException;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.process.Launcher;
 import dengine.kv.KvStore;
@@ -152,6 +153,27 @@ final class StartFromFileTest {
   }
 
   @Test
+  void aReplicaUsesTheSettingsInItsFile() throws IOException {
+    Path file =
+        file(
+            3,
+            ANY_PORT,
+            "auto_upgrade = false",
+            "[limits]",
+            "max_request_size = '1KiB'",
+            "max_value_size = '1MiB' # the default");
+
+    try (var replica = Replica.startWith(file, Length::new)) {
+      replica.waitReady(SOON);
+
+      assertThat(replica.submit("four")).isEqualTo(4);
+      assertThatThrownBy(() -> replica.submit("x".repeat(2000)))
+          .isInstanceOf(InvalidRequestException.class);
+      assertThat(replica.node().replicas().member(3).orElseThrow().holdsUpgrade()).isTrue();
+    }
+  }
+
+  @Test
   void aReplicaRejectsSettingsForKeysByTheirNames() throws IOException {
     Path file =
         file(
@@ -179,6 +201,18 @@ final class StartFromFileTest {
             ":9:1: storage.history.enable",
             ":11:1: limits.max_key_size");
     assertThat(data(1)).doesNotExist();
+  }
+
+  @Test
+  @Tag("slow")
+  void startReadsConfigPathAndVariablesOverrideTheFile() throws IOException {
+    Path file = file(1, ANY_PORT);
+    Launcher application =
+        Launcher.java(Application.class, "replica")
+            .environment("CONFIG_PATH", file.toString())
+            .environment("DENGINE__CLUSTER__NODE_ID", "5");
+
+    assertThat(application.run().requireSuccess().lines()).contains("node 5 in " + data(1));
   }
 
   @Test
