@@ -10,9 +10,8 @@ import dengine.api.TimeToLive;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// A lease that is renewed until it is closed: for keys that say that a process is there.
 ///
@@ -128,18 +127,13 @@ public final class KeptLease implements AutoCloseable {
       return;
     }
     long sentAt = System.nanoTime();
-    CompletableFuture<List<LeaseStatus>> renewal;
-    try {
-      renewal = client.async().lease(new LeaseRequest.Renew(List.of(id)));
-    } catch (RuntimeException failure) {
-      renewal = CompletableFuture.failedFuture(failure);
-    }
-    var unused = renewal.whenComplete((leases, failure) -> answered(sentAt, leases, failure));
+    OwnedKey.callAsync(
+        () -> client.async().lease(new LeaseRequest.Renew(List.of(id))),
+        (leases, failure) -> answered(sentAt, leases, failure));
   }
 
-  private void answered(long sentAt, List<LeaseStatus> leases, Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    if (cause instanceof ClosedException) {
+  private void answered(long sentAt, List<LeaseStatus> leases, @Nullable Throwable failure) {
+    if (failure instanceof ClosedException) {
       lose("the client was closed");
     } else if (failure != null) {
       renewLater(lifetime / 20);

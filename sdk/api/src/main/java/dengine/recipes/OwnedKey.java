@@ -18,6 +18,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A key that exists while its owner renews it. Nobody else writes it, so its value tells whether
@@ -166,14 +168,8 @@ final class OwnedKey {
   /// @throws DEngineException if it is not known to be changed
   void replace(Bytes next) {
     while (!replaceOnce(next)) {
-      // An earlier write whose outcome was unknown may have taken effect.
-      Optional<KeyValue> own = client.get(key).filter(this::is);
-      if (own.isEmpty()) {
-        lose(GONE);
+      if (!adopt(client.get(key))) {
         throw new ClosedException("the place at " + key);
-      }
-      synchronized (this) {
-        value = own.get().value();
       }
     }
   }
@@ -260,47 +256,48 @@ final class OwnedKey {
 
   private void renew(Bytes present) {
     long sentAt = System.nanoTime();
-    CompletableFuture<Swap> renewal;
-    try {
-      renewal = client.async().replace(key, present, present, ttl);
-    } catch (RuntimeException failure) {
-      renewal = CompletableFuture.failedFuture(failure);
-    }
-    var unused =
-        renewal.whenComplete(
-            (swap, failure) -> {
-              boolean renewed = failure == null && swap.succeeded();
-              ended(renewed ? present : null, sentAt);
-              if (failure == null && !renewed) {
-                look();
-              } else if (cause(failure) instanceof ClosedException) {
-                lose("the client was closed");
-              }
-            });
+    callAsync(
+        () -> client.async().replace(key, present, present, ttl),
+        (swap, failure) -> {
+          boolean renewed = failure == null && swap.succeeded();
+          ended(renewed ? present : null, sentAt);
+          if (failure == null && !renewed) {
+            var unused = client.async().get(key).thenAccept(this::adopt);
+          } else if (failure instanceof ClosedException) {
+            lose("the client was closed");
+          }
+        });
   }
 
-  private static @Nullable Throwable cause(@Nullable Throwable failure) {
-    return failure instanceof CompletionException ? failure.getCause() : failure;
+  /// Starts a call, and passes on its result or its unwrapped failure, even one that it throws.
+  static <T> void callAsync(
+      Supplier<CompletableFuture<T>> call, BiConsumer<T, @Nullable Throwable> done) {
+    CompletableFuture<T> future;
+    try {
+      future = call.get();
+    } catch (RuntimeException failure) {
+      future = CompletableFuture.failedFuture(failure);
+    }
+    var unused =
+        future.whenComplete(
+            (result, e) ->
+                done.accept(result, e instanceof CompletionException ? e.getCause() : e));
   }
 
   /// The key has another value than expected: it is lost, or a write of unknown outcome took
-  /// effect.
-  private void look() {
-    var unused =
-        client
-            .async()
-            .get(key)
-            .thenAccept(
-                found -> {
-                  Optional<KeyValue> own = found.filter(this::is);
-                  if (own.isPresent()) {
-                    synchronized (this) {
-                      value = own.get().value();
-                    }
-                  } else {
-                    lose(GONE);
-                  }
-                });
+  /// effect. Takes over the stored value in the second case.
+  ///
+  /// @return false if the key is lost
+  private boolean adopt(Optional<KeyValue> found) {
+    Optional<KeyValue> own = found.filter(this::is);
+    if (own.isEmpty()) {
+      lose(GONE);
+      return false;
+    }
+    synchronized (this) {
+      value = own.get().value();
+    }
+    return true;
   }
 
   private void lose(String why) {

@@ -117,10 +117,14 @@ public final class NodeCertificates implements AutoCloseable {
 
   /// Why the other end of this session is no peer; empty for a peer.
   public Optional<String> refusalOfPeer(SSLSession session) {
+    return refusal(contexts.get().trust(), session);
+  }
+
+  private static Optional<String> refusal(X509ExtendedTrustManager trust, SSLSession session) {
     try {
       Certificate[] shown = session.getPeerCertificates();
       X509Certificate[] chain = Arrays.copyOf(shown, shown.length, X509Certificate[].class);
-      contexts.get().trust().checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+      trust.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
       return Optional.empty();
     } catch (SSLPeerUnverifiedException e) {
       return Optional.of("it shows no certificate");
@@ -138,15 +142,7 @@ public final class NodeCertificates implements AutoCloseable {
     if (session.getValue(OF_CLIENT) instanceof Boolean known) {
       return known;
     }
-    boolean verdict;
-    try {
-      Certificate[] shown = session.getPeerCertificates();
-      X509Certificate[] chain = Arrays.copyOf(shown, shown.length, X509Certificate[].class);
-      contexts.get().clients().checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
-      verdict = true;
-    } catch (SSLPeerUnverifiedException | CertificateException e) {
-      verdict = false;
-    }
+    boolean verdict = refusal(contexts.get().clients(), session).isEmpty();
     session.putValue(OF_CLIENT, verdict);
     return verdict;
   }

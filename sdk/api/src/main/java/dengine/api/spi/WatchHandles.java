@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// The application's references to its watches. A watch is closed when its handle was garbage
 /// collected and it has neither listener nor subscriber. Otherwise an application that forgets to
@@ -83,20 +84,12 @@ public final class WatchHandles {
 
     @Override
     public WatchEvent next() {
-      try {
-        return watch.next();
-      } finally {
-        Reference.reachabilityFence(this);
-      }
+      return inUse(watch::next);
     }
 
     @Override
     public Optional<WatchEvent> poll(Duration timeout) {
-      try {
-        return watch.poll(timeout);
-      } finally {
-        Reference.reachabilityFence(this);
-      }
+      return inUse(() -> watch.poll(timeout));
     }
 
     @Override
@@ -106,20 +99,12 @@ public final class WatchHandles {
 
         @Override
         public boolean hasNext() {
-          try {
-            return events.hasNext();
-          } finally {
-            Reference.reachabilityFence(Handle.this);
-          }
+          return inUse(events::hasNext);
         }
 
         @Override
         public WatchEvent next() {
-          try {
-            return events.next();
-          } finally {
-            Reference.reachabilityFence(Handle.this);
-          }
+          return inUse(events::next);
         }
       };
     }
@@ -144,6 +129,14 @@ public final class WatchHandles {
     @Override
     public void close() {
       watch.close();
+    }
+
+    private <T> T inUse(Supplier<T> call) {
+      try {
+        return call.get();
+      } finally {
+        Reference.reachabilityFence(this);
+      }
     }
   }
 }
