@@ -60,10 +60,11 @@ final class PeerLagsTest {
     EmbeddedEngine engine = EmbeddedEngine.start(folder);
     engines.add(engine);
     CachedStatus status = new CachedStatus(nanos::get);
-    EngineMetrics.PeerLags lags = new EngineMetrics.PeerLags(registry, engine, status);
+    new EngineMetrics(engine, status).bindTo(registry);
     NodeStatus now = engine.status();
 
-    lags.show(with(now, new NodeStatus.Peer(2, 5, 0)));
+    status.of(() -> with(now, new NodeStatus.Peer(2, 5, 0)));
+    nanos.addAndGet(Duration.ofSeconds(1).toNanos());
     status.of(() -> with(now, new NodeStatus.Peer(2, now.lastIndex() - 3, 0)));
 
     assertThat(registry.get("dengine.raft.peer.lag").tag("peer", "2").gauge().value()).isEqualTo(3);

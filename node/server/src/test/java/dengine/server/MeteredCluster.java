@@ -3,13 +3,21 @@ package dengine.server;
 import static java.util.stream.Collectors.toSet;
 
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineMetrics;
+import dengine.embedded.Replica;
+import dengine.machine.Codec;
+import dengine.machine.SimpleStateMachine;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.NamingConvention;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -21,7 +29,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// A leader with one peer, so that it has all metrics, including those for each peer.
+/// A leader with one peer, so that it has all metrics, including those for each peer; and a replica
+/// that runs on its own.
 final class MeteredCluster implements AutoCloseable {
 
   private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+) (\\w+)$");
@@ -32,14 +41,42 @@ final class MeteredCluster implements AutoCloseable {
   private final Map<String, String> types = new LinkedHashMap<>();
   private final Set<String> samples = new TreeSet<>();
   private final Set<String> embedded;
+  private final PrometheusMeterRegistry replica =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
-  private MeteredCluster(StandaloneEngine leader, StandaloneEngine peer) {
+  private static final class Stateless implements SimpleStateMachine<String, String> {
+    @Override
+    public Codec<String> codec() {
+      return Codec.string();
+    }
+
+    @Override
+    public String apply(String command) {
+      return command;
+    }
+
+    @Override
+    public void save(OutputStream out) {}
+
+    @Override
+    public void load(InputStream in) {}
+  }
+
+  private MeteredCluster(StandaloneEngine leader, StandaloneEngine peer, Path folder) {
     this.leader = leader;
     this.peer = peer;
     this.embedded = embedded(leader.engine());
     String scraped = leader.scrapeMetrics();
-    TYPE.matcher(scraped).results().forEach(type -> types.put(type.group(1), type.group(2)));
+    addTypes(scraped);
     SAMPLE.matcher(scraped).results().map(MatchResult::group).forEach(this::sample);
+    try (var own = Replica.start(EngineConfig.of(folder.resolve("replica")), Stateless::new)) {
+      new EngineMetrics(own).bindTo(replica);
+      addTypes(replica.scrape());
+    }
+  }
+
+  private void addTypes(String scraped) {
+    TYPE.matcher(scraped).results().forEach(type -> types.put(type.group(1), type.group(2)));
   }
 
   private static Set<String> embedded(EmbeddedEngine engine) {
@@ -60,7 +97,7 @@ final class MeteredCluster implements AutoCloseable {
       leader.engine().waitReady(Duration.ofSeconds(30));
       StandaloneEngine peer =
           StandaloneEngine.start(config(folder, 2).set("cluster.join", leader.address()).build());
-      return new MeteredCluster(leader, peer);
+      return new MeteredCluster(leader, peer, folder);
     } catch (RuntimeException | Error failure) {
       leader.close();
       throw failure;
@@ -76,6 +113,11 @@ final class MeteredCluster implements AutoCloseable {
 
   List<Meter> meters() {
     return leader.metrics().getMeters();
+  }
+
+  /// The meters of a replica without peers.
+  List<Meter> replicaMeters() {
+    return replica.getMeters();
   }
 
   /// The names of the metrics that an embedded engine has too.

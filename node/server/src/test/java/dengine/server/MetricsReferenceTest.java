@@ -6,17 +6,19 @@ import dengine.fixtures.Document;
 import io.micrometer.core.instrument.Meter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `docs/metrics.md` has every metric of a server, as it is scraped, and says which of them an
-/// embedded engine has too.
+/// `docs/metrics.md` has every metric as it is scraped, and says which of them a server, an
+/// embedded engine and a replica have.
 final class MetricsReferenceTest {
 
   private static MeteredCluster cluster;
@@ -35,9 +37,9 @@ final class MetricsReferenceTest {
   void theReferenceListsEveryMetricAsItIsScraped() {
     String head = Document.head("name", "for Prometheus", "type", "unit", "tags", "meaning");
     Map<String, String> tables = new LinkedHashMap<>();
-    tables.put("engine", head);
-    tables.put("services", head);
-    tables.put("process", head);
+    for (String table : List.of("engine", "store", "commands", "services", "process")) {
+      tables.put(table, head);
+    }
     byName().forEach((name, meter) -> tables.merge(table(name), row(meter), String::concat));
 
     Document.of("docs/metrics.md", MetricsReferenceTest.class).has("metrics of", tables);
@@ -72,25 +74,44 @@ final class MetricsReferenceTest {
 
   @Test
   void anEmbeddedEnginesRegistryGetsAllButWhatIsOfTheServicesAndTheProcess() {
-    assertThat(byName().keySet())
+    assertThat(names(cluster.meters()))
         .containsAll(cluster.embedded())
         .filteredOn(name -> !cluster.embedded().contains(name))
         .filteredOn(name -> name.startsWith("dengine."))
         .containsExactly("dengine.client.requests", "dengine.client.writes");
   }
 
+  @Test
+  void aReplicaLacksOnlyTheMetricsOfKeysAndWatches() {
+    assertThat(byName().keySet())
+        .filteredOn(name -> table(name).equals("store"))
+        .isNotEmpty()
+        .allMatch(name -> name.startsWith("dengine.store.") || name.startsWith("dengine.watch."));
+  }
+
   /// Whose metric it is.
   private static String table(String name) {
+    // Only a node with peers has the lag.
+    boolean ofReplica =
+        names(cluster.replicaMeters()).contains(name) || name.equals("dengine.raft.peer.lag");
     if (cluster.embedded().contains(name)) {
-      return "engine";
+      return ofReplica ? "engine" : "store";
+    }
+    if (ofReplica) {
+      return "commands";
     }
     return name.startsWith("dengine.") ? "services" : "process";
   }
 
   private static Map<String, Meter> byName() {
     Map<String, Meter> meters = new TreeMap<>();
-    cluster.meters().forEach(meter -> meters.putIfAbsent(meter.getId().getName(), meter));
+    Stream.concat(cluster.meters().stream(), cluster.replicaMeters().stream())
+        .forEach(meter -> meters.putIfAbsent(meter.getId().getName(), meter));
     return meters;
+  }
+
+  private static List<String> names(List<Meter> meters) {
+    return meters.stream().map(meter -> meter.getId().getName()).distinct().sorted().toList();
   }
 
   private static String row(Meter meter) {

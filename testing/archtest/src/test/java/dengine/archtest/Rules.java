@@ -163,9 +163,9 @@ final class Rules {
         .because("an application without Micrometer must start");
   }
 
-  /// The class and those nested in it.
+  /// The class, the `*Meters` classes behind it, and those nested in them.
   private static String engineMetrics(String root) {
-    return Pattern.quote(root + ".embedded.EngineMetrics") + "(\\$.*)?";
+    return Pattern.quote(root + ".embedded.") + "(EngineMetrics|\\w*Meters)(\\$.*)?";
   }
 
   /// Packages form no cycles, apart from the known ones.

@@ -1,0 +1,84 @@
+package dengine.embedded;
+
+import static dengine.embedded.Meters.BYTES;
+
+import dengine.kv.Footprint;
+import dengine.kv.KeyValueStore;
+import dengine.kv.watch.WatchActivity;
+
+/// The meters of the key-value store and its watches.
+final class StoreMeters {
+
+  private StoreMeters() {}
+
+  static void bind(Meters<EmbeddedEngine> engine) {
+    bindFootprint(engine.of(e -> e.store().footprint()));
+    bindStore(engine.of(EmbeddedEngine::store));
+    bindWatches(engine.of(EmbeddedEngine::watchActivity));
+    engine.gauge(
+        "dengine.watch.limit.watchers",
+        "most watches that may be open",
+        e -> e.config().watch().maxWatchers());
+  }
+
+  private static void bindFootprint(Meters<Footprint> footprint) {
+    footprint.gauge(
+        "dengine.store.keys",
+        "keys, including expired ones that are yet to be removed",
+        Footprint::keys);
+    footprint.gauge(
+        "dengine.store.live",
+        BYTES,
+        "size of the keys and values, and a header for each",
+        Footprint::liveBytes);
+    footprint.gauge(
+        "dengine.store.held",
+        BYTES,
+        "memory, or files of RocksDB, that hold keys and values, older versions and free room"
+            + " included",
+        Footprint::heldBytes);
+    footprint.gauge(
+        "dengine.store.index",
+        BYTES,
+        "estimated memory of the indexes, or of RocksDB's buffers and caches",
+        Footprint::indexBytes);
+  }
+
+  private static void bindStore(Meters<KeyValueStore> store) {
+    store.gauge("dengine.store.leases", "leases that have not ended", KeyValueStore::leaseCount);
+    store.gauge(
+        "dengine.store.history.versions",
+        "replaced versions that are kept for reads at past revisions",
+        s -> s.history().size());
+    store.gauge(
+        "dengine.store.history.oldest.revision",
+        "the oldest revision that can be read: the present one while there is no history",
+        s -> Math.min(s.history().floor(), s.revision()));
+  }
+
+  private static void bindWatches(Meters<WatchActivity> watches) {
+    watches.gauge("dengine.watch.watchers", "open watches", WatchActivity::watchers);
+    watches.gauge(
+        "dengine.watch.history.changes",
+        "changes in the history that watches may start from",
+        WatchActivity::historySize);
+    watches.gauge(
+        "dengine.watch.history.bytes",
+        "size of the changes in that history",
+        WatchActivity::historyBytes);
+    watches.gauge(
+        "dengine.watch.oldest.revision",
+        "the oldest revision that a watch may start from",
+        WatchActivity::oldestRevision);
+    watches.counter(
+        "dengine.watch.events", "events delivered to watches", WatchActivity::delivered);
+    watches.counter(
+        "dengine.watch.overflows",
+        "watches canceled because their events were not taken fast enough",
+        WatchActivity::overflows);
+    watches.counter(
+        "dengine.store.expired",
+        "keys removed because their time to live was over",
+        WatchActivity::expiries);
+  }
+}
