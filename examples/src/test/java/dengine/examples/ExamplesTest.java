@@ -139,9 +139,9 @@ final class ExamplesTest {
   @Test
   void manualShowsOnlyCodeThatIsCompiled() throws IOException {
     StringBuilder code = new StringBuilder();
-    // Those that dist/check-applications makes have what the manual shows of Spring Boot.
-    for (Path folder : List.of(Path.of("src"), Path.of("../dist/applications"))) {
-      for (Path file : files(folder, ".java")) {
+    // The examples for Spring Boot are in the last two directories.
+    for (String folder : List.of("src", "../dist/applications", "../node/spring/src/test")) {
+      for (Path file : files(Path.of(folder), ".java")) {
         code.append(Files.readString(file));
       }
     }

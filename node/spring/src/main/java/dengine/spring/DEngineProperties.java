@@ -126,8 +126,8 @@ record DEngineProperties(
 
   /// A node in the JVM of the application.
   ///
-  /// @param directory Directory of the node's data. Gives the application an EmbeddedEngine, which
-  ///     needs the artifact io.dengine:dengine and Java 25.
+  /// @param directory Directory of the node's data. Gives the application an EmbeddedEngine, or a
+  ///     Replica if it has a SimpleStateMachine bean. Needs io.dengine:dengine and Java 25.
   /// @param nodeId Id of this node, at least 1. By default 1 where it is the only member.
   /// @param members Founding members of the cluster, this node included, each as id=host:port. By
   ///     default this node alone.

@@ -4,7 +4,7 @@ import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
-import dengine.embedded.EngineConfig;
+import dengine.embedded.EmbeddedNode;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -20,16 +20,11 @@ final class EmbeddedEngineAutoConfiguration {
 
   @Bean
   @Conditional(PropertyHasText.Directory.class)
-  @ConditionalOnMissingBean
+  @ConditionalOnMissingBean(EmbeddedNode.class)
   EmbeddedEngine dengineEngine(
       DEngineProperties properties, ObjectProvider<EngineConfigCustomizer> customizers) {
     properties.checkOneKind();
-    EngineProperties engine = new EngineProperties(properties);
-    EngineConfig config = engine.config();
-    for (EngineConfigCustomizer customizer : customizers.orderedStream().toList()) {
-      config = customizer.customize(config);
-    }
-    return engine.start(config);
+    return new EngineProperties(properties, customizers).startEngine();
   }
 
   /// A client of its own, so that a component that closes it does not stop the engine. It works on
@@ -49,8 +44,8 @@ final class EmbeddedEngineAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnSingleCandidate(EmbeddedEngine.class)
-  LocalLeadership dengineLocalLeadership(EmbeddedEngine engine) {
-    return engine::isLeader;
+  @ConditionalOnSingleCandidate(EmbeddedNode.class)
+  LocalLeadership dengineLocalLeadership(EmbeddedNode node) {
+    return node::isLeader;
   }
 }

@@ -1,6 +1,6 @@
 package dengine.spring;
 
-import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineMetrics;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -8,16 +8,16 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 
-/// The meters of an engine, which Spring Boot binds to the application's registry.
+/// The meters of an engine or a replica, which Spring Boot binds to the application's registry.
 @AutoConfiguration(after = EmbeddedEngineAutoConfiguration.class)
 @ConditionalOnClass(
     name = {"dengine.embedded.EmbeddedEngine", "io.micrometer.core.instrument.binder.MeterBinder"})
-@ConditionalOnSingleCandidate(EmbeddedEngine.class)
+@ConditionalOnSingleCandidate(EmbeddedNode.class)
 final class EngineMetricsAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  EngineMetrics dengineEngineMetrics(EmbeddedEngine engine) {
-    return new EngineMetrics(engine);
+  EngineMetrics dengineEngineMetrics(EmbeddedNode node) {
+    return new EngineMetrics(node);
   }
 }

@@ -4,11 +4,14 @@ import static dengine.spring.DEngineProperties.invalid;
 
 import dengine.api.DEngineException;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
+import dengine.embedded.Replica;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageException;
+import dengine.machine.SimpleStateMachine;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFileException;
 import dengine.tls.TlsFiles;
@@ -16,9 +19,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.unit.DataSize;
 
-/// Starts an engine with what the application configured. Its errors name the property.
+/// Starts an engine or a replica with the application's properties. Its errors name the property.
 final class EngineProperties {
 
   private static final String DIRECTORY = "dengine.embedded.directory";
@@ -29,13 +34,35 @@ final class EngineProperties {
 
   private final DEngineProperties all;
   private final DEngineProperties.Embedded embedded;
+  private final List<EngineConfigCustomizer> customizers;
 
-  EngineProperties(DEngineProperties all) {
+  EngineProperties(DEngineProperties all, ObjectProvider<EngineConfigCustomizer> customizers) {
     this.all = all;
     this.embedded = all.embedded();
+    this.customizers = customizers.orderedStream().toList();
   }
 
-  EngineConfig config() {
+  EmbeddedEngine startEngine() {
+    return start(
+        config ->
+            EmbeddedEngine.builder(config)
+                .memory(memory())
+                .autoUpgrade(embedded.autoUpgrade())
+                .autoRepair(embedded.autoRepair())
+                .start());
+  }
+
+  <C, R> Replica<?, C, R> startReplica(SimpleStateMachine<C, R> machine) {
+    return start(
+        config ->
+            Replica.builder(config, () -> machine)
+                .memory(memory())
+                .autoUpgrade(embedded.autoUpgrade())
+                .autoRepair(embedded.autoRepair())
+                .start());
+  }
+
+  private EngineConfig config() {
     EngineConfig.Builder builder = EngineConfig.builder(Path.of(directory()));
     List<MemberAddress> members = members();
     builder.node(nodeId(members), members);
@@ -56,7 +83,11 @@ final class EngineProperties {
       builder.deadline(all.deadline());
     }
     all.tls().files().ifPresent(files -> builder.tls(protection(files)));
-    return builder.build();
+    EngineConfig config = builder.build();
+    for (EngineConfigCustomizer customizer : customizers) {
+      config = customizer.customize(config);
+    }
+    return config;
   }
 
   private static NodeTls protection(TlsFiles files) {
@@ -69,16 +100,12 @@ final class EngineProperties {
     return NodeTls.required(files);
   }
 
-  /// Starts the engine. One that needs no other node also serves when this returns.
-  EmbeddedEngine start(EngineConfig config) {
-    EmbeddedEngine engine;
+  /// Starts the node. One that needs no other node also serves when this returns.
+  private <N extends EmbeddedNode> N start(Function<EngineConfig, N> starter) {
+    EngineConfig config = config();
+    N node;
     try {
-      engine =
-          EmbeddedEngine.builder(config)
-              .memory(memory())
-              .autoUpgrade(embedded.autoUpgrade())
-              .autoRepair(embedded.autoRepair())
-              .start();
+      node = starter.apply(config);
     } catch (StorageException unusable) {
       throw invalid(DIRECTORY, directory(), unusable);
     } catch (UncheckedIOException cannotListen) {
@@ -92,12 +119,12 @@ final class EngineProperties {
     }
     if (config.join() == null && config.members().size() == 1) {
       try {
-        engine.waitReady(config.deadline());
+        node.waitReady(config.deadline());
       } catch (DEngineException other) {
         // Members that were added later may have to start first.
       }
     }
-    return engine;
+    return node;
   }
 
   private MemoryBudget memory() {

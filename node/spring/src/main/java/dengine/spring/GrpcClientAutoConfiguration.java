@@ -22,7 +22,6 @@ final class GrpcClientAutoConfiguration {
   @Conditional(PropertyHasText.Endpoints.class)
   @ConditionalOnMissingBean(Client.class)
   GrpcClient dengineClient(DEngineProperties properties) {
-    properties.checkOneKind();
     GrpcClient.Builder builder = builder(String.join(",", properties.endpoints()));
     if (properties.deadline() != null) {
       try {

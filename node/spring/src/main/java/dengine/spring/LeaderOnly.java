@@ -14,8 +14,8 @@ import java.lang.annotation.Target;
 /// void removeOldOrders() { … }
 /// ```
 ///
-/// The application must have an `EmbeddedEngine`; otherwise it does not start. With a remote client
-/// use a lock, such as ShedLock's.
+/// The application must have an `EmbeddedEngine` or a `Replica`; otherwise it does not start. With
+/// only a remote client, use a lock such as ShedLock's.
 ///
 /// The method returns nothing, and neither it nor its class is final or private. Calls from within
 /// the same object always run, because they do not pass the check.
