@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 
 /// Converts commands to bytes and back. The bytes stay in the log, so later releases of the
 /// application must still decode them. A codec is used by several threads at once.
@@ -34,8 +33,10 @@ public interface Codec<T> {
   static Codec<String> string() {
     return of(
         text -> {
-          ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-          return Arrays.copyOf(bytes.array(), bytes.limit());
+          ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+          byte[] bytes = new byte[encoded.remaining()];
+          encoded.get(bytes);
+          return bytes;
         },
         bytes -> StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
   }
