@@ -1,12 +1,17 @@
 package dengine.bench.peers;
 
 import dengine.bench.measure.Comparison;
+import dengine.bench.measure.Sample;
 import dengine.bench.peers.nodes.Side;
+import dengine.bench.peers.nodes.Slot;
+import dengine.bench.peers.nodes.Tally;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -19,18 +24,20 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "testing/bench/peers/run",
     description = {
-      "Compares the embedded engine with other Raft engines for Java.",
-      "Each side is three nodes in one process, and gets asynchronous writes of 8-byte keys and "
-          + "256-byte values to 10,000 keys. The sides take turns; the others are suspended "
-          + "meanwhile. The defaults take about six minutes and several gigabytes of disk."
+      "Compares a counter on Replica with the same counter on other Java Raft engines.",
+      "Each side is three nodes in one process and receives asynchronous increments. The sides "
+          + "take turns, and the others are suspended meanwhile. The run fails if a counter "
+          + "does not match the acknowledged commands. The defaults take about seven minutes "
+          + "and several gigabytes of disk."
     },
     footer = {
       "",
       "Sides:",
-      "  ours              d-engine as it comes: syncs, TCP",
+      "  ours              d-engine with default settings: syncs, TCP",
       "  jraft             SOFAJRaft: syncs, TCP",
       "  jgroups           jgroups-raft: syncs, TCP",
       "  aeron             Aeron Cluster: syncs, UDP",
+      "  ratis             Apache Ratis: syncs, gRPC",
       "  microraft-sqlite  MicroRaft with its SQLite store: syncs, no sockets",
       "  ours-memory       d-engine: files, but no write waits for a sync; no sockets",
       "  microraft         MicroRaft: no files, no sockets"
@@ -59,7 +66,7 @@ public final class PeersMain implements Callable<Integer> {
       paramLabel = "N",
       split = ",",
       defaultValue = "100,1000",
-      description = "Writes that are under way at a time. Each number is a load of its own.")
+      description = "Commands in flight. Each number is measured separately.")
   private List<Integer> loads = List.of();
 
   @Option(
@@ -117,7 +124,7 @@ public final class PeersMain implements Callable<Integer> {
   public Integer call() throws Exception {
     checkFlags();
     try (Workspace workspace = Workspace.in(dir)) {
-      new Results(sides, loads, measure(workspace)).print();
+      measure(workspace).print();
       return 0;
     } catch (IOException failure) {
       System.err.println("peers: " + failure.getMessage());
@@ -155,15 +162,23 @@ public final class PeersMain implements Callable<Integer> {
     }
   }
 
-  private Comparison measure(Workspace workspace) throws Exception {
+  private Results measure(Workspace workspace) throws Exception {
     Comparison comparison = new Comparison();
+    Map<Side, Tally> tallies = new EnumMap<>(Side.class);
     for (Side side : sides) {
       SideProcess process = workspace.start(side);
       for (int inFlight : loads) {
-        comparison.add(Results.name(side, inFlight), time -> process.run(inFlight, time));
+        comparison.add(
+            Results.name(side, inFlight),
+            time -> {
+              Slot slot = process.run(inFlight, time);
+              tallies.put(side, slot.tally());
+              return new Sample(slot.perSecond(), slot.failed());
+            });
       }
     }
-    return comparison.run(duration(warmUpSeconds / loads.size()), slots, duration(slotSeconds));
+    comparison.run(duration(warmUpSeconds / loads.size()), slots, duration(slotSeconds));
+    return new Results(sides, loads, comparison, tallies);
   }
 
   private static Duration duration(double seconds) {

@@ -3,7 +3,6 @@ package dengine.bench.peers;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dengine.bench.measure.Report;
-import dengine.bench.measure.Sample;
 import dengine.bench.peers.nodes.Side;
 import dengine.bench.peers.nodes.SideMain;
 import dengine.bench.peers.nodes.Slot;
@@ -69,9 +68,9 @@ final class SideProcess {
     return new SideProcess(side, process, log);
   }
 
-  /// Makes the side write for this long, once its nodes are steady. It is suspended between its
+  /// Loads the side for this long, once its nodes are steady. It is suspended between its
   /// turns, because an idle engine would still poll, compile and collect garbage.
-  Sample run(int inFlight, Duration time) throws IOException {
+  Slot run(int inFlight, Duration time) throws IOException {
     if (!process.isAlive()) {
       throw ended();
     }
@@ -82,9 +81,9 @@ final class SideProcess {
     System.err.printf("%s, %d in flight: %s/s%n", side, inFlight, Report.rate(slot.perSecond()));
     if (slot.failed() > 0) {
       System.err.printf(
-          "%s: %d writes failed, the last with: %s%n", side, slot.failed(), slot.lastFailure());
+          "%s: %d commands failed, the last with: %s%n", side, slot.failed(), slot.lastFailure());
     }
-    return new Sample(slot.perSecond(), slot.failed());
+    return slot;
   }
 
   /// Returns when the process has ended. Works on a suspended one too.

@@ -1,5 +1,6 @@
-/// Compares the embedded engine with other Raft engines for Java: starts a process for each, gives
-/// them turns, and prints the table. `testing/bench/peers/run` starts it.
+/// Compares a counter on `Replica` with the same counter on other Java Raft engines: starts a
+/// process for each, runs them in turn, and prints the results. `testing/bench/peers/run` starts
+/// it.
 @NullMarked
 package dengine.bench.peers;
 

@@ -25,8 +25,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 /// Aeron Cluster with syncs of its log (level 1), over UDP, without snapshots. Each media driver
 /// and each archive has one thread, as suits a machine with few processors.
 ///
-/// Writes enter a cluster only through a client, so unlike those of the other sides they and their
-/// answers cross a socket. The main thread is that client.
+/// Commands enter a cluster only through a client, so unlike on the other sides they and their
+/// responses cross a socket. The main thread is that client.
 final class AeronNodes implements Nodes {
 
   /// A member's ports: ingress, consensus, log, catch-up, archive.
@@ -36,11 +36,9 @@ final class AeronNodes implements Nodes {
   private static final String INGRESS = "aeron:udp?term-length=1m";
   private static final String LOCAL = "aeron:ipc?term-length=64k";
 
-  private record Pending(long key, Answers answers) {}
-
-  private final List<MapState> states = MapState.forEachNode();
-  private final Queue<Pending> pending = new ArrayDeque<>();
-  private final UnsafeBuffer command = new UnsafeBuffer();
+  private final List<Counter> counters = Counter.forEachNode();
+  private final Queue<Response> pending = new ArrayDeque<>();
+  private final UnsafeBuffer command = new UnsafeBuffer(new byte[Long.BYTES]);
   private final IdleStrategy idle = new BackoffIdleStrategy();
   private final AeronCluster client;
 
@@ -67,7 +65,7 @@ final class AeronNodes implements Nodes {
                 .ingressEndpoints(ingresses.toString())
                 .egressChannel(udp(0))
                 .messageTimeoutNs(SlotRunner.PATIENCE.toNanos())
-                .egressListener((_, _, buffer, offset, _, _) -> answered(buffer.getLong(offset))));
+                .egressListener((_, _, buffer, offset, _, _) -> responded(buffer.getLong(offset))));
   }
 
   /// Aeron's parts watch each other, and end for good after some seconds of silence. With these
@@ -124,7 +122,7 @@ final class AeronNodes implements Nodes {
             .aeronDirectoryName(driver)
             .clusterDir(directory.resolve("cluster").toFile())
             .archiveContext(archiveClient.clone())
-            .clusteredService(new AeronService(states.get(id))));
+            .clusteredService(new AeronService(counters.get(id))));
   }
 
   private static String driver(Path buffers, int id) {
@@ -143,16 +141,16 @@ final class AeronNodes implements Nodes {
   }
 
   @Override
-  public void put(byte[] key, Answers answers) {
-    command.wrap(Writes.command(key));
-    long result = client.offer(command, 0, Writes.COMMAND_BYTES);
+  public void add(long amount, Response response) {
+    command.putLong(0, amount);
+    long result = client.offer(command, 0, Long.BYTES);
     if (AeronService.isTemporary(result)) {
       result = offerPatiently();
     }
     if (result < 0) {
-      answers.failed("the offer returned " + result);
+      response.failed("the offer returned " + result);
     } else {
-      pending.add(new Pending(command.getLong(0), answers));
+      pending.add(response);
     }
   }
 
@@ -162,23 +160,17 @@ final class AeronNodes implements Nodes {
     idle.reset();
     do {
       idle.idle(client.pollEgress());
-      result = client.offer(command, 0, Writes.COMMAND_BYTES);
+      result = client.offer(command, 0, Long.BYTES);
     } while (AeronService.isTemporary(result) && !SlotRunner.hasPassed(SlotRunner.PATIENCE, start));
     return result;
   }
 
-  /// Answers come in the order of the writes, so a write that is passed over has lost its answer.
-  private void answered(long key) {
-    for (Pending next = pending.poll(); next != null; next = pending.poll()) {
-      if (next.key() == key) {
-        next.answers().succeeded();
-        return;
-      }
-      next.answers().failed("no answer");
-    }
+  /// Responses arrive in the order of the commands.
+  private void responded(long value) {
+    pending.remove().succeeded(value);
   }
 
-  /// Answers arrive only while the client polls for them.
+  /// Responses arrive only while the client polls for them.
   @Override
   public boolean acquire(Semaphore room, Duration patience) {
     long start = System.nanoTime();
@@ -192,7 +184,7 @@ final class AeronNodes implements Nodes {
   }
 
   @Override
-  public List<Long> applied() {
-    return MapState.writes(states);
+  public List<Counter> counters() {
+    return counters;
   }
 }

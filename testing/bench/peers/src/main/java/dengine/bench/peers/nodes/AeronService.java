@@ -8,22 +8,22 @@ import io.aeron.cluster.service.ClientSession;
 import io.aeron.cluster.service.Cluster;
 import io.aeron.cluster.service.ClusteredService;
 import io.aeron.logbuffer.Header;
-import java.nio.ByteBuffer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.YieldingIdleStrategy;
 import org.jspecify.annotations.Nullable;
 
-/// The state machine of one node of Aeron Cluster. It answers a write with the key. The thread of
-/// the service's container owns it.
+/// The state machine of one node of Aeron Cluster. The thread of the service's container owns
+/// it.
 final class AeronService implements ClusteredService {
 
-  private final MapState state;
-  private final ByteBuffer command = ByteBuffer.allocate(Writes.COMMAND_BYTES);
+  private final Counter counter;
+  private final UnsafeBuffer result = new UnsafeBuffer(new byte[Long.BYTES]);
   private IdleStrategy idle = YieldingIdleStrategy.INSTANCE;
 
-  AeronService(MapState state) {
-    this.state = state;
+  AeronService(Counter counter) {
+    this.counter = counter;
   }
 
   @Override
@@ -39,9 +39,8 @@ final class AeronService implements ClusteredService {
       int offset,
       int length,
       Header header) {
-    buffer.getBytes(offset, command.array());
-    state.apply(command.clear());
-    while (isTemporary(session.offer(buffer, offset, Writes.KEY_BYTES))) {
+    result.putLong(0, counter.add(buffer.getLong(offset)));
+    while (isTemporary(session.offer(result, 0, Long.BYTES))) {
       idle.idle();
     }
   }

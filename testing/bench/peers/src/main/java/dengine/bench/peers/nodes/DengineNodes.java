@@ -1,41 +1,67 @@
 package dengine.bench.peers.nodes;
 
-import dengine.api.AsyncClient;
-import dengine.api.Bytes;
-import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.embedded.Replica;
 import dengine.engine.Persistence;
+import dengine.machine.Codec;
+import dengine.machine.SimpleStateMachine;
 import dengine.testkit.cluster.MemoryNetwork;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
-/// d-engine, with its key-value store as the state machine.
+/// d-engine through its public API: a [Replica] of a [SimpleStateMachine] on each node.
 final class DengineNodes implements Nodes {
 
-  private static final Bytes VALUE = Bytes.wrap(Writes.VALUE);
+  private record CounterMachine(Counter counter) implements SimpleStateMachine<Long, Long> {
+    @Override
+    public Codec<Long> codec() {
+      return Codec.of(Counter::encode, Counter::decode);
+    }
 
-  private final List<EmbeddedEngine> engines = new ArrayList<>();
-  private AsyncClient leader;
+    @Override
+    public Long apply(Long amount) {
+      return counter.add(amount);
+    }
 
-  private DengineNodes(Path data, Function<EngineConfig, EmbeddedEngine> start) throws IOException {
+    @Override
+    public void save(OutputStream snapshot) throws IOException {
+      snapshot.write(Counter.encode(counter.value()));
+    }
+
+    @Override
+    public void load(InputStream snapshot) throws IOException {
+      counter.restore(Counter.decode(snapshot.readNBytes(Long.BYTES)));
+    }
+  }
+
+  private final List<Counter> counters = Counter.forEachNode();
+  private final List<Replica<CounterMachine, Long, Long>> replicas = new ArrayList<>();
+  private Replica<CounterMachine, Long, Long> leader;
+
+  private DengineNodes(
+      Path data,
+      BiFunction<EngineConfig, CounterMachine, Replica<CounterMachine, Long, Long>> start) {
     List<MemberAddress> members = new ArrayList<>();
     for (int port : Loopback.freeTcpPorts(COUNT)) {
       members.add(MemberAddress.voter(members.size() + 1, Loopback.address(port)));
     }
     for (int id = 1; id <= COUNT; id++) {
-      engines.add(start.apply(EngineConfig.of(id, members, data.resolve("node-" + id))));
+      EngineConfig config = EngineConfig.of(id, members, data.resolve("node-" + id));
+      replicas.add(start.apply(config, new CounterMachine(counters.get(id - 1))));
     }
-    leader = engines.getFirst().client().async();
+    leader = replicas.getFirst();
   }
 
-  /// With default settings: every write is synced, and nodes talk over TCP.
-  static Nodes durable(Path data) throws IOException {
-    return new DengineNodes(data, EmbeddedEngine::start);
+  /// With default settings: every command is synced, and nodes talk over TCP.
+  static Nodes durable(Path data) {
+    return new DengineNodes(data, (config, machine) -> Replica.start(config, () -> machine));
   }
 
   /// As near to MicroRaft without a store as settings go. An entry is acknowledged without a sync,
@@ -44,31 +70,31 @@ final class DengineNodes implements Nodes {
   /// Unlike MicroRaft, each node still encodes and checksums every entry, writes it to its log file
   /// before it acknowledges it, and writes its snapshots to files. It still syncs term and vote,
   /// snapshots, and the log: when a file is full, for snapshots and compaction, and once a minute.
-  static Nodes withoutSyncsAndSockets(Path data) throws IOException {
+  static Nodes withoutSyncsAndSockets(Path data) {
     MemoryNetwork network = new MemoryNetwork();
     Persistence unsynced = new Persistence.MemFirst(Duration.ofMinutes(1));
     return new DengineNodes(
         data,
-        config ->
-            EmbeddedEngine.builder(config.withPersistence(unsynced))
+        (config, machine) ->
+            Replica.builder(config.withPersistence(unsynced), () -> machine)
                 .transport(network.attach(config.nodeId()))
                 .start());
   }
 
   @Override
   public boolean findLeader() {
-    var found = engines.stream().filter(EmbeddedEngine::isLeader).findAny();
-    found.ifPresent(engine -> leader = engine.client().async());
+    var found = replicas.stream().filter(Replica::isLeader).findAny();
+    found.ifPresent(replica -> leader = replica);
     return found.isPresent();
   }
 
   @Override
-  public void put(byte[] key, Answers answers) {
-    answers.expect(leader.put(Bytes.wrap(key), VALUE));
+  public void add(long amount, Response response) {
+    response.expect(leader.submitAsync(amount), Long::longValue);
   }
 
   @Override
-  public List<Long> applied() {
-    return engines.stream().map(engine -> engine.node().appliedIndex()).toList();
+  public List<Counter> counters() {
+    return counters;
   }
 }

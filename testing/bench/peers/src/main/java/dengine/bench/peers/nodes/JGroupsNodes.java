@@ -32,11 +32,11 @@ final class JGroupsNodes implements Nodes {
 
   private static final List<String> NAMES = List.of("node-0", "node-1", "node-2");
 
-  private record MapMachine(MapState state) implements StateMachine {
+  private record CounterMachine(Counter counter) implements StateMachine {
     @Override
-    public byte @Nullable [] apply(byte[] command, int offset, int length, boolean answer) {
-      state.apply(ByteBuffer.wrap(command, offset, length));
-      return null;
+    public byte @Nullable [] apply(byte[] command, int offset, int length, boolean respond) {
+      long value = counter.add(ByteBuffer.wrap(command, offset, length).getLong());
+      return respond ? Counter.encode(value) : null;
     }
 
     @Override
@@ -50,7 +50,7 @@ final class JGroupsNodes implements Nodes {
     }
   }
 
-  private final List<MapState> states = MapState.forEachNode();
+  private final List<Counter> counters = Counter.forEachNode();
   private final List<RaftHandle> nodes = new ArrayList<>();
   private RaftHandle leader;
 
@@ -59,7 +59,7 @@ final class JGroupsNodes implements Nodes {
         Loopback.freeTcpPorts(COUNT).stream().map(Loopback::socket).toList();
     for (int i = 0; i < COUNT; i++) {
       JChannel channel = channel(NAMES.get(i), addresses.get(i), addresses, data);
-      nodes.add(new RaftHandle(channel, new MapMachine(states.get(i))));
+      nodes.add(new RaftHandle(channel, new CounterMachine(counters.get(i))));
       channel.connect("peers");
     }
     leader = nodes.getFirst();
@@ -108,12 +108,12 @@ final class JGroupsNodes implements Nodes {
   }
 
   @Override
-  public void put(byte[] key, Answers answers) throws Exception {
-    answers.expect(leader.setAsync(Writes.command(key), 0, Writes.COMMAND_BYTES));
+  public void add(long amount, Response response) throws Exception {
+    response.expect(leader.setAsync(Counter.encode(amount), 0, Long.BYTES), Counter::decode);
   }
 
   @Override
-  public List<Long> applied() {
-    return MapState.writes(states);
+  public List<Counter> counters() {
+    return counters;
   }
 }

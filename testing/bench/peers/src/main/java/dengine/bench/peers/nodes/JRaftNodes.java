@@ -24,26 +24,34 @@ import java.util.List;
 /// takes no snapshots.
 final class JRaftNodes implements Nodes {
 
-  private static final class MapMachine extends StateMachineAdapter {
-    private final MapState state;
+  private record Reply(Response response) implements Closure {
+    /// SOFAJRaft calls this only for a failure: the state machine reports success itself.
+    @Override
+    public void run(Status status) {
+      response.failed(status);
+    }
+  }
 
-    MapMachine(MapState state) {
-      this.state = state;
+  private static final class CounterMachine extends StateMachineAdapter {
+    private final Counter counter;
+
+    CounterMachine(Counter counter) {
+      this.counter = counter;
     }
 
     @Override
     public void onApply(Iterator entries) {
       for (; entries.hasNext(); entries.next()) {
-        state.apply(entries.getData().duplicate());
-        Closure done = entries.done();
-        if (done != null) {
-          done.run(Status.OK());
+        ByteBuffer command = entries.getData();
+        long value = counter.add(command.getLong(command.position()));
+        if (entries.done() instanceof Reply(Response response)) {
+          response.succeeded(value);
         }
       }
     }
   }
 
-  private final List<MapState> states = MapState.forEachNode();
+  private final List<Counter> counters = Counter.forEachNode();
   private final List<Node> nodes = new ArrayList<>();
   private Node leader;
 
@@ -53,7 +61,7 @@ final class JRaftNodes implements Nodes {
     for (int i = 0; i < COUNT; i++) {
       Path directory = Files.createDirectory(data.resolve("node-" + i));
       NodeOptions options = new NodeOptions();
-      options.setFsm(new MapMachine(states.get(i)));
+      options.setFsm(new CounterMachine(counters.get(i)));
       options.setLogUri(directory.resolve("log").toString());
       options.setRaftMetaUri(directory.resolve("meta").toString());
       options.setInitialConf(new Configuration(peers));
@@ -78,20 +86,12 @@ final class JRaftNodes implements Nodes {
   }
 
   @Override
-  public void put(byte[] key, Answers answers) {
-    Closure done =
-        status -> {
-          if (status.isOk()) {
-            answers.succeeded();
-          } else {
-            answers.failed(status);
-          }
-        };
-    leader.apply(new Task(ByteBuffer.wrap(Writes.command(key)), done));
+  public void add(long amount, Response response) {
+    leader.apply(new Task(ByteBuffer.wrap(Counter.encode(amount)), new Reply(response)));
   }
 
   @Override
-  public List<Long> applied() {
-    return MapState.writes(states);
+  public List<Counter> counters() {
+    return counters;
   }
 }

@@ -1,5 +1,6 @@
 package dengine.bench.peers.nodes;
 
+import io.microraft.Ordered;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.model.impl.DefaultRaftModelFactory;
@@ -9,7 +10,6 @@ import io.microraft.persistence.RaftStore;
 import io.microraft.statemachine.StateMachine;
 import io.microraft.store.sqlite.RaftSqliteStore;
 import io.microraft.transport.Transport;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,23 +40,20 @@ final class MicroRaftNodes implements Nodes {
     }
   }
 
-  private record MapMachine(MapState state) implements StateMachine {
+  private record CounterMachine(Counter counter) implements StateMachine {
     @Override
     public @Nullable Object runOperation(long index, Object operation) {
-      if (operation instanceof byte[] command) {
-        state.apply(ByteBuffer.wrap(command));
-      }
-      return null;
+      return operation instanceof byte[] command ? counter.add(Counter.decode(command)) : null;
     }
 
     @Override
     public void takeSnapshot(long index, Consumer<Object> chunks) {
-      chunks.accept(state.snapshot());
+      chunks.accept(counter.value());
     }
 
     @Override
     public void installSnapshot(long index, List<Object> chunks) {
-      state.restore((MapState.Snapshot) chunks.getFirst());
+      counter.restore((Long) chunks.getFirst());
     }
 
     @Override
@@ -65,7 +62,7 @@ final class MicroRaftNodes implements Nodes {
     }
   }
 
-  private final List<MapState> states = MapState.forEachNode();
+  private final List<Counter> counters = Counter.forEachNode();
   private final List<RaftNode> nodes = new ArrayList<>();
   private RaftNode leader;
 
@@ -79,7 +76,7 @@ final class MicroRaftNodes implements Nodes {
               .setLocalEndpoint(members.get(i))
               .setInitialGroupMembers(members)
               .setTransport(new DirectTransport(nodes))
-              .setStateMachine(new MapMachine(states.get(i)))
+              .setStateMachine(new CounterMachine(counters.get(i)))
               .setStore(stores.apply(i))
               .build());
     }
@@ -113,12 +110,12 @@ final class MicroRaftNodes implements Nodes {
   }
 
   @Override
-  public void put(byte[] key, Answers answers) {
-    answers.expect(leader.replicate(Writes.command(key)));
+  public void add(long amount, Response response) {
+    response.expect(leader.<Long>replicate(Counter.encode(amount)), Ordered::getResult);
   }
 
   @Override
-  public List<Long> applied() {
-    return MapState.writes(states);
+  public List<Counter> counters() {
+    return counters;
   }
 }

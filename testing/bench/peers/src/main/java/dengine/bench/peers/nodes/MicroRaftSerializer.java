@@ -69,12 +69,7 @@ final class MicroRaftSerializer implements RaftStoreSerializer {
   }
 
   private static byte[] snapshot(SnapshotChunk chunk) {
-    var snapshot = (MapState.Snapshot) chunk.getOperation();
-    ByteBuffer bytes =
-        ByteBuffer.allocate(Long.BYTES + snapshot.entries().size() * Writes.COMMAND_BYTES);
-    bytes.putLong(snapshot.writes());
-    snapshot.entries().forEach((key, value) -> bytes.putLong(key).put(value));
-    return bytes.array();
+    return Counter.encode((Long) chunk.getOperation());
   }
 
   private static byte[] text(Object value) {

@@ -5,27 +5,28 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 
 /// Three nodes of one engine in this process. Only the main thread calls them.
 interface Nodes {
 
   int COUNT = 3;
 
-  /// Takes the answers to writes, on any thread.
-  interface Answers {
+  /// Receives the response to a command, on any thread.
+  interface Response {
 
-    /// The write is committed, and the leader has applied it.
-    void succeeded();
+    /// The command is committed, and applying it on the leader returned this value.
+    void succeeded(long value);
 
     void failed(Object why);
 
-    /// Takes the answer when the write completes.
-    default void expect(CompletableFuture<?> write) {
+    /// Takes the response from a future.
+    default <T> void expect(CompletableFuture<T> command, ToLongFunction<T> value) {
       var _ =
-          write.whenComplete(
-              (_, failure) -> {
+          command.whenComplete(
+              (result, failure) -> {
                 if (failure == null) {
-                  succeeded();
+                  succeeded(value.applyAsLong(result));
                 } else {
                   failed(failure);
                 }
@@ -33,16 +34,16 @@ interface Nodes {
     }
   }
 
-  /// Sends further writes to the node that leads now. False if none does.
+  /// Sends further commands to the current leader. Returns false if there is none.
   boolean findLeader();
 
-  /// Starts a write of [Writes#VALUE].
-  void put(byte[] key, Answers answers) throws Exception;
+  /// Submits a command that adds this amount to the [Counter].
+  void add(long amount, Response response) throws Exception;
 
-  /// For each node, a number that is the same on nodes that have applied the same writes.
-  List<Long> applied();
+  /// The current counter of each node.
+  List<Counter> counters();
 
-  /// Takes a permit, which a completed write releases. False if none came in time.
+  /// Takes a permit, which a completed command releases. False if none came in time.
   default boolean acquire(Semaphore room, Duration patience) throws InterruptedException {
     return room.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS);
   }

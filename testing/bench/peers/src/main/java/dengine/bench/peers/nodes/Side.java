@@ -8,6 +8,7 @@ public enum Side {
   JRAFT,
   JGROUPS,
   AERON,
+  RATIS,
   MICRORAFT_SQLITE,
   OURS_MEMORY,
   MICRORAFT;

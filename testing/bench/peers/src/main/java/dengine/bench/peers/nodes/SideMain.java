@@ -35,6 +35,7 @@ public final class SideMain {
       case JRAFT -> new JRaftNodes(data);
       case JGROUPS -> new JGroupsNodes(data);
       case AERON -> new AeronNodes(data, buffers);
+      case RATIS -> new RatisNodes(data);
       case MICRORAFT -> MicroRaftNodes.inMemory();
       case MICRORAFT_SQLITE -> MicroRaftNodes.onSqlite(data);
     };

@@ -2,6 +2,7 @@ package dengine.bench.peers.nodes;
 
 import dengine.fixtures.load.ClosedLoop;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -11,21 +12,21 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the slots of one side. The main thread starts every write, because Aeron's client must be
-/// used and polled by a single thread.
+/// Runs the slots of one side. The main thread submits every command, because Aeron's client must
+/// be used and polled by a single thread.
 final class SlotRunner {
 
-  /// The longest wait for an answer, a leader or a follower.
+  /// The longest wait for a response, a leader or a follower.
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final Duration LEAD_IN = Duration.ofMillis(500);
   private static final Duration POLL = Duration.ofMillis(5);
 
   private record Completion(BiConsumer<@Nullable Object, @Nullable Throwable> done)
-      implements Nodes.Answers {
+      implements Nodes.Response {
     @Override
-    public void succeeded() {
-      done.accept(null, null);
+    public void succeeded(long value) {
+      done.accept(value, null);
     }
 
     @Override
@@ -34,43 +35,62 @@ final class SlotRunner {
     }
   }
 
+  private record Outcome(double perSecond, long failed, String lastFailure) {}
+
   private final Nodes nodes;
-  private long written;
+  private long acknowledged;
+  private long failed;
 
   SlotRunner(Nodes nodes) {
     this.nodes = nodes;
   }
 
-  /// Measures writes for this long, once the nodes are steady.
+  /// Measures throughput for this long, once the nodes are steady, and verifies the counters.
   ///
   /// Nodes take a suspension of their process for a long silence, and may hold an election. So the
   /// slot begins only after a lead-in without a failure, which all three nodes have applied: a
   /// leader that has lost a follower would have less to do.
   Slot slot(int inFlight, Duration time) throws Exception {
     awaitLeadIn(inFlight);
-    await("all nodes to apply the same writes", () -> Set.copyOf(nodes.applied()).size() == 1);
-    return write(inFlight, time);
+    Tally before = awaitTally();
+    Outcome outcome = load(inFlight, time);
+    Tally after = awaitTally();
+    after.verify();
+    // Failures in earlier slots and lead-ins must not excuse a mismatch in this one.
+    after.since(before).verify();
+    return new Slot(outcome.perSecond(), outcome.failed(), after, outcome.lastFailure());
+  }
+
+  private Tally awaitTally() throws Exception {
+    Set<Long> values = new HashSet<>();
+    await(
+        "all nodes to have the same counter",
+        () -> {
+          values.clear();
+          nodes.counters().forEach(counter -> values.add(counter.value()));
+          return values.size() == 1;
+        });
+    return new Tally(acknowledged, failed, values.iterator().next());
   }
 
   private void awaitLeadIn(int inFlight) throws Exception {
     long start = System.nanoTime();
-    Slot leadIn;
+    Outcome leadIn;
     do {
       await("a leader", nodes::findLeader);
-      leadIn = write(inFlight, LEAD_IN);
+      leadIn = load(inFlight, LEAD_IN);
     } while (leadIn.failed() > 0 && !hasPassed(PATIENCE, start));
     if (leadIn.failed() > 0) {
-      throw new TimeoutException("writes keep failing: " + leadIn.lastFailure());
+      throw new TimeoutException("commands keep failing: " + leadIn.lastFailure());
     }
   }
 
-  /// Counts until the last answer has come.
-  private Slot write(int inFlight, Duration time) throws Exception {
+  /// Counts until the last response has arrived.
+  private Outcome load(int inFlight, Duration time) throws Exception {
     Queue<Runnable> due = new ConcurrentLinkedQueue<>();
     Semaphore ready = new Semaphore(0);
     ClosedLoop.Run run =
-        ClosedLoop.async(
-                inFlight, (_, done) -> nodes.put(Writes.key(written++), new Completion(done)))
+        ClosedLoop.async(inFlight, (_, done) -> nodes.add(Counter.INCREMENT, new Completion(done)))
             .on(
                 caller -> {
                   due.add(caller);
@@ -90,7 +110,9 @@ final class SlotRunner {
     }
     ClosedLoop.Totals totals = run.totals();
     long unanswered = run.activeCallers();
-    return new Slot(
+    acknowledged += totals.succeeded();
+    failed += totals.failed() + unanswered;
+    return new Outcome(
         totals.perSecond(),
         totals.failed() + unanswered,
         unanswered > 0 ? "no response" : totals.lastFailure());
