@@ -18,6 +18,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ final class StartFromFileTest {
     Path file = file(1, "0.0.0.0:" + port, "initial_cluster = '1=" + advertised + "'");
 
     try (EmbeddedEngine engine = EmbeddedEngine.startWith(file);
-        Socket connection = new Socket("127.0.0.1", port)) {
+        Socket connection = new Socket(InetAddress.getLoopbackAddress(), port)) {
       assertThat(connection.isConnected()).isTrue();
       assertThat(engine.waitReady(SOON).address()).isEqualTo(advertised);
     }
