@@ -38,24 +38,41 @@ final class ClusterJoin {
     if (config.isClusterKnown()) {
       return config;
     }
-    Optional<MetaStore.Identity> owner =
-        given == null
-            ? FileStorageEngine.owner(config.dataDir(), options)
-            : given.meta().identity();
     long cluster =
-        owner
+        owner(config, given, options)
             .map(MetaStore.Identity::clusterId)
             .orElseGet(() -> clusterOfNewDisk(config, machine, random));
     return config.withClusterId(cluster);
+  }
+
+  /// Checks the state machine of the cluster to join if the configuration has the cluster's id, in
+  /// which case [#locate] asks nobody.
+  static void checkMachine(
+      EngineConfig config, String machine, @Nullable StorageEngine given, StorageOptions options) {
+    Join join = config.join();
+    if (join != null && config.isClusterKnown() && owner(config, given, options).isEmpty()) {
+      var _ = find(config, join, machine);
+    }
+  }
+
+  private static Optional<MetaStore.Identity> owner(
+      EngineConfig config, @Nullable StorageEngine given, StorageOptions options) {
+    return given == null
+        ? FileStorageEngine.owner(config.dataDir(), options)
+        : given.meta().identity();
+  }
+
+  private static JoinClient.Cluster find(EngineConfig config, Join join, String machine) {
+    try (PeerSecurity security = PeerSecurity.of(config.tls())) {
+      return JoinClient.find(join.seeds(), security, machine, join.timeout());
+    }
   }
 
   private static long clusterOfNewDisk(
       EngineConfig config, String machine, RandomGenerator random) {
     Join join = config.join();
     if (join != null) {
-      try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-        return JoinClient.find(join.seeds(), security, machine, join.timeout()).clusterId();
-      }
+      return find(config, join, machine).clusterId();
     }
     long drawn = random.nextLong();
     while (drawn == 0) {

@@ -95,6 +95,9 @@ final class NodeSetup {
     Node node = null;
     try {
       String machineName = contents.prepare();
+      if (asksToJoin) {
+        ClusterJoin.checkMachine(config, machineName, storage, storageOptions);
+      }
       EngineConfig located =
           serverPort()
               .map(port -> config.withClusterId(port.identity().clusterId()))

@@ -44,6 +44,8 @@ final class MixedStateMachinesTest {
       assertThatThrownBy(() -> EmbeddedEngine.start(joining))
           .isInstanceOf(InvalidRequestException.class)
           .hasMessageContaining("it runs the key-value store, but");
+      EngineConfig withId = joining.withClusterId(bank.status().clusterId());
+      assertThatThrownBy(() -> start(withId, "Shop")).isInstanceOf(InvalidRequestException.class);
 
       assertThat(data).doesNotExist();
       assertThat(bank.admin().members()).hasSize(1);
