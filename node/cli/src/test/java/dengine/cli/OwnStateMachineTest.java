@@ -70,6 +70,9 @@ final class OwnStateMachineTest {
     assertRejected("put", "k", "v");
     assertRejected("watch", "k");
     assertRejected("user", "list");
+    shell.environment.put("DENGINE_PASSWORD", "password");
+    assertRejected("status", "--user", "ada");
+    shell.environment.remove("DENGINE_PASSWORD");
 
     replicas.getFirst().submit("7", LONG);
     Path backup = folder.resolve("backup");

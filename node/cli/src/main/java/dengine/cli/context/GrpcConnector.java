@@ -172,7 +172,7 @@ public final class GrpcConnector implements Connector {
       DrainResponse _ =
           admin(channel, timeout).drain(DrainRequest.newBuilder().setEnd(!out).build());
     } catch (StatusRuntimeException e) {
-      NodeFailure failure = NodeFailure.of(e.getStatus());
+      NodeFailure failure = NodeFailure.of(e);
       throw failure.remedy().isEmpty()
           ? new CommandException(ExitCode.UNAVAILABLE, address + ": " + failure.reason())
           : new CommandException(
@@ -220,7 +220,7 @@ public final class GrpcConnector implements Connector {
       return answered(address, answer);
     } catch (StatusRuntimeException e) {
 
-      NodeFailure failure = NodeFailure.of(e.getStatus());
+      NodeFailure failure = NodeFailure.of(e);
       return new NodeReport.Unreachable(address, failure.reason(), failure.remedy());
     } finally {
       channel.shutdownNow();

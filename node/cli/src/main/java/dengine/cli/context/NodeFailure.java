@@ -1,7 +1,10 @@
 package dengine.cli.context;
 
+import dengine.api.InvalidRequestException;
+import dengine.client.connection.WireErrors;
 import dengine.tls.TlsProblem;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.Optional;
 
 /// Why a node did not do what a command asked it for, and what its user can do about it.
@@ -9,7 +12,8 @@ import java.util.Optional;
 /// @param remedy empty if nothing on this side would help
 record NodeFailure(String reason, String remedy) {
 
-  static NodeFailure of(Status status) {
+  static NodeFailure of(StatusRuntimeException failure) {
+    Status status = failure.getStatus();
     if (isNotGrpc(status)) {
       return new NodeFailure("answers, but not in gRPC: is this the address for HTTP?", "");
     }
@@ -20,7 +24,11 @@ record NodeFailure(String reason, String remedy) {
     return switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> new NodeFailure(NodeReport.Unreachable.SILENT, "");
       case UNAVAILABLE -> new NodeFailure("no connection", "");
-      case UNIMPLEMENTED -> new NodeFailure("not a server of this d-engine", "");
+      // Of the calls that these commands make, a replica lacks only the one that authenticates.
+      case UNIMPLEMENTED ->
+          WireErrors.toException(failure, false) instanceof InvalidRequestException rejected
+              ? new NodeFailure(String.valueOf(rejected.getMessage()), "omit --user")
+              : new NodeFailure("not a server of this d-engine", "");
       case UNAUTHENTICATED ->
           new NodeFailure("users have to sign in", "sign in with --user and --password-file");
       case PERMISSION_DENIED ->
