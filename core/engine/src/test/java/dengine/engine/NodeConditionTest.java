@@ -122,7 +122,7 @@ final class NodeConditionTest extends NodesFixture {
         });
     begun.await();
 
-    leader.transferLeadership(0, LONG);
+    transfer(leader, 0);
 
     assertThat(leader.await(now -> !now.isLeading(), Duration.ofSeconds(20)).isLeading()).isFalse();
     goOn.countDown();

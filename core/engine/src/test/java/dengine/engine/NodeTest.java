@@ -235,7 +235,7 @@ final class NodeTest extends NodesFixture {
     int target = leader.id() % 3 + 1;
     leader.propose(bytes("x"), LONG);
 
-    leader.transferLeadership(target, LONG);
+    transfer(leader, target);
 
     until(() -> nodes.get(target).isLeading());
     assertThat(leader.isLeading()).isFalse();

@@ -93,4 +93,17 @@ abstract class NodesFixture {
         .pollInterval(Duration.ofMillis(1))
         .until(condition::getAsBoolean);
   }
+
+  /// Retries, because a transfer gives up after an election timeout, which a slow disk can exceed.
+  void transfer(Node leader, int to) {
+    until(
+        () -> {
+          try {
+            leader.transferLeadership(to, LONG);
+            return true;
+          } catch (NodeException.Refused late) {
+            return !leader.isLeading();
+          }
+        });
+  }
 }

@@ -27,7 +27,7 @@ final class PausedReaderTest extends NodesFixture {
         old.read(viaLeader, () -> List.copyOf(journals.get(old.id()).lines), paused::set, LONG);
     until(() -> paused.get() != null);
 
-    old.transferLeadership(0, LONG);
+    transfer(old, 0);
     until(() -> nodes.values().stream().anyMatch(n -> n != old && n.isLeading()));
     Node next = nodes.values().stream().filter(n -> n != old && n.isLeading()).findFirst().get();
     journals.forEach(

@@ -2,6 +2,7 @@ package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.api.RejectedException;
 import dengine.embedded.EmbeddedEngine;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,11 +34,25 @@ final class NamedLeaderTest {
       cluster.network().between(all, all, new MemoryNetwork.Condition(false, 0, ONE_WAY, ONE_WAY));
 
       CompletableFuture<Void> transfer =
-          CompletableFuture.runAsync(() -> cluster.engine(old).admin().transferLeadership(next));
+          CompletableFuture.runAsync(
+              () -> Cluster.await("a transfer", () -> transfer(cluster, next)));
       Cluster.await("the new leader", () -> follower.admin().listMembers().leader() == next);
 
       assertThat(cluster.engine(next).node().status().commitIndex()).isGreaterThan(written);
       transfer.join();
+    }
+  }
+
+  /// One attempt. A transfer gives up after an election timeout, which a slow disk can exceed.
+  private static boolean transfer(Cluster cluster, int to) {
+    int leader = cluster.awaitLeader();
+    try {
+      if (leader != to) {
+        cluster.engine(leader).transferLeadership(to);
+      }
+      return true;
+    } catch (RejectedException late) {
+      return false;
     }
   }
 }
