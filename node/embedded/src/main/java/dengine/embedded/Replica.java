@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
 /// A node of a cluster that replicates the application's own state machine:
 ///
 /// ```java
-/// try (var bank = Replica.start(EngineConfig.of(1, members, dir), Bank::new)) {
-///   bank.submit(new Transfer("ada", "bob", 30));
-///   long balance = bank.read(state -> state.balance("ada"));
+/// try (var node = Replica.start(EngineConfig.of(1, members, dir), Stock::new)) {
+///   node.submit(new Stock.Change("tea", 5));
+///   long tea = node.read(stock -> stock.count("tea"));
 /// }
 /// ```
 ///
