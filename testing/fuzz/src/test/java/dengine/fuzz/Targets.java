@@ -9,6 +9,7 @@ import dengine.kv.CommandTarget;
 import dengine.kv.StateTarget;
 import dengine.kv.access.RulesTarget;
 import dengine.kv.lease.LeaseTarget;
+import dengine.machine.session.ReplicaHeaderTarget;
 import dengine.server.config.ConfigTarget;
 import dengine.storage.IdentityTarget;
 import dengine.storage.LogFileTarget;
@@ -33,6 +34,7 @@ final class Targets {
           new LeaseTarget(),
           new RulesTarget(),
           new StateTarget(),
+          new ReplicaHeaderTarget(),
           new PacketTarget(),
           new HandshakeTarget(),
           new FrameTarget(),
