@@ -6,42 +6,37 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 
-/// Accounts and their balances, in memory.
+/// Accounts and their balances, on the low-level interface for state machines.
 ///
-/// One thread at a time calls [#apply], [#view] and [#restore]; reads may come from any thread.
+/// Reads come from any thread, and this interface does not isolate them. Without the monitor, a
+/// reader could see money that has left one account and not yet reached the other.
 public final class Bank implements StateMachine {
 
   private static final int FORMAT = 1;
 
-  /// Replaced as a whole by [#restore], so that no reader sees half of a snapshot.
-  private volatile Map<String, Long> accounts = new ConcurrentHashMap<>();
+  private Map<String, Long> accounts = new HashMap<>();
 
   /// A bank without accounts.
   public Bank() {}
 
   /// The balance of an account on this node; 0 if there is none.
-  public long balance(String account) {
+  public synchronized long balance(String account) {
     return accounts.getOrDefault(account, 0L);
   }
 
   /// All accounts on this node, by name.
-  public SortedMap<String, Long> accounts() {
+  public synchronized SortedMap<String, Long> accounts() {
     return new TreeMap<>(accounts);
   }
 
   @Override
-  public boolean neverWaits() {
-    return true;
-  }
-
-  @Override
-  public void apply(Batch batch) {
+  public synchronized void apply(Batch batch) {
     for (int i = 0; i < batch.size(); i++) {
       if (batch.isCommand(i)) {
         batch.complete(i, execute(batch.command(i)));
@@ -110,13 +105,15 @@ public final class Bank implements StateMachine {
     if (format != FORMAT) {
       throw new IOException("a snapshot of format " + format + ", this version reads " + FORMAT);
     }
-    Map<String, Long> restored = new ConcurrentHashMap<>();
+    Map<String, Long> restored = new HashMap<>();
     for (int left = in.readInt(); left > 0; left--) {
       restored.put(in.readUTF(), in.readLong());
     }
     if (in.read() >= 0) {
       throw new IOException("there is more in the snapshot than its accounts");
     }
-    accounts = restored;
+    synchronized (this) {
+      accounts = restored;
+    }
   }
 }

@@ -2,15 +2,12 @@ package dengine.examples.bank;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.engine.Node;
-import dengine.engine.NodeBuilder;
-import dengine.engine.spi.MetaStore;
-import dengine.raft.Membership;
-import dengine.storage.FileStorageEngine;
-import dengine.storage.StorageOptions;
+import dengine.embedded.EngineConfig;
+import dengine.embedded.Replica;
 import dengine.testkit.simulation.ClusterSimulation;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
@@ -39,32 +36,24 @@ final class BankTest {
 
   @Test
   void aNodeServesTheBankAndFindsItAgain() throws Exception {
-    MetaStore.Identity identity = new MetaStore.Identity(1, 1);
-    try (Node node = start(identity, new Bank())) {
-      node.waitReady(PATIENCE);
-      Object deposited = node.propose(new BankCommand.Deposit("ann", 100).encode(), PATIENCE);
-      Object refused = node.propose(new BankCommand.Transfer("bob", "ann", 1).encode(), PATIENCE);
+    try (var replica = start(EngineConfig.of(folder).withDeadline(PATIENCE))) {
+      Object deposited = replica.submit(new BankCommand.Deposit("ann", 100).encode());
+      Object refused = replica.submit(new BankCommand.Transfer("bob", "ann", 1).encode());
+
       assertThat(deposited).isEqualTo(new Outcome.Done(100));
       assertThat(refused).isEqualTo(new Outcome.Refused("bob has 0"));
-      var _ = node.snapshot().get();
-      Object moved = node.propose(new BankCommand.Transfer("ann", "bob", 30).encode(), PATIENCE);
+      var _ = replica.admin().createSnapshot();
+      Object moved = replica.submit(new BankCommand.Transfer("ann", "bob", 30).encode());
       assertThat(moved).isEqualTo(new Outcome.Done(30));
     }
 
-    Bank bank = new Bank();
-    try (Node node = start(identity, bank)) {
-      node.waitReady(PATIENCE);
-      node.awaitReadable(PATIENCE);
-
-      assertThat(bank.balance("ann")).isEqualTo(70);
+    try (var replica = start(EngineConfig.of(folder).withDeadline(PATIENCE))) {
+      assertThat(replica.read(Bank::accounts)).isEqualTo(Map.of("ann", 70L, "bob", 30L));
     }
   }
 
-  private Node start(MetaStore.Identity identity, Bank bank) {
-    return new NodeBuilder(identity, Membership.of(1))
-        .storage(FileStorageEngine.open(folder.resolve("data"), identity, StorageOptions.DEFAULT))
-        .stateMachine(bank)
-        .start();
+  private static Replica<Bank, byte[], Object> start(EngineConfig config) {
+    return Replica.builder(config, "bank", new Bank()).start();
   }
 
   @Test
