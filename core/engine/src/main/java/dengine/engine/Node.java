@@ -342,7 +342,7 @@ public final class Node implements AutoCloseable {
       } else {
         again.run();
       }
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       answer.completeExceptionally(failure);
     }
   }
@@ -702,7 +702,11 @@ public final class Node implements AutoCloseable {
     life.stop(loop);
   }
 
-  private void checkMayBlock() {
+  /// Guards a call that blocks until this node has done something.
+  ///
+  /// @throws IllegalStateException on the event loop and in the state machine, which the node needs
+  ///     for that
+  public void checkMayBlock() {
     if (loop.runsHere()) {
       throw new IllegalStateException(
           "a blocking call in a callback of the engine would wait for itself: use another thread");

@@ -137,7 +137,7 @@ final class NodeLifecycle {
     try {
       parts.transport().announce(stateMachine::capacity);
       parts.transport().start(receiver);
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       if (closing.compareAndSet(false, true)) {
         NodeException.Stopped why =
             new NodeException.Stopped("the transport does not start", failure);
@@ -230,7 +230,7 @@ final class NodeLifecycle {
             .then(() -> complete(terminated));
     try {
       execution.runLast("dengine-" + id + "-stop", clock, steps);
-    } catch (RuntimeException | Error noThread) {
+    } catch (Throwable noThread) {
       closing.set(false); // otherwise no later call could try again
       throw noThread;
     }
@@ -326,7 +326,7 @@ final class NodeLifecycle {
     private boolean isOver(Step step) {
       try {
         return step.isOver(clock.nanoTime());
-      } catch (RuntimeException | Error failure) {
+      } catch (Throwable failure) {
         onFailure.accept(failure);
         return true;
       }

@@ -334,7 +334,7 @@ public final class Applier {
   private void run(List<Work> batch) {
     try {
       process(batch);
-    } catch (RuntimeException | Error defect) {
+    } catch (Throwable defect) {
       broken = true;
       loop.fail(defect);
     }
@@ -445,6 +445,9 @@ public final class Applier {
   }
 
   private boolean applyBatch(EntryBatch batch) {
+    if (batch.index(0) != applied + 1) {
+      throw new IllegalStateException("entry " + batch.index(0) + " would follow " + applied);
+    }
     ClusterVersion version = state.version();
     if (versions.isRetired(version)
         && batch.entries().stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
@@ -455,7 +458,7 @@ public final class Applier {
       stateMachine.apply(batch);
       lastNanos = clock.nanoTime() - start;
       lastNanosPerEntry = lastNanos / batch.size();
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       if (!paused) {
         broken = true;
         String where = batch.entries().getFirst() + ".." + batch.entries().getLast();
@@ -528,7 +531,7 @@ public final class Applier {
     try {
       return new ViewResult.Taken(
           state.point(), stateMachine.view(), state.keepFrom(), state.totalBytes());
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       return new ViewResult.Failed(failure);
     }
   }
@@ -553,7 +556,7 @@ public final class Applier {
             point.position().index(),
             point.position().term(),
             point.time());
-      } catch (IOException | RuntimeException | Error failure) {
+      } catch (Throwable failure) {
         broken = true;
         String what = "the snapshot at " + point.position() + " could not be installed";
         loop.fail(new IllegalStateException(what, failure));

@@ -136,7 +136,7 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
       } else {
         completion.ended(outcome instanceof Nothing ? null : outcome, null);
       }
-    } catch (RuntimeException | Error thrown) {
+    } catch (Throwable thrown) {
       LOG.log(System.Logger.Level.ERROR, "event=callback-failed", thrown);
     }
   }

@@ -55,7 +55,7 @@ public final class LogReader {
           new Event.EntriesRead(
               read.reader(), read.from(), log.read(read.from(), read.upTo(), read.maxBytes())),
           false);
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       // Rule L10: a read error is not the end of the data.
       loop.post(new Event.StorageFailed(failure), false);
     }

@@ -158,7 +158,7 @@ public final class LogWriter {
       if (closing || !afterSync.isEmpty() || (unsynced && clock.nanoTime() >= syncDue)) {
         syncAndRunActions();
       }
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       failed = true;
       failWaiting(failure);
       loop.post(new Event.StorageFailed(failure), false);

@@ -228,7 +228,7 @@ public final class EventLoop implements EventQueue {
   private void turn(List<LoopEvent> batch) {
     try {
       process(batch);
-    } catch (RuntimeException | Error broken) {
+    } catch (Throwable broken) {
       NodeException.Stopped why =
           new NodeException.Stopped("the node is broken: " + broken.getMessage(), broken);
       stop(why);

@@ -75,7 +75,7 @@ public final class LifecycleFeed {
         Throwable cause = now.cause().orElse(null);
         answer.completeExceptionally(new NodeException.Stopped("the node has stopped", cause));
       }
-    } catch (RuntimeException | Error thrown) {
+    } catch (Throwable thrown) {
       answer.completeExceptionally(thrown);
     }
   }

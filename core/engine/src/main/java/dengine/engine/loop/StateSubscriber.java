@@ -89,7 +89,7 @@ final class StateSubscriber<T> {
   private void deliver(T state) {
     try {
       callback.accept(state);
-    } catch (RuntimeException | Error thrown) {
+    } catch (Throwable thrown) {
       LOG.log(System.Logger.Level.ERROR, "event=callback-failed", thrown);
     }
   }

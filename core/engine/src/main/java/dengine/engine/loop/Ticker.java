@@ -51,7 +51,7 @@ public final class Ticker {
   private void tick() {
     try {
       tick.run();
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       report(failure);
     }
   }
@@ -59,7 +59,7 @@ public final class Ticker {
   private void report(Throwable failure) {
     try {
       onFailure.accept(failure);
-    } catch (RuntimeException | Error again) {
+    } catch (Throwable again) {
       // The next tick either fails and reports again, or works.
     }
   }

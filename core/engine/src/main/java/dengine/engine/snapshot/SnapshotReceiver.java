@@ -132,7 +132,7 @@ final class SnapshotReceiver {
       } else {
         requestPieces(present);
       }
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       abort(present, failure);
     }
   }
@@ -198,7 +198,7 @@ final class SnapshotReceiver {
     SnapshotStore.Receiving file;
     try {
       file = store.receive(wanted);
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       counters.transfersFailed.increment();
       sendEnd(fetch.from(), offer, false, reason(failure));
       log(Logger.Level.WARNING, "snapshot-refused", fetch.from(), offer, reason(failure));
@@ -218,7 +218,7 @@ final class SnapshotReceiver {
     if (file.received() == offer.bytes()) {
       try {
         finish(begun);
-      } catch (RuntimeException | Error failure) {
+      } catch (Throwable failure) {
         abort(begun, failure);
       }
     } else {

@@ -193,7 +193,7 @@ final class SnapshotSender {
       active.put(
           send.to(),
           new OutgoingSnapshot(send, chosen, file, options.pieceTimeout().toNanos(), now));
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       LOG.log(
           Logger.Level.WARNING,
           () -> "node=%d event=snapshot-unreadable peer=%d".formatted(id, send.to()),
@@ -297,7 +297,7 @@ final class SnapshotSender {
       tokens.pass(piece.bytes().length);
       counters.bytesSent.add(piece.bytes().length);
       transport.send(present.peer(), piece);
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       Effect.SendSnapshot effect = present.effect();
       String reason = failure.toString();
       transport.send(

@@ -171,7 +171,7 @@ public final class SnapshotTaker implements Applier.Progress {
             if (!closing && view instanceof Applier.ViewResult.Taken taken) {
               writeEvidence(taken);
             }
-          } catch (IOException | RuntimeException | Error failure) {
+          } catch (Throwable failure) {
             LOG.log(
                 Logger.Level.WARNING,
                 () -> "node=" + id + " event=evidence-not-saved cause=\"" + failure + "\"");
@@ -321,7 +321,7 @@ public final class SnapshotTaker implements Applier.Progress {
       case Applier.ViewResult.Taken taken -> {
         try (StateMachine.View state = taken.view().orElseThrow()) {
           finish(taken, state);
-        } catch (IOException | RuntimeException | Error failure) {
+        } catch (Throwable failure) {
           failed(failure);
         }
       }
