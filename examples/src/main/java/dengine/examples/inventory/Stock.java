@@ -46,6 +46,7 @@ public final class Stock implements SimpleStateMachine<Stock.Change, Long> {
       out.writeUTF(entry.getKey());
       out.writeLong(entry.getValue());
     }
+    out.flush();
   }
 
   @Override

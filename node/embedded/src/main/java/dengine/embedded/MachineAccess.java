@@ -3,6 +3,7 @@ package dengine.embedded;
 import dengine.engine.spi.StateMachine;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.typed.TypedAdapter;
+import java.time.Duration;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +23,7 @@ interface MachineAccess<M, C> {
   int requiredVersion(C command, byte[] encoded);
 
   /// Runs a query against the machine's current state.
-  <T extends @Nullable Object> T read(Function<? super M, T> query);
+  <T extends @Nullable Object> T read(Function<? super M, T> query, Duration timeout);
 
   /// Whether commands are waiting for the calling thread.
   default boolean isHeldByCurrentThread() {
@@ -53,8 +54,8 @@ interface MachineAccess<M, C> {
     }
 
     @Override
-    public <T extends @Nullable Object> T read(Function<? super M, T> query) {
-      return machine.read(query);
+    public <T extends @Nullable Object> T read(Function<? super M, T> query, Duration timeout) {
+      return machine.read(query, timeout);
     }
 
     @Override
@@ -82,7 +83,7 @@ interface MachineAccess<M, C> {
     }
 
     @Override
-    public <T extends @Nullable Object> T read(Function<? super M, T> query) {
+    public <T extends @Nullable Object> T read(Function<? super M, T> query, Duration timeout) {
       return query.apply(machine);
     }
   }

@@ -253,7 +253,8 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   public <T extends @Nullable Object> T read(
       Function<? super M, T> query, ReadPolicy policy, Duration deadline) {
     requireMayBlock();
-    return reads.read(() -> access.read(query), policy, checked(deadline));
+    Duration timeout = checked(deadline);
+    return reads.read(() -> access.read(query, timeout), policy, timeout);
   }
 
   /// Like [#read(Function)], without blocking.
@@ -270,7 +271,8 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// Like [#read(Function, ReadPolicy, Duration)], without blocking.
   public <T extends @Nullable Object> CompletableFuture<T> readAsync(
       Function<? super M, T> query, ReadPolicy policy, Duration deadline) {
-    return reads.readAsync(() -> access.read(query), policy, checked(deadline));
+    Duration timeout = checked(deadline);
+    return reads.readAsync(() -> access.read(query, timeout), policy, timeout);
   }
 
   private static Duration checked(Duration deadline) {
@@ -279,6 +281,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   }
 
   private void requireMayBlock() {
+    node().checkMayBlock();
     if (access.isHeldByCurrentThread()) {
       throw new IllegalStateException(
           "a blocking call from inside a query or apply would wait for itself; make it afterwards");

@@ -39,7 +39,7 @@ record ReplicaReads(Node node, NodeErrors errors, Executor callbacks) {
                 .ifPresentOrElse(
                     found -> result.complete(found.value()),
                     () -> confirmed(lookup, policy, deadline, result));
-          } catch (RuntimeException | Error failure) {
+          } catch (Throwable failure) {
             result.completeExceptionally(failure);
           }
         });

@@ -33,20 +33,27 @@ public interface Codec<T> {
   static Codec<String> string() {
     return of(
         text -> {
-          ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-          byte[] bytes = new byte[encoded.remaining()];
-          encoded.get(bytes);
-          return bytes;
+          ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+          byte[] encoded = new byte[bytes.remaining()];
+          bytes.get(encoded);
+          return encoded;
         },
         bytes -> StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
   }
 
-  /// A record, or a sealed interface of records, as JSON: `{"Deposit":{"amount":5}}`. Components
-  /// may be primitives, strings, enums, arrays, collections, and other such types.
+  /// A record, or a sealed interface of records, as JSON: `{"Deposit":{"amount":5}}`. A single
+  /// record has the same format, so it can become one of several later.
   ///
-  /// The simple names of the records and of their components are part of the format. A component
-  /// that the bytes lack is null or 0; one that the record lacks is an error. On the module path,
-  /// open the package of the records to `com.google.gson`.
+  /// Components may be primitives and their wrappers, strings, enums, `UUID`, `BigDecimal`,
+  /// `BigInteger`, `Instant`, `Duration`, `LocalDate`, records, sealed interfaces, and arrays,
+  /// collections and maps of these. On the module path, open their package to `com.google.gson`.
+  ///
+  /// The names of records, components and enum constants are part of the format. A component that
+  /// the bytes lack is null or 0, and an unknown name is an error. A record's constructor runs on
+  /// every node and in every replay of the log, so it must be deterministic, and must keep
+  /// accepting old commands.
+  ///
+  /// @throws IllegalArgumentException if a type is not supported
   static <T> Codec<T> json(Class<T> type) {
     Codec<String> text = string();
     JsonFormat<T> json = new JsonFormat<>(type);

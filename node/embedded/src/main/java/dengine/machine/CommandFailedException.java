@@ -6,7 +6,7 @@ public final class CommandFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /// @param cause what the state machine threw
-  public CommandFailedException(RuntimeException cause) {
+  public CommandFailedException(Exception cause) {
     super("the state machine threw " + cause, cause);
   }
 }

@@ -2,7 +2,7 @@ package dengine.machine;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.TypeAdapter;
 import com.google.gson.TypeAdapterFactory;
@@ -10,64 +10,121 @@ import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
+import java.lang.invoke.MethodType;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// The format of [Codec#json].
+/// The format of [Codec#json]. It is stricter than Gson, which drops unknown fields and constants,
+/// and reads some types differently on different machines. Either would let replicas diverge.
 final class JsonFormat<T> {
-  private final Gson gson =
-      new GsonBuilder()
-          .serializeNulls()
-          .disableHtmlEscaping()
-          .disableJdkUnsafe()
-          .registerTypeAdapterFactory(new SealedInterfaces())
-          .create();
-  private final Class<T> type;
+  private static final Set<Class<?>> VALUES =
+      Set.of(
+          String.class,
+          UUID.class,
+          BigDecimal.class,
+          BigInteger.class,
+          Instant.class,
+          Duration.class,
+          LocalDate.class);
+
+  private final TypeAdapter<T> writer;
+  private final TypeAdapter<T> reader;
 
   JsonFormat(Class<T> type) {
-    this.type = type;
+    if (!type.isRecord() && !isSealedInterface(type)) {
+      throw new IllegalArgumentException(
+          "Codec.json needs a record or a sealed interface, not " + type.getName());
+    }
+    GsonBuilder gson =
+        new GsonBuilder().disableHtmlEscaping().registerTypeAdapterFactory(JsonFormat::sealed);
+    this.writer = new Variants<>(gson.create(), type);
+    // Only for reading: to write a field, Gson would prefer a record's adapter to its interface's.
+    this.reader = new Variants<>(gson.registerTypeAdapterFactory(new Strict()).create(), type);
   }
 
   String format(T value) {
-    return gson.toJson(value, type);
+    return writer.toJson(value);
   }
 
   T parse(String text) throws IOException {
-    JsonElement given = JsonParser.parseString(text);
-    T value = gson.fromJson(given, type);
-    requireUnderstood(type.getSimpleName(), given, gson.toJsonTree(value, type));
-    return value;
+    return reader.fromJson(text);
   }
 
-  /// Gson drops unknown fields and enum constants. An old node would then apply a different command
-  /// than a new one.
-  private static void requireUnderstood(String name, JsonElement given, @Nullable JsonElement kept)
-      throws IOException {
-    if (given.isJsonNull()) {
-      return;
-    }
-    if (kept == null || kept.isJsonNull()) {
-      throw new IOException("this release does not know \"" + name + "\" or its value");
-    }
-    if (given.isJsonObject() && kept.isJsonObject()) {
-      for (Map.Entry<String, JsonElement> field : given.getAsJsonObject().entrySet()) {
-        String key = field.getKey();
-        requireUnderstood(key, field.getValue(), kept.getAsJsonObject().get(key));
-      }
-    } else if (given.isJsonArray() && kept.isJsonArray()) {
-      int size = Math.min(given.getAsJsonArray().size(), kept.getAsJsonArray().size());
-      for (int i = 0; i < size; i++) {
-        requireUnderstood(name, given.getAsJsonArray().get(i), kept.getAsJsonArray().get(i));
-      }
-    }
+  private static boolean isSealedInterface(Class<?> type) {
+    return type.isInterface() && type.isSealed();
   }
 
-  private static final class SealedInterfaces implements TypeAdapterFactory {
+  private static <S> @Nullable TypeAdapter<S> sealed(Gson gson, TypeToken<S> type) {
+    Class<?> raw = type.getRawType();
+    return isSealedInterface(raw) ? new Variants<S>(gson, raw).nullSafe() : null;
+  }
+
+  /// Rejects unsupported types, and makes records and enums reject unknown names.
+  private static final class Strict implements TypeAdapterFactory {
     @Override
     public <S> @Nullable TypeAdapter<S> create(Gson gson, TypeToken<S> type) {
       Class<?> raw = type.getRawType();
-      return raw.isInterface() && raw.isSealed() ? new Variants<S>(gson, raw).nullSafe() : null;
+      if (raw.isRecord() || raw.isEnum()) {
+        return new KnownNames<>(raw, gson.getDelegateAdapter(this, type)).nullSafe();
+      }
+      if (raw.isArray()
+          || VALUES.contains(raw)
+          || isSealedInterface(raw)
+          || MethodType.methodType(raw).unwrap().returnType().isPrimitive()
+          || Collection.class.isAssignableFrom(raw)
+          || Map.class.isAssignableFrom(raw)) {
+        return null;
+      }
+      throw new IllegalArgumentException(
+          "Codec.json does not support components of the type " + type + "; see its Javadoc");
+    }
+  }
+
+  private static final class KnownNames<S> extends TypeAdapter<S> {
+    private final Class<?> type;
+    private final TypeAdapter<S> lenient;
+    private final Set<String> components = new HashSet<>();
+
+    KnownNames(Class<?> type, TypeAdapter<S> lenient) {
+      this.type = type;
+      this.lenient = lenient;
+      if (type.isRecord()) {
+        Arrays.stream(type.getRecordComponents()).forEach(part -> components.add(part.getName()));
+      }
+    }
+
+    @Override
+    public void write(JsonWriter out, S value) throws IOException {
+      lenient.write(out, value);
+    }
+
+    @Override
+    public S read(JsonReader in) throws IOException {
+      if (type.isEnum()) {
+        S constant = lenient.read(in);
+        if (constant == null) {
+          throw new IOException("an unknown constant of " + type.getName());
+        }
+        return constant;
+      }
+      JsonObject object = JsonParser.parseReader(in).getAsJsonObject();
+      for (String name : object.keySet()) {
+        if (!components.contains(name)) {
+          throw new IOException(type.getName() + " has no component \"" + name + '"');
+        }
+      }
+      return lenient.fromJsonTree(object);
     }
   }
 
@@ -76,12 +133,15 @@ final class JsonFormat<T> {
     private final Gson gson;
     private final Map<String, Class<?>> variants = new TreeMap<>();
 
-    Variants(Gson gson, Class<?> sealed) {
+    /// @param type a sealed interface, or a record as its own only variant
+    Variants(Gson gson, Class<?> type) {
       this.gson = gson;
-      for (Class<?> variant : sealed.getPermittedSubclasses()) {
+      for (Class<?> variant :
+          type.isRecord() ? new Class<?>[] {type} : type.getPermittedSubclasses()) {
+        var _ = gson.getAdapter(variant); // fails now if the type is not supported
         if (variants.put(variant.getSimpleName(), variant) != null) {
           throw new IllegalArgumentException(
-              sealed.getName() + " has two variants named " + variant.getSimpleName());
+              type.getName() + " has two variants named " + variant.getSimpleName());
         }
       }
     }

@@ -28,13 +28,14 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// It must be deterministic: no clock, random numbers, I/O or iteration order that can differ
   /// between nodes. [#advance] provides the time.
   ///
-  /// A `RuntimeException` reaches the caller as the cause of a [CommandFailedException], and the
+  /// An exception reaches the caller as the cause of a [CommandFailedException], and the
   /// node carries on. Nothing is rolled back, so validate a command before you change the state. An
   /// `Error` stops the node.
   R apply(C command);
 
   /// Writes the whole state for a snapshot. The stream writes to memory, and commands wait until
-  /// this method returns. Flush any buffer that you put in front of it.
+  /// this method returns. Flush any buffer that you put in front of it. A snapshot of up to 16 MiB
+  /// is loaded into a new instance on trial, and discarded with a warning if that fails.
   void save(OutputStream out) throws IOException;
 
   /// Replaces the whole state with one that [#save] wrote, on this node or another.

@@ -20,6 +20,9 @@ import dengine.machine.CommandFailedException;
 import dengine.machine.session.Envelope;
 import dengine.machine.session.MachineName;
 import dengine.machine.session.Verdict;
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -289,6 +292,11 @@ final class ReplicaTest {
     }
 
     @Override
+    public long bytesWritten(byte[] command) {
+      return command.length == 1 ? command[1] : 0;
+    }
+
+    @Override
     public Optional<View> view() {
       return Optional.of(
           new View() {
@@ -315,6 +323,7 @@ final class ReplicaTest {
       replica.node().proposeViaLeader(copyOf(1), wait);
       replica.admin().createSnapshot();
       replica.node().proposeViaLeader(copyOf(2), wait);
+      assertThat(replica.node().proposeViaLeader(new byte[1], wait)).asString().contains("ignored");
     }
 
     try (var replica = Replica.builder(config(), "durable", machine).start()) {
@@ -322,5 +331,50 @@ final class ReplicaTest {
       assertThat(replica.node().proposeViaLeader(copyOf(2), wait)).isEqualTo(Verdict.DUPLICATE);
       assertThat(replica.submit(new byte[0])).isEqualTo(3);
     }
+  }
+
+  @Test
+  void anExceptionWhileACommandIsSizedRejectsIt() {
+    try (var replica = Replica.builder(config(), "durable", new Durable()).start()) {
+      replica.submit(new byte[0]);
+
+      assertThatThrownBy(() -> replica.submit(new byte[1]))
+          .isInstanceOf(InvalidRequestException.class)
+          .hasMessageContaining("ArrayIndexOutOfBounds");
+    }
+  }
+
+  @Test
+  void aSnapshotThatCannotBeLoadedIsDiscardedAndTheLogKept() {
+    Supplier<WordList> forgetful =
+        () ->
+            new WordList.Named() {
+              @Override
+              public void save(OutputStream out) throws IOException {
+                new DataOutputStream(new BufferedOutputStream(out)).writeInt(0);
+              }
+            };
+    try (var replica = Replica.start(config(), forgetful)) {
+      replica.submit("kept");
+
+      assertThatThrownBy(() -> replica.admin().createSnapshot()).hasMessageContaining("flush");
+    }
+
+    try (var replica = Replica.start(config(), forgetful)) {
+      assertThat(replica.read(WordList::copy)).containsExactly("kept");
+    }
+  }
+
+  @Test
+  void anInstanceThatAlreadyHoldsTheStateIsRefused() {
+    WordList instance = new WordList();
+    try (var replica = Replica.start(config(), () -> instance)) {
+      replica.submit("once");
+      replica.admin().createSnapshot();
+      assertThat(replica.read(WordList::copy)).containsExactly("once");
+    }
+
+    assertThatThrownBy(() -> Replica.start(config(), () -> instance))
+        .hasMessageContaining("a second time");
   }
 }

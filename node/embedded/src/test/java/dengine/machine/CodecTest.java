@@ -4,9 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,7 +49,7 @@ final class CodecTest {
   void theFormatIsFixedBecauseItStaysInLogs() throws IOException {
     assertThat(JSON.encode(new Buy("tea", 2, null)))
         .asString(StandardCharsets.UTF_8)
-        .isEqualTo("{\"Buy\":{\"item\":\"tea\",\"count\":2,\"size\":null}}");
+        .isEqualTo("{\"Buy\":{\"item\":\"tea\",\"count\":2}}");
   }
 
   @Test
@@ -59,7 +66,7 @@ final class CodecTest {
         "{'Several':{'rest':[{'Nothing':{'Unknown':1}}]}}"
       })
   void whatOnlyANewerReleaseKnowsIsAnError(String json) {
-    assertThatThrownBy(() -> decode(json)).hasMessageMatching(".*(Unknown|size).*");
+    assertThatThrownBy(() -> decode(json)).hasMessageMatching("(?i).*unknown.*");
   }
 
   @Test
@@ -67,5 +74,49 @@ final class CodecTest {
     assertThatThrownBy(() -> Codec.string().encode("\ud800")).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> JSON.encode(new Buy("\ud800", 1, null)))
         .isInstanceOf(IOException.class);
+  }
+
+  record Values(
+      UUID id,
+      BigDecimal price,
+      Instant at,
+      Duration ttl,
+      LocalDate day,
+      Set<Order> orders,
+      Map<Size, Double> weights,
+      char letter) {}
+
+  @Test
+  void everySupportedTypeSurvivesTheRoundTrip() throws IOException {
+    Values values =
+        new Values(
+            new UUID(1, 2),
+            new BigDecimal("1.50"),
+            Instant.ofEpochSecond(1, 2),
+            Duration.ofNanos(3),
+            LocalDate.of(2026, 2, 28),
+            Set.of(new Nothing(), new Buy("tea", 1, Size.SMALL)),
+            Map.of(Size.SMALL, 0.1),
+            'x');
+    Codec<Values> codec = Codec.json(Values.class);
+
+    assertThat(codec.decode(codec.encode(values))).isEqualTo(values);
+  }
+
+  @Test
+  void aSingleRecordCanBecomeOneOfSeveral() throws IOException {
+    Buy buy = new Buy("tea", 1, Size.SMALL);
+
+    assertThat(JSON.decode(Codec.json(Buy.class).encode(buy))).isEqualTo(buy);
+  }
+
+  record Dated(List<Date> when) {}
+
+  record Untyped(Map<String, Object> anything) {}
+
+  @ParameterizedTest
+  @ValueSource(classes = {Dated.class, Untyped.class, String.class})
+  void typesThatNodesCouldReadDifferentlyAreRejectedAtOnce(Class<?> type) {
+    assertThatThrownBy(() -> Codec.json(type)).hasMessageMatching(".*(Date|Object|String).*");
   }
 }

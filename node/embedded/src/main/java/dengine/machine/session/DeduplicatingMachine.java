@@ -63,7 +63,7 @@ public final class DeduplicatingMachine implements StateMachine {
     long last = Math.min(applied, log.lastIndex());
     while (next <= last) {
       for (Entry entry : storage.log().read(next, last, READ_BYTES)) {
-        if (entry.kind() == Entry.Kind.COMMAND) {
+        if (entry.kind() == Entry.Kind.COMMAND && Envelope.isIn(entry.payload())) {
           var _ = sessions.admit(open(entry.payload()), entry.index());
         }
         next++;
@@ -101,8 +101,9 @@ public final class DeduplicatingMachine implements StateMachine {
     UnwrappedBatch unwrapped = new UnwrappedBatch(batch);
     long[] ownNumbers = new long[batch.size()];
     for (int i = 0; i < batch.size(); i++) {
-      // A command without an envelope came through Node.propose. Every node ignores it alike.
-      if (batch.isCommand(i) && Envelope.isIn(batch.command(i))) {
+      if (batch.isCommand(i) && !Envelope.isIn(batch.command(i))) {
+        batch.complete(i, "ignored: a replica takes commands through submit, not Node.propose");
+      } else if (batch.isCommand(i)) {
         Envelope envelope = open(batch.command(i));
         Verdict verdict = sessions.admit(envelope, batch.index(i));
         batch.complete(i, verdict);

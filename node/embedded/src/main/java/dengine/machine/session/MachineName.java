@@ -70,7 +70,8 @@ public final class MachineName {
   /// @throws StorageException.Inconsistent if the data is another machine's
   public static void requireOwner(String name, StorageEngine storage, Object where) {
     Optional<String> named = inNewestSnapshot(storage.snapshots());
-    int found = named.map(MachineName::tag).or(() -> firstTag(storage.log())).orElse(tag(name));
+    int found =
+        named.map(MachineName::tag).or(() -> firstTag(storage.log(), name)).orElse(tag(name));
     if (found == tag(name)) {
       return;
     }
@@ -105,17 +106,22 @@ public final class MachineName {
     }
   }
 
-  private static Optional<Integer> firstTag(LogStore log) {
+  /// A replica ignores commands without an envelope, so it looks past them.
+  private static Optional<Integer> firstTag(LogStore log, String name) {
+    Optional<Integer> found = Optional.empty();
     RecoveredLog range = log.recovered().log();
     for (long next = range.base().index() + 1; next <= range.lastIndex(); ) {
       for (Entry entry : log.read(next, range.lastIndex(), READ_BYTES)) {
         if (entry.kind() == Entry.Kind.COMMAND) {
-          byte[] command = entry.payload();
-          return Optional.of(Envelope.isIn(command) ? Envelope.of(command).tag() : 0);
+          boolean tagged = Envelope.isIn(entry.payload());
+          found = Optional.of(tagged ? Envelope.of(entry.payload()).tag() : 0);
+          if (tagged || name.equals(STORE)) {
+            return found;
+          }
         }
         next++;
       }
     }
-    return Optional.empty();
+    return found;
   }
 }

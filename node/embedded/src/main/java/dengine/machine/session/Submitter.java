@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Numbers one node's commands, and sends each of them again until it is applied or its deadline
 /// passes. [DeduplicatingMachine] skips the extra copies.
 ///
-/// Every call has one latest attempt under way, and the end of that attempt retries or ends the
-/// call, so this class needs no timer. Any thread: the instance's monitor guards the pending calls,
+/// Every call has at least one attempt under way, and the last one to end retries or ends the call,
+/// so this class needs no timer. Any thread: the instance's monitor guards the pending calls,
 /// and is never held during a call to the node or a callback.
 public final class Submitter {
 
@@ -35,13 +35,13 @@ public final class Submitter {
     final long skipsAtStart;
     final Completion completion;
     byte[] command;
-    int attempt;
-    long attemptDeadline;
+    int retries;
+    int attemptsUnderWay = 1;
 
     /// This node's term when the latest attempt was sent; the maximum until it is sent.
     long attemptTerm = Long.MAX_VALUE;
 
-    /// Whether an attempt before the latest one may be in the log.
+    /// Whether an attempt that has ended may be in the log.
     boolean mayBeWritten;
 
     Call(long number, byte[] command, long deadline, long skipsAtStart, Completion completion) {
@@ -141,36 +141,41 @@ public final class Submitter {
       if (!pending.containsKey(call.number)) {
         return;
       }
-      call.attemptDeadline = now + timeout;
       call.attemptTerm = node().role().term();
       command = call.command;
     }
-    node()
-        .proposeViaLeader(
-            command,
-            Duration.ofNanos(timeout),
-            (verdict, failure) -> attemptEnded(call, attempt, verdict, failure));
+    Completion ended = (verdict, failure) -> attemptEnded(call, now + timeout, verdict, failure);
+    try {
+      node().proposeViaLeader(command, Duration.ofNanos(timeout), ended);
+    } catch (Exception thrown) { // from the state machine's estimate of the command's size
+      String why = "the state machine rejected the command: " + thrown;
+      ended.ended(null, new NodeException.Refused(new Refusal.Invalid(why)));
+    }
   }
 
-  /// Replaces the latest attempt with a new one. The caller holds the monitor.
+  /// Adds an attempt. The caller holds the monitor.
   private void retry(Call call) {
-    int attempt = ++call.attempt;
+    int attempt = ++call.retries;
+    call.attemptsUnderWay++;
     call.attemptTerm = Long.MAX_VALUE;
     retried.increment();
     execution.execute(() -> send(call, attempt));
   }
 
   private void attemptEnded(
-      Call call, int attempt, @Nullable Object verdict, @Nullable NodeException failure) {
+      Call call, long due, @Nullable Object verdict, @Nullable NodeException failure) {
     if (verdict == Verdict.FIRST) {
       return; // `applied` has delivered the result
     }
     NodeException outcome;
     synchronized (this) {
-      if (attempt != call.attempt || !pending.containsKey(call.number)) {
+      call.attemptsUnderWay--;
+      call.mayBeWritten |= failure instanceof NodeException.OutcomeUnknown;
+      if (!pending.containsKey(call.number)
+          || (call.attemptsUnderWay > 0 && verdict != Verdict.DUPLICATE)) {
         return;
       }
-      outcome = failure == null ? skipped(call, verdict) : failed(call, failure);
+      outcome = failure == null ? skipped(call, verdict) : failed(call, due, failure);
       if (outcome == null) {
         retry(call);
         return;
@@ -180,7 +185,7 @@ public final class Submitter {
     call.completion.ended(null, outcome);
   }
 
-  /// The failure of a call whose latest copy was skipped, or null to retry it.
+  /// The failure of a call whose last copy was skipped, or null to retry it.
   private @Nullable NodeException skipped(Call call, @Nullable Object verdict) {
     if (verdict == Verdict.DUPLICATE) {
       return new NodeException.OutcomeUnknown(
@@ -200,13 +205,11 @@ public final class Submitter {
     return null;
   }
 
-  /// The failure of a call whose latest attempt has failed, or null to retry it.
-  private @Nullable NodeException failed(Call call, NodeException failure) {
+  /// The failure of a call whose last attempt has failed, or null to retry it.
+  private @Nullable NodeException failed(Call call, long due, NodeException failure) {
     long now = node().clock().nanoTime();
     boolean unknown = failure instanceof NodeException.OutcomeUnknown;
-    boolean timedOut =
-        failure instanceof NodeException.DeadlinePassed && now - call.attemptDeadline >= 0;
-    call.mayBeWritten |= unknown;
+    boolean timedOut = failure instanceof NodeException.DeadlinePassed && now - due >= 0;
     if ((unknown || timedOut) && call.deadline - now > 0) {
       return null;
     }
@@ -238,7 +241,6 @@ public final class Submitter {
     synchronized (this) {
       for (Call call : pending.values()) {
         if (call.attemptTerm < term) {
-          call.mayBeWritten = true;
           retry(call);
         }
       }

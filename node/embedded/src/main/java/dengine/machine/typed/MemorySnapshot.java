@@ -1,14 +1,16 @@
 package dengine.machine.typed;
 
-import dengine.engine.spi.StateMachine;
-import java.io.IOException;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /// A saved state that waits in memory to be written to disk. It is kept in chunks, so it can exceed
 /// the 2 GiB of an array and is never copied to grow.
-final class MemorySnapshot extends OutputStream implements StateMachine.View {
+final class MemorySnapshot extends OutputStream {
   private static final int CHUNK_BYTES = 32 << 10;
 
   private final List<byte[]> full = new ArrayList<>();
@@ -40,15 +42,15 @@ final class MemorySnapshot extends OutputStream implements StateMachine.View {
     }
   }
 
-  @Override
-  public void writeTo(OutputStream out) throws IOException {
-    for (byte[] bytes : full) {
-      out.write(bytes);
-    }
-    out.write(chunk, 0, used);
+  long size() {
+    return (long) full.size() * CHUNK_BYTES + used;
   }
 
-  /// Keeps the bytes, because a state machine may close the stream that it has saved to.
-  @Override
-  public void close() {}
+  /// Reads what was written.
+  InputStream reader() {
+    List<InputStream> parts = new ArrayList<>();
+    full.forEach(bytes -> parts.add(new ByteArrayInputStream(bytes)));
+    parts.add(new ByteArrayInputStream(chunk, 0, used));
+    return new SequenceInputStream(Collections.enumeration(parts));
+  }
 }

@@ -1,6 +1,8 @@
 package dengine.machine.typed;
 
 import dengine.api.ClosedException;
+import dengine.api.ClusterUnavailableException;
+import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
 import dengine.engine.spi.StateMachine;
 import dengine.machine.Codec;
@@ -8,10 +10,16 @@ import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
@@ -23,14 +31,25 @@ import org.jspecify.annotations.Nullable;
 public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implements StateMachine {
 
   /// The result of a command for which the machine threw an exception.
-  public record Failure(RuntimeException cause) {
+  public record Failure(Exception cause) {
     /// The exception for the caller.
     public CommandFailedException toException() {
       return new CommandFailedException(cause);
     }
   }
 
+  /// Loading a snapshot on trial needs memory for a second state.
+  private static final long MAX_TRIAL_BYTES = 16 << 20;
+
+  /// The shared instances that a node has changed.
+  private static final Queue<WeakReference<Object>> USED = new ConcurrentLinkedQueue<>();
+
   private final Supplier<M> factory;
+
+  /// Whether the factory always returns the same instance, such as a bean.
+  private final boolean shared;
+
+  private boolean changed;
 
   /// Answers the questions that do not depend on the state.
   private final M prototype;
@@ -44,14 +63,31 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   /// Null after [#close], and after a change that stopped halfway, which no reader may see.
   private volatile @Nullable M machine;
 
+  private volatile @Nullable Throwable broken;
   private int version = 1;
 
   /// @param factory returns an empty machine, or one whose `load` replaces all of its state
+  @SuppressWarnings("ReferenceEquality") // two empty machines may be equal
   public TypedAdapter(Supplier<M> factory) {
     this.factory = factory;
     this.prototype = create();
     this.codec = Objects.requireNonNull(prototype.codec(), "codec() returned null");
-    this.machine = create();
+    M first = create();
+    this.machine = first;
+    this.shared = first == prototype;
+    USED.removeIf(used -> used.refersTo(null));
+    if (USED.stream().anyMatch(used -> used.refersTo(first))) {
+      throw new IllegalArgumentException(
+          "another replica has already applied commands to this state machine, and the log would be"
+              + " applied to it a second time; let the factory create a new instance");
+    }
+  }
+
+  private void beforeChange() {
+    if (shared && !changed) {
+      changed = true;
+      USED.add(new WeakReference<>(prototype));
+    }
   }
 
   private M create() {
@@ -74,7 +110,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
       step = "decoded again";
       var _ = decode(bytes);
       return bytes;
-    } catch (IOException | RuntimeException failure) {
+    } catch (Exception failure) {
       var rejected =
           new InvalidRequestException(
               "the command %s cannot be %s: %s"
@@ -93,11 +129,25 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     return prototype.requiredVersion(command);
   }
 
+  /// Runs a query between two batches, however long it has to wait for that. Any thread.
+  public <T extends @Nullable Object> T read(Function<? super M, T> query) {
+    return read(query, Duration.ofNanos(Long.MAX_VALUE));
+  }
+
   /// Runs a query between two batches. Any thread.
   ///
-  /// @throws ClosedException if the node has stopped or is about to
-  public <T extends @Nullable Object> T read(Function<? super M, T> query) {
-    lock.readLock().lock();
+  /// @throws ClusterUnavailableException if the state is being changed for longer than the timeout
+  public <T extends @Nullable Object> T read(Function<? super M, T> query, Duration timeout) {
+    try {
+      if (!lock.readLock().tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new ClusterUnavailableException(
+            "the state machine was busy with a command or a snapshot for %d ms"
+                .formatted(timeout.toMillis()));
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new ClusterUnavailableException("interrupted while waiting to read", interrupted);
+    }
     try {
       return query.apply(current());
     } finally {
@@ -118,7 +168,10 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   private M current() {
     M current = machine;
     if (current == null) {
-      throw new ClosedException("the replica");
+      Throwable cause = broken;
+      throw cause == null
+          ? new ClosedException("the replica")
+          : new EngineStoppedException("the state machine has failed: " + cause, cause);
     }
     return current;
   }
@@ -134,6 +187,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
         }
       }
     } catch (RuntimeException | Error fatal) {
+      broken = fatal;
       machine = null;
       throw fatal;
     } finally {
@@ -142,10 +196,11 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   }
 
   private void apply(M current, Batch batch, int i) {
+    beforeChange();
     C command;
     try {
       command = decode(batch.command(i));
-    } catch (IOException | RuntimeException failure) {
+    } catch (Exception failure) {
       throw new IllegalStateException(
           ("the command at index %d cannot be decoded (%s); run a release of the application that"
                   + " knows it, and give new commands a requiredVersion")
@@ -156,7 +211,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     try {
       current.advance(batch.index(i), batch.time(i));
       result = current.apply(command);
-    } catch (RuntimeException thrown) {
+    } catch (Exception thrown) { // other languages need not declare checked exceptions
       failures.increment();
       result = new Failure(thrown);
     }
@@ -173,7 +228,48 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
-    return Optional.of(snapshot);
+    boolean trial = !shared && snapshot.size() <= MAX_TRIAL_BYTES;
+    return Optional.of(new Saved(snapshot, trial, digest(), version));
+  }
+
+  /// The log is deleted behind a snapshot, so one that `load` cannot read would lose the data on
+  /// every node at once. A forgotten flush is enough for that.
+  private final class Saved implements View {
+    private final MemorySnapshot snapshot;
+    private final boolean trial;
+    private final OptionalLong digest;
+    private final int itsVersion;
+
+    Saved(MemorySnapshot snapshot, boolean trial, OptionalLong digest, int itsVersion) {
+      this.snapshot = snapshot;
+      this.trial = trial;
+      this.digest = digest;
+      this.itsVersion = itsVersion;
+    }
+
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+      if (trial) {
+        requireLoadable();
+      }
+      snapshot.reader().transferTo(out);
+    }
+
+    private void requireLoadable() throws IOException {
+      String problem = "load() does not restore what save() wrote (%s); does save() flush?";
+      OptionalLong loaded;
+      try {
+        loaded = load(snapshot.reader(), itsVersion).digest();
+      } catch (Exception failure) {
+        throw new IOException(problem.formatted(failure), failure);
+      }
+      if (!loaded.equals(digest)) {
+        throw new IOException(problem.formatted("the digest differs"));
+      }
+    }
+
+    @Override
+    public void close() {}
   }
 
   /// Loads into a new machine, so that nothing of the old state remains if `load` only adds.
@@ -181,14 +277,22 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   public void restore(InputStream snapshot, long index, long time) throws IOException {
     lock.writeLock().lock();
     try {
+      beforeChange();
       machine = null;
-      M fresh = create();
-      fresh.setVersion(version);
-      fresh.load(snapshot);
-      machine = fresh;
+      machine = load(snapshot, version);
+    } catch (Throwable failure) {
+      broken = failure;
+      throw failure;
     } finally {
       lock.writeLock().unlock();
     }
+  }
+
+  private M load(InputStream snapshot, int itsVersion) throws IOException {
+    M fresh = create();
+    fresh.setVersion(itsVersion);
+    fresh.load(snapshot);
+    return fresh;
   }
 
   @Override
@@ -196,7 +300,10 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     lock.writeLock().lock();
     try {
       version = next;
-      current().setVersion(next);
+      M current = machine;
+      if (current != null) {
+        current.setVersion(next);
+      }
     } finally {
       lock.writeLock().unlock();
     }
