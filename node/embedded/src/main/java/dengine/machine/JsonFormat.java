@@ -11,6 +11,9 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -86,9 +89,26 @@ final class JsonFormat<T> {
           || Map.class.isAssignableFrom(raw)) {
         return null;
       }
-      throw new IllegalArgumentException(
-          "Codec.json does not support components of the type " + type + "; see its Javadoc");
+      throw unsupported(type.getType());
     }
+  }
+
+  /// Gson reads `Object` without asking a factory, and would turn 5 into 5.0.
+  private static void requireConcrete(Type type) {
+    switch (type) {
+      case ParameterizedType generic ->
+          Arrays.stream(generic.getActualTypeArguments()).forEach(JsonFormat::requireConcrete);
+      case Class<?> array when array.isArray() -> requireConcrete(array.getComponentType());
+      case Class<?> plain when plain != Object.class && plain.getTypeParameters().length == 0 -> {}
+      default -> throw unsupported(type);
+    }
+  }
+
+  private static IllegalArgumentException unsupported(Type type) {
+    return new IllegalArgumentException(
+        "Codec.json does not support components of the type "
+            + type.getTypeName()
+            + "; see its Javadoc");
   }
 
   private static final class KnownNames<S> extends TypeAdapter<S> {
@@ -100,7 +120,10 @@ final class JsonFormat<T> {
       this.type = type;
       this.lenient = lenient;
       if (type.isRecord()) {
-        Arrays.stream(type.getRecordComponents()).forEach(part -> components.add(part.getName()));
+        for (RecordComponent part : type.getRecordComponents()) {
+          requireConcrete(part.getGenericType());
+          components.add(part.getName());
+        }
       }
     }
 

@@ -135,7 +135,7 @@ final class ReplicaTest {
       Thread reader =
           Thread.ofPlatform()
               .start(() -> seen.complete(replica.read(WordList::copy, ReadPolicy.EVENTUAL)));
-      await().until(() -> seen.isDone() || reader.getState() == Thread.State.WAITING);
+      await().until(() -> seen.isDone() || reader.getState() == Thread.State.TIMED_WAITING);
       finish.complete(null);
 
       assertThat(seen.join()).containsExactly("first half", "second half");
