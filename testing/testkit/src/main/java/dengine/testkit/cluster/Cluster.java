@@ -5,9 +5,12 @@ import dengine.api.ClosedException;
 import dengine.api.EngineStoppedException;
 import dengine.api.RejectedException;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.embedded.Replica;
 import dengine.engine.spi.MemoryBudget;
+import dengine.machine.SimpleStateMachine;
 import dengine.storage.Disk;
 import dengine.storage.StorageOptions;
 import java.net.URI;
@@ -26,12 +29,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Several engines in this JVM over a [MemoryNetwork], each with a directory of its own.
+///
+/// The nodes run the key-value store, or your own state machine with [Setup#machine].
 ///
 /// Nodes are numbered from 1. For any number of threads, as long as each node is started and
 /// stopped by one of them.
@@ -43,7 +49,7 @@ public final class Cluster implements AutoCloseable {
   private static final long CLUSTER_ID = 0xC1A5_7E57L;
   private static final long POLL_NANOS = 1_000_000;
 
-  private record Running(EmbeddedEngine engine, CrashableDisk disk) {}
+  private record Running(EmbeddedNode engine, CrashableDisk disk) {}
 
   /// How the engines are set up, before they start.
   public static final class Setup {
@@ -53,6 +59,8 @@ public final class Cluster implements AutoCloseable {
     private StorageOptions storage = StorageOptions.DEFAULT.withSegmentBytes(1 << 20);
     private MemoryBudget memory = MemoryBudget.wholeHeap();
     private boolean hasPorts;
+    private @Nullable Function<EngineConfig, Replica.Builder<?, ?, ?>> replicas;
+    private volatile @Nullable Class<?> machineClass;
 
     private Setup(int size) {
       this.size = size;
@@ -76,6 +84,23 @@ public final class Cluster implements AutoCloseable {
       return this;
     }
 
+    /// Runs your state machine on every node instead of the key-value store. Submit commands and
+    /// read through [Cluster#replica].
+    ///
+    /// @param factory returns a new, empty machine each time. Nodes must not share an instance
+    public <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object> Setup machine(
+        Supplier<M> factory) {
+      Objects.requireNonNull(factory, "factory");
+      Supplier<M> recording =
+          () -> {
+            M machine = factory.get();
+            machineClass = machine.getClass();
+            return machine;
+          };
+      this.replicas = nodeConfig -> Replica.<M, C, R>builder(nodeConfig, recording);
+      return this;
+    }
+
     /// Lets each node listen on loopback as a server does, so that any `GrpcClient` can use the
     /// cluster at [Cluster#endpoints].
     ///
@@ -88,7 +113,12 @@ public final class Cluster implements AutoCloseable {
 
     /// Starts all nodes, with their data in folders of this directory; what is there already is
     /// used.
+    ///
+    /// @throws IllegalStateException if both [#machine] and [#withPorts] were called
     public Cluster start(Path directory) {
+      if (hasPorts && replicas != null) {
+        throw new IllegalStateException(noKeys("withPorts()"));
+      }
       Cluster cluster = new Cluster(this, directory);
       try {
         cluster.addMembers();
@@ -146,6 +176,7 @@ public final class Cluster implements AutoCloseable {
   ///
   /// @throws IllegalStateException without [Setup#withPorts]
   public String endpoints() {
+    requireKeys("endpoints()");
     if (!setup.hasPorts) {
       throw new IllegalStateException("the nodes have no ports: set the cluster up withPorts()");
     }
@@ -160,6 +191,7 @@ public final class Cluster implements AutoCloseable {
   ///
   /// @throws IllegalStateException without [Setup#withPorts]
   public List<URI> etcdEndpoints() {
+    requireKeys("etcdEndpoints()");
     return Stream.of(endpoints().split(","))
         .map(address -> URI.create("http://" + address.strip()))
         .toList();
@@ -183,8 +215,55 @@ public final class Cluster implements AutoCloseable {
     return network;
   }
 
-  /// A running node.
+  /// A running node of the key-value store.
+  ///
+  /// @throws IllegalStateException if the node is not running, or with [Setup#machine]
   public EmbeddedEngine engine(int node) {
+    requireKeys("engine(node)");
+    return (EmbeddedEngine) node(node);
+  }
+
+  /// A running node of your state machine. A restart creates a new replica, so call this again
+  /// after [#start].
+  ///
+  /// ```java
+  /// long balance = cluster.replica(2, Bank.class).read(bank -> bank.balance("ada"));
+  /// ```
+  ///
+  /// @param machine the class of the machines that [Setup#machine] creates
+  /// @throws IllegalStateException if the node is not running, or without [Setup#machine]
+  /// @throws IllegalArgumentException if the cluster runs a machine of another class
+  @SuppressWarnings("unchecked") // M is checked below, and determines C and R
+  public <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
+      Replica<M, C, R> replica(int node, Class<M> machine) {
+    if (!(node(node) instanceof Replica<?, ?, ?> replica)) {
+      throw new IllegalStateException(
+          "this cluster runs the key-value store: use engine(node), or set it up with a machine");
+    }
+    Class<?> actual = Objects.requireNonNull(setup.machineClass);
+    if (!machine.isAssignableFrom(actual)) {
+      throw new IllegalArgumentException(
+          "this cluster runs " + actual.getName() + ", not " + machine.getName());
+    }
+    return (Replica<M, C, R>) replica;
+  }
+
+  private void requireKeys(String method) {
+    if (setup.replicas != null) {
+      throw new IllegalStateException(noKeys(method));
+    }
+  }
+
+  private static String noKeys(String method) {
+    return method
+        + " needs the key-value store, but this cluster runs your state machine:"
+        + " use replica(node, machineClass)";
+  }
+
+  /// A running node of either kind, for its status, administration and lifecycle.
+  ///
+  /// @throws IllegalStateException if the node is not running
+  public EmbeddedNode node(int node) {
     Running present = running.get(node);
     if (present == null) {
       throw new IllegalStateException("node " + node + " does not run");
@@ -197,23 +276,36 @@ public final class Cluster implements AutoCloseable {
     CrashableDisk disk = new CrashableDisk(Disk.system());
     EngineConfig config =
         EngineConfig.of(node, members, directory.resolve("node-" + node)).withClusterId(CLUSTER_ID);
-    EmbeddedEngine engine =
-        EmbeddedEngine.builder(setup.config.apply(config))
-            .storageOptions(setup.storage.withDisk(disk))
-            .transport(network.attach(node))
-            .clock(clock)
-            .memory(setup.memory)
-            .start();
-    running.put(node, new Running(engine, disk));
-    if (setup.hasPorts) {
+    EmbeddedNode started = start(setup.config.apply(config), setup.storage.withDisk(disk), node);
+    running.put(node, new Running(started, disk));
+    if (setup.hasPorts && started instanceof EmbeddedEngine engine) {
       String address = members.get(node - 1).address();
       ports.computeIfAbsent(node, id -> ClientPort.listen(CLUSTER_ID, id, address)).serve(engine);
     }
   }
 
+  private EmbeddedNode start(EngineConfig config, StorageOptions storage, int node) {
+    if (setup.replicas != null) {
+      return setup
+          .replicas
+          .apply(config)
+          .storageOptions(storage)
+          .transport(network.attach(node))
+          .clock(clock)
+          .memory(setup.memory)
+          .start();
+    }
+    return EmbeddedEngine.builder(config)
+        .storageOptions(storage)
+        .transport(network.attach(node))
+        .clock(clock)
+        .memory(setup.memory)
+        .start();
+  }
+
   /// Stops a node gracefully.
   public void stop(int node) {
-    EmbeddedEngine engine = engine(node);
+    EmbeddedNode engine = node(node);
     running.remove(node);
     closePort(node);
     engine.close();
@@ -277,7 +369,10 @@ public final class Cluster implements AutoCloseable {
 
   /// Asks the leader, and another node whenever the one asked refuses, until [#PATIENCE] ends. Only
   /// refusals are tried again: an unknown outcome is the caller's to judge.
+  ///
+  /// @throws IllegalStateException with [Setup#machine]
   public <T> T call(Function<Client, T> request) {
+    requireKeys("call(request)");
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     RejectedException last = null;
     while (System.nanoTime() < deadline) {
@@ -298,7 +393,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   private @Nullable EmbeddedEngine someLeader() {
-    return leader().map(running::get).map(Running::engine).orElse(null);
+    return (EmbeddedEngine) leader().map(running::get).map(Running::engine).orElse(null);
   }
 
   /// Waits until something holds.

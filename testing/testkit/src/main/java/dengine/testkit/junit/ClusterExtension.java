@@ -1,9 +1,14 @@
 package dengine.testkit.junit;
 
+import dengine.api.Client;
 import dengine.client.GrpcClient;
+import dengine.embedded.Replica;
+import dengine.machine.SimpleStateMachine;
 import dengine.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +23,10 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /// Starts and stops the clusters of [DengineCluster].
 final class ClusterExtension
@@ -37,29 +44,18 @@ final class ClusterExtension
 
   private static final Duration HEARTBEAT = Duration.ofMillis(40);
 
-  private record Started(Path directory, Cluster cluster, GrpcClient client, boolean etcd) {
+  /// @param client null if the nodes run the user's state machine
+  private record Started(
+      Path directory, Cluster cluster, @Nullable GrpcClient client, DengineCluster wanted) {
 
-    static Started of(int nodes, boolean etcd) throws IOException {
-      if (nodes < 1 || nodes > MOST_NODES) {
-        throw new IllegalArgumentException("nodes = " + nodes + ", permitted: 1 to " + MOST_NODES);
-      }
+    static Started of(DengineCluster wanted) throws IOException {
+      Cluster.Setup setup = setup(wanted);
       Path directory = Files.createTempDirectory("dengine-test-");
       Cluster cluster = null;
       try {
-        cluster =
-            Cluster.of(nodes)
-                .config(
-                    config ->
-                        (etcd ? config.withHistory(config.history()) : config)
-                            .withRaft(config.raft().withTiming(ELECTION, HEARTBEAT)))
-                .withPorts()
-                .start(directory);
+        cluster = setup.start(directory);
         awaitAll(cluster);
-
-        // Tests run in cold JVMs on busy machines, where the first call may take many seconds.
-        GrpcClient client =
-            GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(30)).connect();
-        return new Started(directory, cluster, client, etcd);
+        return new Started(directory, cluster, hasKeys(wanted) ? connect(cluster) : null, wanted);
       } catch (RuntimeException | Error failure) {
         // It would go on beside all other tests of this JVM.
         if (cluster != null) {
@@ -70,16 +66,52 @@ final class ClusterExtension
       }
     }
 
+    private static Cluster.Setup setup(DengineCluster wanted) {
+      int nodes = wanted.nodes();
+      if (nodes < 1 || nodes > MOST_NODES) {
+        throw new IllegalArgumentException("nodes = " + nodes + ", permitted: 1 to " + MOST_NODES);
+      }
+      if (wanted.etcd() && !hasKeys(wanted)) {
+        throw new IllegalArgumentException(
+            "etcd = true needs the key-value store, and cannot be combined with machine");
+      }
+      Cluster.Setup setup =
+          Cluster.of(nodes)
+              .config(
+                  config ->
+                      (wanted.etcd() ? config.withHistory(config.history()) : config)
+                          .withRaft(config.raft().withTiming(ELECTION, HEARTBEAT)));
+      return hasKeys(wanted)
+          ? setup.withPorts()
+          : setup.machine(() -> ReflectionSupport.newInstance(machine(wanted)));
+    }
+
+    private static boolean hasKeys(DengineCluster wanted) {
+      return wanted.machine().equals(SimpleStateMachine.class);
+    }
+
+    @SuppressWarnings("unchecked") // the extension handles neither commands nor results
+    private static Class<SimpleStateMachine<Object, Object>> machine(DengineCluster wanted) {
+      return (Class<SimpleStateMachine<Object, Object>>) (Class<?>) wanted.machine();
+    }
+
+    /// Tests run in cold JVMs on busy machines, where the first call may take many seconds.
+    private static GrpcClient connect(Cluster cluster) {
+      return GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(30)).connect();
+    }
+
     /// Clients of etcd ask any node, and some of them do not try again.
     private static void awaitAll(Cluster cluster) {
       cluster.awaitLeader();
       for (int id : cluster.nodes()) {
-        Cluster.await("answer of node " + id, cluster.engine(id).node()::hasCaughtUp);
+        Cluster.await("answer of node " + id, cluster.node(id).node()::hasCaughtUp);
       }
     }
 
     void close() {
-      client.close();
+      if (client != null) {
+        client.close();
+      }
       cluster.close();
       delete(directory);
     }
@@ -94,14 +126,38 @@ final class ClusterExtension
       }
     }
 
-    private @Nullable Object as(Class<?> type) {
-      if (etcd && type == URI[].class) {
+    private @Nullable Object as(ParameterContext parameter) {
+      Class<?> type = parameter.getParameter().getType();
+      if (type == Replica.class && client == null) {
+        return replica(parameter.getParameter().getParameterizedType());
+      }
+      if (client == null && (type == Client.class || type == GrpcClient.class)) {
+        throw new ParameterResolutionException(
+            "a %s needs the key-value store, but this cluster runs %s: use a Replica parameter"
+                .formatted(type.getSimpleName(), wanted.machine().getName()));
+      }
+      if (wanted.etcd() && type == URI[].class) {
         return cluster.etcdEndpoints().toArray(URI[]::new);
       }
-      if (etcd && type == URI.class) {
+      if (wanted.etcd() && type == URI.class) {
         return cluster.etcdEndpoints().getFirst();
       }
       return Stream.of(cluster, client).filter(type::isInstance).findFirst().orElse(null);
+    }
+
+    private Replica<?, ?, ?> replica(Type declared) {
+      if (declared instanceof ParameterizedType generic
+          && generic.getActualTypeArguments()[0] instanceof Class<?> machine
+          && !machine.isAssignableFrom(wanted.machine())) {
+        throw new ParameterResolutionException(
+            "this cluster runs " + wanted.machine().getName() + ", not " + machine.getName());
+      }
+      int node =
+          cluster.nodes().stream()
+              .filter(cluster::isRunning)
+              .findFirst()
+              .orElseThrow(() -> new ParameterResolutionException("no node is running"));
+      return cluster.replica(node, machine(wanted));
     }
   }
 
@@ -121,9 +177,7 @@ final class ClusterExtension
     DengineCluster wanted =
         AnnotationSupport.findAnnotation(context.getElement(), DengineCluster.class).orElse(null);
     if (wanted != null) {
-      context
-          .getStore(NAMESPACE)
-          .put(context.getUniqueId(), Started.of(wanted.nodes(), wanted.etcd()));
+      context.getStore(NAMESPACE).put(context.getUniqueId(), Started.of(wanted));
     }
   }
 
@@ -159,12 +213,12 @@ final class ClusterExtension
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     Started started = find(context);
     Class<?> type = parameter.getParameter().getType();
-    return started != null && !type.equals(Object.class) && started.as(type) != null;
+    return started != null && !type.equals(Object.class) && started.as(parameter) != null;
   }
 
   @Override
   public @Nullable Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Started started = find(context);
-    return started == null ? null : started.as(parameter.getParameter().getType());
+    return started == null ? null : started.as(parameter);
   }
 }

@@ -1,5 +1,6 @@
 package dengine.testkit.junit;
 
+import dengine.machine.SimpleStateMachine;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Inherited;
@@ -44,4 +45,23 @@ public @interface DengineCluster {
   /// io.etcd.jetcd.Client.builder().endpoints(endpoints).build()
   /// ```
   boolean etcd() default false;
+
+  /// Your state machine, which every node runs instead of the key-value store. It needs a
+  /// constructor without parameters. For any other factory, use
+  /// [dengine.testkit.cluster.Cluster.Setup#machine].
+  ///
+  /// Tests get no client then. A parameter of type [dengine.embedded.Replica] is the running node
+  /// with the lowest number, and [dengine.testkit.cluster.Cluster#replica] returns any node.
+  ///
+  /// ```java
+  /// @Test
+  /// @DengineCluster(machine = Counter.class)
+  /// void survivesTheLossOfANode(Replica<Counter, Long, Long> replica, Cluster cluster) {
+  ///   replica.submit(5L);
+  ///   cluster.crash(replica.nodeId());
+  ///   assertEquals(6, cluster.replica(2, Counter.class).submit(1L));
+  /// }
+  /// ```
+  @SuppressWarnings("rawtypes") // the default, which means none, is a raw class literal
+  Class<? extends SimpleStateMachine> machine() default SimpleStateMachine.class;
 }
