@@ -1,5 +1,6 @@
 package dengine.testkit.simulation;
 
+import dengine.engine.NodeException;
 import dengine.engine.spi.StateMachine;
 import dengine.testkit.simulation.machine.InvariantChecker;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The command and result at each index, as the first node applied it. Every other node must apply
@@ -18,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class AppliedCommands {
 
   /// @param serial number of the command, 0 for an entry that is none
-  record Applied(long term, long time, long serial, byte[] command, @Nullable Object result) {
+  /// @param version of the state machine when it applied the entry
+  record Applied(
+      long term, long time, int version, long serial, byte[] command, @Nullable Object result) {
 
     boolean isCommand() {
       return serial != 0;
@@ -37,14 +41,20 @@ final class AppliedCommands {
     }
   }
 
-  private record Seen(long index, @Nullable Object answer) {}
+  /// The state that a user read, with its index and the state machine's version.
+  record Seen(long index, int version, @Nullable Object answer) {}
 
   private final InvariantChecker checker;
+  private final UnaryOperator<@Nullable Object> comparable;
   private final TreeMap<Long, Applied> log = new TreeMap<>();
   private final Map<Long, Long> indexes = new HashMap<>();
+  private final Map<Long, NodeException> rejections = new HashMap<>();
   private final List<Seen> reads = new ArrayList<>();
+  private int replayVersion;
 
-  AppliedCommands(InvariantChecker checker) {
+  /// @param comparable returns the part of a result that must be equal on all nodes
+  AppliedCommands(InvariantChecker checker, UnaryOperator<@Nullable Object> comparable) {
+    this.comparable = comparable;
     this.checker = checker;
   }
 
@@ -52,7 +62,11 @@ final class AppliedCommands {
     Applied known = log.putIfAbsent(index, applied);
     if (known == null) {
       Long elsewhere = applied.isCommand() ? indexes.putIfAbsent(applied.serial, index) : null;
-      require(elsewhere == null, node, applied + " is at " + elsewhere + " and at " + index);
+      require(
+          elsewhere == null,
+          node,
+          applied + " was applied twice, at " + elsewhere + " and " + index);
+      requireNotBoth(node, applied.serial);
       return;
     }
     require(
@@ -60,14 +74,46 @@ final class AppliedCommands {
         node,
         "at index " + index + " it applied " + applied + ", another node " + known);
     require(
-        Objects.deepEquals(known.result, applied.result),
+        isSameResult(known.result, applied.result),
         node,
         "the machine is not deterministic: at index %d %s gave %s, elsewhere %s"
             .formatted(index, applied, applied.result, known.result));
   }
 
-  /// A user was answered that a command is at this index.
-  void acknowledged(int node, long serial, long index, long floor) {
+  private boolean isSameResult(@Nullable Object one, @Nullable Object other) {
+    return Objects.deepEquals(comparable.apply(one), comparable.apply(other));
+  }
+
+  /// A user was told that a command will never be applied.
+  void rejected(int node, long serial, NodeException why) {
+    rejections.put(serial, why);
+    requireNotBoth(node, serial);
+  }
+
+  private void requireNotBoth(int node, long serial) {
+    if (rejections.containsKey(serial) && indexes.containsKey(serial)) {
+      throw violated(
+          node,
+          "command %d was applied at %d, although it was rejected: %s"
+              .formatted(serial, indexes.get(serial), rejections.get(serial)));
+    }
+  }
+
+  /// A user was told that a command was applied, but got no result.
+  void reportedAsApplied(int node, long serial) {
+    require(
+        indexes.containsKey(serial),
+        node,
+        "command " + serial + " was reported as applied, but no node has applied it");
+  }
+
+  /// A user got a result, which must be that of this command's only application.
+  ///
+  /// @return the command's index
+  long acknowledged(int node, long serial, @Nullable Object result, long floor) {
+    if (!(result instanceof RecordingStateMachine.Done(long index, Object _))) {
+      throw violated(node, "command " + serial + " was acknowledged with " + result);
+    }
     Applied known = log.get(index);
     require(
         known != null && known.serial == serial,
@@ -77,15 +123,16 @@ final class AppliedCommands {
         index > floor,
         node,
         "command " + serial + " is at " + index + ", asked for after " + floor + " was answered");
+    return index;
   }
 
   /// A user read this state.
-  void read(int node, long index, @Nullable Object answer, long floor) {
+  void read(int node, Seen seen, long floor) {
     require(
-        index >= floor,
+        seen.index >= floor,
         node,
-        "a read saw the state at " + index + " after " + floor + " had been answered");
-    reads.add(new Seen(index, answer));
+        "a read saw the state at " + seen.index + " after " + floor + " had been answered");
+    reads.add(seen);
   }
 
   /// Replays everything on a fresh state machine, which must return the same results and show the
@@ -101,8 +148,9 @@ final class AppliedCommands {
       }
       next = compare(next, index - 1, machine, read);
       Single batch = new Single(index, entry.getValue());
+      useVersion(machine, entry.getValue().version);
       machine.apply(batch);
-      if (!Objects.deepEquals(batch.result, entry.getValue().result)) {
+      if (!isSameResult(batch.result, entry.getValue().result)) {
         throw new Violation(
             "the machine is not deterministic: at index %d %s gave %s, in a replay %s"
                 .formatted(index, entry.getValue(), entry.getValue().result, batch.result));
@@ -112,10 +160,19 @@ final class AppliedCommands {
     machine.close();
   }
 
-  private <M> int compare(int from, long index, M machine, Function<M, ?> read) {
+  private void useVersion(StateMachine machine, int version) {
+    if (version != replayVersion) {
+      replayVersion = version;
+      machine.setVersion(version);
+    }
+  }
+
+  private <M extends StateMachine> int compare(
+      int from, long index, M machine, Function<M, ?> read) {
     int next = from;
     while (next < reads.size() && reads.get(next).index <= index) {
       Seen seen = reads.get(next);
+      useVersion(machine, seen.version);
       Object there = read.apply(machine);
       if (!Objects.deepEquals(seen.answer, there)) {
         throw new Violation(
@@ -128,8 +185,12 @@ final class AppliedCommands {
 
   private void require(boolean holds, int node, String what) {
     if (!holds) {
-      throw checker.violated(new Violation("node " + node + ": " + what));
+      throw violated(node, what);
     }
+  }
+
+  Violation violated(int node, String what) {
+    return checker.violated(new Violation("node " + node + ": " + what));
   }
 
   /// A batch of one entry.

@@ -9,6 +9,7 @@ import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StateMachine;
 import dengine.raft.Membership;
 import dengine.raft.Refusal;
+import dengine.testkit.simulation.AppliedCommands.Seen;
 import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -26,21 +27,26 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Nodes with a user's own state machine, and simulated users that propose commands and read, each
-/// with one call at a time.
+/// with one call at a time. With [SubmittedCommands], they use any node, as the users of a replica
+/// do.
 final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.Workload {
 
   /// A node on a machine.
   private final class Running implements SystemUnderTest.RunningNode {
     private final Node node;
     private final RecordingStateMachine<M> machine;
+    private final SubmittedCommands.@Nullable Session session;
 
-    Running(Node node, RecordingStateMachine<M> machine) {
+    Running(
+        Node node, RecordingStateMachine<M> machine, SubmittedCommands.@Nullable Session session) {
       this.node = node;
       this.machine = machine;
+      this.session = session;
     }
 
     @Override
@@ -64,6 +70,8 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   private final RandomGenerator random;
   private final RunParameters parameters;
   private final ClusterSimulation<M> ofMachine;
+  private final Function<SystemUnderTest.Parts, M> nodeMachines;
+  private final @Nullable SubmittedCommands submitted;
   private final AppliedCommands appliedCommands;
   private final Map<Integer, Integer> guesses = new TreeMap<>();
   private final boolean takesSnapshots;
@@ -76,13 +84,24 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   /// Index up to which answers were given.
   private long floor;
 
-  CommandWorkload(SimulatedCluster cluster, ClusterSimulation<M> ofMachine) {
+  /// @param nodeMachines creates the state machine of a starting node
+  /// @param submitted null to propose commands without deduplication
+  CommandWorkload(
+      SimulatedCluster cluster,
+      ClusterSimulation<M> ofMachine,
+      Function<SystemUnderTest.Parts, M> nodeMachines,
+      @Nullable SubmittedCommands submitted) {
+    this.nodeMachines = nodeMachines;
+    this.submitted = submitted;
     this.cluster = cluster;
     this.scheduler = cluster.scheduler();
     this.random = cluster.random();
     this.parameters = cluster.parameters();
     this.ofMachine = ofMachine;
-    this.appliedCommands = new AppliedCommands(cluster.checker());
+    this.appliedCommands =
+        new AppliedCommands(
+            cluster.checker(),
+            submitted == null ? result -> result : SubmittedCommands::comparable);
     this.takesSnapshots = takesSnapshots(ofMachine.machines().get());
   }
 
@@ -97,7 +116,8 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
     RecordingStateMachine<M> machine =
         new RecordingStateMachine<>(
-            parts.id(), ofMachine.machines().get(), appliedCommands, parameters.slowMachine());
+            parts.id(), nodeMachines.apply(parts), appliedCommands, parameters.slowMachine());
+    SubmittedCommands.Session session = submitted == null ? null : submitted.open(parts, machine);
     MetaStore.Identity identity = new MetaStore.Identity(SimulatedMachine.CLUSTER, parts.id());
     Membership initial = parts.machine().initial();
     NodeBuilder builder =
@@ -108,7 +128,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
         builder
             .address(parts.machine().address())
             .storage(parts.storage())
-            .stateMachine(machine)
+            .stateMachine(session == null ? machine : session.machine())
             .transport(parts.transport())
             .clock(parts.process())
             .execution(parts.process())
@@ -119,7 +139,10 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
                     .withSnapshots(parameters.snapshots())
                     .withPersistence(parameters.persistence()))
             .start();
-    return new Running(node, machine);
+    if (session != null) {
+      session.attach(node);
+    }
+    return new Running(node, machine, session);
   }
 
   private Membership located(Membership initial) {
@@ -207,7 +230,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
   /// Whether the user's node passes on what the leader has to decide.
   private boolean asksAnyNode(int user) {
-    return user % 3 == 1 && cluster.plan().bug() == PlantedBug.NONE;
+    return submitted != null || (user % 3 == 1 && cluster.plan().bug() == PlantedBug.NONE);
   }
 
   /// One call of a user and what becomes of it.
@@ -227,31 +250,39 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
     void propose() {
       long serial = ++serials;
-      byte[] command = RecordingStateMachine.numbered(serial, ofMachine.commands().apply(random));
+      ClusterSimulation.Command generated = ofMachine.commands().apply(random);
+      byte[] command = RecordingStateMachine.numbered(serial, generated.bytes());
+      Completion completion =
+          (result, failure) -> {
+            // The outcome must be true even if the user has stopped waiting for it.
+            if (process != null && process.isAlive()) {
+              checkOutcome(serial, result, failure);
+            }
+            ended(failure, () -> result instanceof RecordingStateMachine.Done);
+          };
       on(
-          running ->
-              propose(
-                  running.node,
-                  command,
-                  (result, failure) ->
-                      ended(
-                          failure,
-                          () -> {
-                            if (!(result
-                                instanceof RecordingStateMachine.Done(long index, Object _))) {
-                              return false;
-                            }
-                            appliedCommands.acknowledged(machine.id(), serial, index, floorBefore);
-                            floor = Math.max(floor, index);
-                            return true;
-                          })));
+          running -> {
+            if (running.session != null) {
+              running.session.submit(command, generated.requiredVersion(), completion);
+            } else if (asksAnyNode(user)) {
+              running.node.proposeViaLeader(command, parameters.deadline(), completion);
+            } else {
+              running.node.propose(command, parameters.deadline(), completion);
+            }
+          });
     }
 
-    private void propose(Node node, byte[] command, Completion completion) {
-      if (asksAnyNode(user)) {
-        node.proposeViaLeader(command, parameters.deadline(), completion);
-      } else {
-        node.propose(command, parameters.deadline(), completion);
+    private void checkOutcome(
+        long serial, @Nullable Object result, @Nullable NodeException failure) {
+      if (failure == null) {
+        long index = appliedCommands.acknowledged(machine.id(), serial, result, floorBefore);
+        floor = Math.max(floor, index);
+      } else if (!(failure instanceof NodeException.OutcomeUnknown)) {
+        appliedCommands.rejected(machine.id(), serial, failure);
+        cluster.coverage().hit("command rejected");
+      } else if (SubmittedCommands.saysApplied(failure)) {
+        appliedCommands.reportedAsApplied(machine.id(), serial);
+        cluster.coverage().hit("command applied, result unknown");
       }
     }
 
@@ -295,12 +326,12 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     }
 
     private Seen look(RecordingStateMachine<M> from) {
-      return new Seen(from.lastIndex(), ofMachine.read().apply(from.machine()));
+      return new Seen(from.lastIndex(), from.version(), ofMachine.read().apply(from.machine()));
     }
 
     private void see(Running running, Seen seen) {
-      appliedCommands.read(running.node.id(), seen.index, seen.answer, floorBefore);
-      floor = Math.max(floor, seen.index);
+      appliedCommands.read(running.node.id(), seen, floorBefore);
+      floor = Math.max(floor, seen.index());
     }
 
     private void on(Consumer<Running> ask) {
@@ -362,7 +393,4 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
       }
     }
   }
-
-  /// The state that a user read, and its index.
-  private record Seen(long index, @Nullable Object answer) {}
 }

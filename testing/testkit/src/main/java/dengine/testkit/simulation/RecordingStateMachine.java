@@ -1,9 +1,12 @@
 package dengine.testkit.simulation;
 
 import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StateMachine;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
@@ -25,12 +28,14 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   private final AppliedCommands appliedCommands;
   private final boolean slow;
   private long lastIndex;
+  private int version;
 
   RecordingStateMachine(int node, M machine, AppliedCommands appliedCommands, boolean slow) {
     this.node = node;
     this.machine = machine;
     this.appliedCommands = appliedCommands;
     this.slow = slow;
+    this.lastIndex = machine.appliedIndex();
   }
 
   static byte[] numbered(long serial, byte[] command) {
@@ -45,9 +50,39 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
     return machine;
   }
 
-  /// Up to where it has applied in this life.
+  /// The index of the last entry that the state includes.
   long lastIndex() {
     return lastIndex;
+  }
+
+  int version() {
+    return version;
+  }
+
+  @Override
+  public long appliedIndex() {
+    return machine.appliedIndex();
+  }
+
+  @Override
+  public long appliedTerm() {
+    return machine.appliedTerm();
+  }
+
+  @Override
+  public long appliedTime() {
+    return machine.appliedTime();
+  }
+
+  @Override
+  public boolean belongsTo(MetaStore.Identity owner, long incarnation) {
+    return machine.belongsTo(owner, incarnation);
+  }
+
+  @Override
+  public boolean discard() {
+    lastIndex = 0;
+    return machine.discard();
   }
 
   @Override
@@ -79,6 +114,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
           new AppliedCommands.Applied(
               batch.term(i),
               batch.time(i),
+              version,
               batch.isCommand(i) ? watched.serial(i) : 0,
               batch.isCommand(i) ? watched.command(i) : new byte[0],
               watched.results[i]);
@@ -105,6 +141,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
 
   @Override
   public void setVersion(int version) {
+    this.version = version;
     machine.setVersion(version);
   }
 
@@ -120,7 +157,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
 
   @Override
   public Optional<View> view() {
-    return machine.view();
+    return machine.view().map(CheckedView::new);
   }
 
   @Override
@@ -132,6 +169,47 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   @Override
   public void close() {
     machine.close();
+  }
+
+  /// Reports a snapshot that fails through no fault of the disk. The node would only log it.
+  private final class CheckedView implements View {
+    private final View view;
+    private boolean diskFailed;
+
+    CheckedView(View view) {
+      this.view = view;
+    }
+
+    @Override
+    public void writeTo(OutputStream disk) throws IOException {
+      OutputStream out =
+          new FilterOutputStream(disk) {
+            @Override
+            public void write(int value) throws IOException {
+              write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+              diskFailed = true;
+              disk.write(bytes, offset, length);
+              diskFailed = false;
+            }
+          };
+      try {
+        view.writeTo(out);
+      } catch (IOException failure) {
+        if (diskFailed) {
+          throw failure;
+        }
+        throw appliedCommands.violated(node, "the machine cannot write a snapshot: " + failure);
+      }
+    }
+
+    @Override
+    public void close() {
+      view.close();
+    }
   }
 
   /// The same batch without the serial numbers.
