@@ -121,7 +121,7 @@ final class NodeSetup {
       NodeHost host = host(located, node, network);
       N started = contents.attach(host);
       if (own != null) {
-        host.shutdown().serve(started.serveMembers(own));
+        serve(started, own);
       }
       host.shutdown().watch(started);
       LeaderLog.follow(started, network);
@@ -129,13 +129,21 @@ final class NodeSetup {
         host.cluster().joined(ClusterJoin.join(located, machineName, node, engine, network));
       }
       return started;
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       if (node == null) {
         release(network, engine, contents);
         throw failure;
       }
       stop(node, node::close); // it closes what it was built with
       throw failure;
+    }
+  }
+
+  private static void serve(EmbeddedNode started, GrpcTransport port) {
+    started.host().shutdown().serve(started.serveMembers(port));
+    for (String warning : port.warnings()) {
+      System.getLogger(EmbeddedNode.class.getName())
+          .log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
     }
   }
 

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The format of [Codec#json]. It is stricter than Gson, which drops unknown fields and constants,
@@ -50,7 +51,13 @@ final class JsonFormat<T> {
           "Codec.json needs a record or a sealed interface, not " + type.getName());
     }
     GsonBuilder gson =
-        new GsonBuilder().disableHtmlEscaping().registerTypeAdapterFactory(JsonFormat::sealed);
+        new GsonBuilder()
+            .serializeNulls()
+            .disableHtmlEscaping()
+            .registerTypeAdapter(Instant.class, new IsoText<>(Instant::parse).nullSafe())
+            .registerTypeAdapter(Duration.class, new IsoText<>(Duration::parse).nullSafe())
+            .registerTypeAdapter(LocalDate.class, new IsoText<>(LocalDate::parse).nullSafe())
+            .registerTypeAdapterFactory(JsonFormat::sealed);
     this.writer = new Variants<>(gson.create(), type);
     // Only for reading: to write a field, Gson would prefer a record's adapter to its interface's.
     this.reader = new Variants<>(gson.registerTypeAdapterFactory(new Strict()).create(), type);
@@ -71,6 +78,25 @@ final class JsonFormat<T> {
   private static <S> @Nullable TypeAdapter<S> sealed(Gson gson, TypeToken<S> type) {
     Class<?> raw = type.getRawType();
     return isSealedInterface(raw) ? new Variants<S>(gson, raw).nullSafe() : null;
+  }
+
+  /// Gson's own support for these types depends on its version, which applications choose.
+  private static final class IsoText<S> extends TypeAdapter<S> {
+    private final Function<String, S> parser;
+
+    IsoText(Function<String, S> parser) {
+      this.parser = parser;
+    }
+
+    @Override
+    public void write(JsonWriter out, S value) throws IOException {
+      out.value(String.valueOf(value));
+    }
+
+    @Override
+    public S read(JsonReader in) throws IOException {
+      return parser.apply(in.nextString());
+    }
   }
 
   /// Rejects unsupported types, and makes records and enums reject unknown names.

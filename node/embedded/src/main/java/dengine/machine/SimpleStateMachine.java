@@ -7,7 +7,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// Replicated state that lives in memory and changes only through commands. Every node has its own
-/// instance, and applies the same commands in the same order.
+/// instance, and applies the same commands in the same order. Instances must not share mutable
+/// state, such as static fields.
 ///
 /// An implementation needs no locks and no concurrent collections. Nothing else runs during
 /// [#apply], [#advance], [#load] and [#setVersion]. Reads, [#save] and [#digest] may run at the
@@ -34,8 +35,10 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   R apply(C command);
 
   /// Writes the whole state for a snapshot. The stream writes to memory, and commands wait until
-  /// this method returns. Flush any buffer that you put in front of it. A snapshot of up to 16 MiB
-  /// is loaded into a new instance on trial, and discarded with a warning if that fails.
+  /// this method returns. Flush any buffer that you put in front of it.
+  ///
+  /// If the factory creates new instances, a snapshot of up to 16 MiB is loaded into one on trial.
+  /// It is discarded with a warning if [#load] throws or the [#digest] differs.
   void save(OutputStream out) throws IOException;
 
   /// Replaces the whole state with one that [#save] wrote, on this node or another.
@@ -52,7 +55,7 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// Called before each [#apply] with the command's place in the log, which is the same on every
   /// node. An exception is treated like one from [#apply], which is then not called.
   ///
-  /// @param index the log index, which always increases and so makes a good id or fencing token
+  /// @param index the log index, which increases, but may repeat after a restore or a recovery
   /// @param timeMillis the cluster time in milliseconds, which never decreases
   default void advance(long index, long timeMillis) {}
 

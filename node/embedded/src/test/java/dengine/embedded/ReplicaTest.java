@@ -369,6 +369,8 @@ final class ReplicaTest {
   void anInstanceThatAlreadyHoldsTheStateIsRefused() {
     WordList instance = new WordList();
     try (var replica = Replica.start(config(), () -> instance)) {
+      assertThatThrownBy(() -> Replica.builder(config(), () -> instance))
+          .hasMessageContaining("another replica uses");
       replica.submit("once");
       replica.admin().createSnapshot();
       assertThat(replica.read(WordList::copy)).containsExactly("once");

@@ -179,6 +179,11 @@ public final class SnapshotCommand {
           facts.put("start_with", NewCluster.startCommand(context, directory, founding, List.of()));
         } else {
           facts.put("engine_config", NewCluster.engineConfig(directory, founding));
+          if (!gap.isExplicit()) {
+            context.report(
+                "warning: the new cluster may issue the same log indexes again; if the application"
+                    + " uses them as ids, restore with --bump-revision");
+          }
         }
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);

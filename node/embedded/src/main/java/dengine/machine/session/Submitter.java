@@ -147,7 +147,7 @@ public final class Submitter {
     Completion ended = (verdict, failure) -> attemptEnded(call, now + timeout, verdict, failure);
     try {
       node().proposeViaLeader(command, Duration.ofNanos(timeout), ended);
-    } catch (Exception thrown) { // from the state machine's estimate of the command's size
+    } catch (Throwable thrown) { // from the state machine's estimate of the command's size
       String why = "the state machine rejected the command: " + thrown;
       ended.ended(null, new NodeException.Refused(new Refusal.Invalid(why)));
     }

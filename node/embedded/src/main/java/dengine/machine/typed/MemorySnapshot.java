@@ -1,6 +1,8 @@
 package dengine.machine.typed;
 
+import dengine.engine.spi.StateMachine;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
@@ -10,7 +12,7 @@ import java.util.List;
 
 /// A saved state that waits in memory to be written to disk. It is kept in chunks, so it can exceed
 /// the 2 GiB of an array and is never copied to grow.
-final class MemorySnapshot extends OutputStream {
+final class MemorySnapshot extends OutputStream implements StateMachine.View {
   private static final int CHUNK_BYTES = 32 << 10;
 
   private final List<byte[]> full = new ArrayList<>();
@@ -53,4 +55,13 @@ final class MemorySnapshot extends OutputStream {
     parts.add(new ByteArrayInputStream(chunk, 0, used));
     return new SequenceInputStream(Collections.enumeration(parts));
   }
+
+  @Override
+  public void writeTo(OutputStream out) throws IOException {
+    reader().transferTo(out);
+  }
+
+  /// Keeps the bytes, because a state machine may close the stream that it has saved to.
+  @Override
+  public void close() {}
 }

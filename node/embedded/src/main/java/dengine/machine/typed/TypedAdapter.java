@@ -10,7 +10,6 @@ import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -41,7 +40,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   /// Loading a snapshot on trial needs memory for a second state.
   private static final long MAX_TRIAL_BYTES = 16 << 20;
 
-  /// The shared instances that a node has changed.
+  /// The shared instances that a node uses or has changed.
   private static final Queue<WeakReference<Object>> USED = new ConcurrentLinkedQueue<>();
 
   private final Supplier<M> factory;
@@ -49,7 +48,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   /// Whether the factory always returns the same instance, such as a bean.
   private final boolean shared;
 
-  private boolean changed;
+  private volatile boolean changed;
 
   /// Answers the questions that do not depend on the state.
   private final M prototype;
@@ -75,19 +74,19 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     M first = create();
     this.machine = first;
     this.shared = first == prototype;
-    USED.removeIf(used -> used.refersTo(null));
-    if (USED.stream().anyMatch(used -> used.refersTo(first))) {
-      throw new IllegalArgumentException(
-          "another replica has already applied commands to this state machine, and the log would be"
-              + " applied to it a second time; let the factory create a new instance");
+    if (shared) {
+      claim(first);
     }
   }
 
-  private void beforeChange() {
-    if (shared && !changed) {
-      changed = true;
-      USED.add(new WeakReference<>(prototype));
+  private static synchronized void claim(Object instance) {
+    USED.removeIf(used -> used.refersTo(null));
+    if (USED.stream().anyMatch(used -> used.refersTo(instance))) {
+      throw new IllegalArgumentException(
+          "another replica uses or has used this instance of the state machine, so commands would"
+              + " be applied to it a second time; let the factory create a new instance");
     }
+    USED.add(new WeakReference<>(instance));
   }
 
   private M create() {
@@ -186,7 +185,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
           apply(current, batch, i);
         }
       }
-    } catch (RuntimeException | Error fatal) {
+    } catch (Throwable fatal) {
       broken = fatal;
       machine = null;
       throw fatal;
@@ -196,7 +195,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   }
 
   private void apply(M current, Batch batch, int i) {
-    beforeChange();
+    changed = true;
     C command;
     try {
       command = decode(batch.command(i));
@@ -228,48 +227,30 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
-    boolean trial = !shared && snapshot.size() <= MAX_TRIAL_BYTES;
-    return Optional.of(new Saved(snapshot, trial, digest(), version));
+    if (!shared && snapshot.size() <= MAX_TRIAL_BYTES) {
+      requireLoadable(snapshot);
+    }
+    return Optional.of(snapshot);
   }
 
   /// The log is deleted behind a snapshot, so one that `load` cannot read would lose the data on
-  /// every node at once. A forgotten flush is enough for that.
-  private final class Saved implements View {
-    private final MemorySnapshot snapshot;
-    private final boolean trial;
-    private final OptionalLong digest;
-    private final int itsVersion;
-
-    Saved(MemorySnapshot snapshot, boolean trial, OptionalLong digest, int itsVersion) {
-      this.snapshot = snapshot;
-      this.trial = trial;
-      this.digest = digest;
-      this.itsVersion = itsVersion;
+  /// every node at once. A forgotten flush is enough for that. The trial holds the lock, in case
+  /// the instances share some of their state.
+  private void requireLoadable(MemorySnapshot snapshot) {
+    String problem = "load() does not restore what save() wrote (%s); does save() flush?";
+    OptionalLong saved = digest();
+    OptionalLong loaded;
+    lock.writeLock().lock();
+    try {
+      loaded = load(snapshot.reader()).digest();
+    } catch (Exception failure) {
+      throw new IllegalStateException(problem.formatted(failure), failure);
+    } finally {
+      lock.writeLock().unlock();
     }
-
-    @Override
-    public void writeTo(OutputStream out) throws IOException {
-      if (trial) {
-        requireLoadable();
-      }
-      snapshot.reader().transferTo(out);
+    if (!loaded.equals(saved)) {
+      throw new IllegalStateException(problem.formatted("the digest differs"));
     }
-
-    private void requireLoadable() throws IOException {
-      String problem = "load() does not restore what save() wrote (%s); does save() flush?";
-      OptionalLong loaded;
-      try {
-        loaded = load(snapshot.reader(), itsVersion).digest();
-      } catch (Exception failure) {
-        throw new IOException(problem.formatted(failure), failure);
-      }
-      if (!loaded.equals(digest)) {
-        throw new IOException(problem.formatted("the digest differs"));
-      }
-    }
-
-    @Override
-    public void close() {}
   }
 
   /// Loads into a new machine, so that nothing of the old state remains if `load` only adds.
@@ -277,9 +258,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   public void restore(InputStream snapshot, long index, long time) throws IOException {
     lock.writeLock().lock();
     try {
-      beforeChange();
+      changed = true;
       machine = null;
-      machine = load(snapshot, version);
+      machine = load(snapshot);
     } catch (Throwable failure) {
       broken = failure;
       throw failure;
@@ -288,9 +269,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     }
   }
 
-  private M load(InputStream snapshot, int itsVersion) throws IOException {
+  private M load(InputStream snapshot) throws IOException {
     M fresh = create();
-    fresh.setVersion(itsVersion);
+    fresh.setVersion(version);
     fresh.load(snapshot);
     return fresh;
   }
@@ -327,5 +308,8 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   @Override
   public void close() {
     machine = null;
+    if (shared && !changed) {
+      USED.removeIf(used -> used.refersTo(prototype)); // a failed start may be repeated
+    }
   }
 }
