@@ -1,6 +1,10 @@
 # shellcheck shell=bash
 # Sourced by the checks in this folder. The caller defines `scratch`, the folder of what it writes.
 
+say() {
+  printf 'dist/%s: %3d s  %s\n' "${0##*/}" $SECONDS "$*"
+}
+
 # The reason comes last: of a long output often only the end is kept.
 fail() {
   local log
@@ -19,6 +23,11 @@ await() {
     [ $SECONDS -lt $deadline ] || fail "waited in vain for $what"
     sleep 0.2
   done
+}
+
+# The value of a property in the pom.xml of the current directory.
+property() {
+  sed -n "s:.*<$1>\(.*\)</$1>.*:\1:p" pom.xml | head -n 1
 }
 
 # port <number>: one that is free as a rule, and not that of another check which runs.

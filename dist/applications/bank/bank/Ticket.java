@@ -1,0 +1,4 @@
+package bank;
+
+/// Identifies a command. No two commands are submitted with the same ticket.
+public record Ticket(String teller, int number) {}
