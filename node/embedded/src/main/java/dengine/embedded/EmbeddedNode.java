@@ -11,8 +11,6 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.service.MemberServices;
 import dengine.kv.access.CallerAware;
-import dengine.storage.StorageOptions;
-import dengine.tls.NodeCertificates;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -91,16 +89,6 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// The configuration of this engine.
   public EngineConfig config() {
     return host.config();
-  }
-
-  /// Layout of the files in the data directory; empty if the application gave its own storage.
-  Optional<StorageOptions> files() {
-    return host.files();
-  }
-
-  /// The certificates by which the node speaks; empty if it speaks in the clear only.
-  Optional<NodeCertificates> certificates() {
-    return host.certificates();
   }
 
   /// The node's present status, for operators.

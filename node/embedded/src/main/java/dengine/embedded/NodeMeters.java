@@ -49,7 +49,9 @@ final class NodeMeters {
     bindCapacity(meters.of(n -> n.node().capacity()));
     bindFailures(meters);
     bindLog(meters, status, config.snapshots());
-    node.files().ifPresent(files -> bindFiles(meters, config.dataDir(), config.snapshots(), files));
+    node.host()
+        .files()
+        .ifPresent(files -> bindFiles(meters, config.dataDir(), config.snapshots(), files));
     bindSnapshots(status, snapshots);
     bindTransfers(status, snapshots);
     meters.gauge(
@@ -370,7 +372,8 @@ final class NodeMeters {
   }
 
   private static double certificateSeconds(EmbeddedNode node) {
-    return node.certificates()
+    return node.host()
+        .certificates()
         .map(own -> (double) Duration.between(Instant.now(), own.expires()).toSeconds())
         .orElse(Double.NaN);
   }

@@ -53,11 +53,11 @@ public final class EtcdServer implements AutoCloseable {
           GrpcTransport.listen(
               options, PeerSecurity.of(engine.config().tls()), engine.node().memory());
       // Clients reconnect at once when a node returns, and "not implemented" ends their watches.
-      transport.expectServices(true);
+      transport.server().expectServices(true);
       EtcdServices services =
           new EtcdServices(
               transport, engine, ServiceOptions.DEFAULT, Optional.of(transport.address()));
-      transport.expectServices(false);
+      transport.server().expectServices(false);
       return new EtcdServer(transport, services);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);

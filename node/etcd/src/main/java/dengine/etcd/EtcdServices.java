@@ -26,6 +26,7 @@ import dengine.etcd.lock.ElectionService;
 import dengine.etcd.lock.LockService;
 import dengine.etcd.watch.WatchService;
 import dengine.grpc.admin.AdminCalls;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.auth.MethodPermission;
 import dengine.grpc.auth.MethodPermission.Level;
 import dengine.grpc.auth.PasswordAuthenticator;
@@ -34,7 +35,6 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.request.RequestPipelines;
-import dengine.grpc.service.ClientServices;
 import dengine.proto.etcd.AuthGrpc;
 import dengine.proto.etcd.ElectionGrpc;
 import dengine.proto.etcd.KVGrpc;
@@ -127,7 +127,8 @@ public final class EtcdServices implements AutoCloseable {
             transport.requestMemory(),
             new HistoryStart(engine.node(), engine.store().history(), client.async()));
     this.calls = new AdminCalls(engine.admin(), options);
-    WatchService watches = new WatchService(context, client, transport.maxCallsPerConnection());
+    WatchService watches =
+        new WatchService(context, client, transport.options().maxCallsPerConnection());
     // The last interceptor sees a call first.
     List<ServerInterceptor> outer =
         List.of(
@@ -139,16 +140,15 @@ public final class EtcdServices implements AutoCloseable {
                 Stream.of(watches.withRefusals().bindService()),
                 services(context, client, new OperatorCalls(calls), transport, ownPort))
             .map(service -> intercept(service, new RemoteAddressInterceptor()))
-            .map(
-                service ->
-                    intercept(ClientServices.guard(service, client, transport.trust()), outer))
+            .map(new CallerInterceptor(client, transport.trust())::guard)
+            .map(service -> intercept(service, outer))
             .toList();
     guarded.forEach(transport.server()::registerDirect);
     JsonRoutes routes = new JsonRoutes(guarded);
     transport.server().serveHttp(() -> new JsonGateway(routes, new HealthChecks(engine)));
     client.whenRulesChange(watches::checkRights);
     transport.requestCounter().includeWatches(watches::count);
-    this.timers = timers(engine.config(), lasting, watches, transport.timer());
+    this.timers = timers(engine.config(), lasting, watches, transport.executor());
   }
 
   private static List<ScheduledFuture<?>> timers(

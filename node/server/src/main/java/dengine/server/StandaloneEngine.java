@@ -79,7 +79,7 @@ public final class StandaloneEngine implements AutoCloseable {
             engine.node()::replicas,
             serviceOptions(config));
     this.etcd = EtcdServices.on(transport, engine, serviceOptions(config));
-    transport.expectServices(false);
+    transport.server().expectServices(false);
     this.metrics = new EngineMetrics(engine);
     metrics.bindTo(registry);
     Tags node = Tags.of("node", String.valueOf(engine.nodeId()));
@@ -134,7 +134,7 @@ public final class StandaloneEngine implements AutoCloseable {
       ServerConfig config, PeerSecurity security, @Nullable HttpEndpoints http) {
     GrpcTransport transport = listen(config, security);
     transport.expectCalls();
-    transport.expectServices(true); // a node that joins may take long to start
+    transport.server().expectServices(true); // a node that joins may take long to start
     // The engine owns the transport from here on, and closes it if it cannot start.
     EmbeddedEngine engine = EmbeddedEngine.builder(config).transport(transport).start();
     StandaloneEngine server = null;

@@ -56,7 +56,10 @@ public record EtcdContext(
       Function<T, R> body) {
     RequestPipeline pipeline = pipelines.forCall();
     var _ = history.begin();
-    responder.answerInOtherProtocol(
-        caller, () -> pipeline.submitSteps(metering, steps), body, EtcdErrors::of);
+    responder.answer(
+        caller,
+        () -> pipeline.submitSteps(metering, steps),
+        body,
+        failure -> caller.onError(EtcdErrors.of(failure)));
   }
 }

@@ -11,6 +11,7 @@ import dengine.api.NewMember;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.OperatorCalls;
+import dengine.grpc.call.Calls;
 import dengine.proto.etcd.ClusterGrpc;
 import dengine.proto.etcd.Member;
 import dengine.proto.etcd.MemberAddRequest;
@@ -25,12 +26,7 @@ import dengine.proto.etcd.MemberUpdateRequest;
 import dengine.proto.etcd.MemberUpdateResponse;
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.Grpc;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
@@ -109,15 +105,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   /// The service, which gives each caller URLs that it can use.
   public ServerServiceDefinition withRoutes() {
-    ServerInterceptor routes =
-        new ServerInterceptor() {
-          @Override
-          public <Q, R> ServerCall.Listener<Q> interceptCall(
-              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-            Context known = Context.current().withValue(ROUTE, Route.of(call.getAttributes()));
-            return Contexts.interceptCall(known, call, headers, next);
-          }
-        };
+    var routes = Calls.withValue(ROUTE, (call, _) -> Route.of(call.getAttributes()));
     return ServerInterceptors.intercept(this, routes);
   }
 

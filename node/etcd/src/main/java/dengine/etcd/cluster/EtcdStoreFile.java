@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /// Writes a snapshot as a file of etcd's store, which `etcdutl snapshot restore` accepts: all keys
 /// with their revisions, and the leases.
@@ -62,11 +63,7 @@ final class EtcdStoreFile {
     new EtcdStoreFile(snapshot).write(file);
   }
 
-  private interface Records {
-    void accept(KeyValue record);
-  }
-
-  private void read(Records records) throws IOException {
+  private void read(Consumer<KeyValue> records) throws IOException {
     try (InputStream in = snapshot.stream()) {
       StateInput state = new StateInput(in, point.position().index(), point.time());
       for (LeaseTable.Stored lease : state.leases()) {

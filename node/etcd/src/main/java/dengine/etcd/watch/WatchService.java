@@ -8,6 +8,7 @@ import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.watch.WatchStreamLimit.Place;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
@@ -16,11 +17,6 @@ import dengine.proto.etcd.WatchRequest;
 import dengine.proto.etcd.WatchResponse;
 import io.grpc.BindableService;
 import io.grpc.Context;
-import io.grpc.Contexts;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -53,15 +49,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
 
   /// The service, which tells callers with an invalid token from those without one.
   public BindableService withRefusals() {
-    ServerInterceptor refusals =
-        new ServerInterceptor() {
-          @Override
-          public <Q, R> ServerCall.Listener<Q> interceptCall(
-              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-            Context known = Context.current().withValue(REFUSAL, SignInRefusal.of(headers));
-            return Contexts.interceptCall(known, call, headers, next);
-          }
-        };
+    var refusals = Calls.withValue(REFUSAL, (_, headers) -> SignInRefusal.of(headers));
     return () -> ServerInterceptors.intercept(this, refusals);
   }
 

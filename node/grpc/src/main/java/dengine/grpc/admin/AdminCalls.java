@@ -182,7 +182,8 @@ public final class AdminCalls implements AutoCloseable {
   /// @return a thread to be started, or null if the caller was refused
   private <R> @Nullable Thread prepare(StreamObserver<R> caller, Semaphore permits, Runnable work) {
     if (!permits.tryAcquire()) {
-      refuse(caller, "calls of operators");
+      var tooMany = new RateLimitedException("too many: calls of operators", RETRY_AFTER);
+      caller.onError(WireError.of(tooMany).asDetailedStatus());
       return null;
     }
     return Thread.ofVirtual()
@@ -200,12 +201,6 @@ public final class AdminCalls implements AutoCloseable {
                 permits.release();
               }
             });
-  }
-
-  private static void refuse(StreamObserver<?> caller, String what) {
-    caller.onError(
-        WireError.of(new RateLimitedException("too many: " + what, RETRY_AFTER))
-            .asDetailedStatus());
   }
 
   private Duration timeLeft() {

@@ -63,7 +63,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
     // A node can fall behind, and catch up, without any change of its state.
     Future<?> polling =
         transport
-            .timer()
+            .executor()
             .scheduleWithFixedDelay(
                 updater::update, HEALTH_MILLIS, HEALTH_MILLIS, TimeUnit.MILLISECONDS);
     endHealth =

@@ -1,10 +1,14 @@
 package dengine.grpc.call;
 
 import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -13,6 +17,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.BiFunction;
 
 /// Steps that the services and interceptors of every protocol take on a server call.
 public final class Calls {
@@ -34,6 +39,19 @@ public final class Calls {
   /// The observer that gRPC passed to a service method, with its flow control and handlers.
   public static <R> ServerCallStreamObserver<R> serverSide(StreamObserver<R> caller) {
     return (ServerCallStreamObserver<R>) caller;
+  }
+
+  /// Makes a value, taken from each call and its headers, available to the service under a key.
+  public static <T> ServerInterceptor withValue(
+      Context.Key<T> key, BiFunction<ServerCall<?, ?>, Metadata, T> value) {
+    return new ServerInterceptor() {
+      @Override
+      public <Q, R> ServerCall.Listener<Q> interceptCall(
+          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        Context known = Context.current().withValue(key, value.apply(call, headers));
+        return Contexts.interceptCall(known, call, headers, next);
+      }
+    };
   }
 
   /// Reads an encoded message, without an extra copy if its length is known.

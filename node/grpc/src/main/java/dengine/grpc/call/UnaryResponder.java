@@ -1,6 +1,5 @@
 package dengine.grpc.call;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -29,33 +28,10 @@ public final class UnaryResponder {
     this.ofThisLoop = ThreadLocal.withInitial(() -> LoopCalls.ofThisThread(network));
   }
 
-  /// Starts an operation, and answers with its result or with the status of its failure.
-  public <T, R> void answer(
-      StreamObserver<R> caller, Supplier<CompletableFuture<T>> operation, Function<T, R> body) {
-    answer(caller, operation, body, wireError -> null);
-  }
-
-  /// The same with failures of another protocol.
-  public <T, R> void answerInOtherProtocol(
-      StreamObserver<R> caller,
-      Supplier<CompletableFuture<T>> operation,
-      Function<T, R> body,
-      Function<Throwable, StatusRuntimeException> failures) {
-    start(caller, operation, body, failure -> caller.onError(failures.apply(failure)));
-  }
-
-  /// The same for responses that have an error field.
+  /// Starts an operation, and answers with its result.
   ///
-  /// @param failureBody the response for an error that belongs into the body
+  /// @param failed ends the call after a failure, in the form that the caller's protocol has for it
   public <T, R> void answer(
-      StreamObserver<R> caller,
-      Supplier<CompletableFuture<T>> operation,
-      Function<T, R> body,
-      Function<WireError, @Nullable R> failureBody) {
-    start(caller, operation, body, failure -> fail(caller, WireError.of(failure), failureBody));
-  }
-
-  private <T, R> void start(
       StreamObserver<R> caller,
       Supplier<CompletableFuture<T>> operation,
       Function<T, R> body,
@@ -122,16 +98,6 @@ public final class UnaryResponder {
       return operation.get();
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
-    }
-  }
-
-  private static <R> void fail(
-      StreamObserver<R> caller, WireError wireError, Function<WireError, @Nullable R> failureBody) {
-    R response = wireError.inBody() ? failureBody.apply(wireError) : null;
-    if (response == null) {
-      caller.onError(wireError.asDetailedStatus());
-    } else {
-      Calls.respond(caller, response);
     }
   }
 }

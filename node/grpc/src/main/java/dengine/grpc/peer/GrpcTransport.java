@@ -11,7 +11,6 @@ import dengine.grpc.call.RequestMemory;
 import dengine.grpc.server.GrpcServer;
 import dengine.raft.Message;
 import dengine.tls.NodeCertificates;
-import dengine.tls.NodeTls;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -103,7 +102,7 @@ public final class GrpcTransport implements Transport {
   ///
   /// @throws BindException if the address is not available
   public static GrpcTransport listen(TransportOptions options) throws IOException {
-    return listen(options, PeerSecurity.of(NodeTls.OFF));
+    return listen(options, PeerSecurity.OFF);
   }
 
   /// Listens, and protects the connections. Request memory is sized for the whole heap.
@@ -197,19 +196,9 @@ public final class GrpcTransport implements Transport {
     return new MetaStore.Identity(options.clusterId(), options.nodeId());
   }
 
-  /// The kind of state machine that this node and its peers run.
-  public MachineKind machine() {
-    return options.machine();
-  }
-
-  /// Most bytes of one received message.
-  public int maxMessageBytes() {
-    return options.maxMessageBytes();
-  }
-
-  /// Most concurrent calls of one connection.
-  public int maxCallsPerConnection() {
-    return options.maxCallsPerConnection();
+  /// The options that this transport was opened with.
+  public TransportOptions options() {
+    return options;
   }
 
   /// The address for clients and peers on the same machine: the configured host, the actual port.
@@ -262,12 +251,6 @@ public final class GrpcTransport implements Transport {
     missingAddresses.resolved(id);
   }
 
-  /// Sets whether calls of unknown services get "the node is starting; try again" instead of "not
-  /// implemented".
-  public void expectServices(boolean more) {
-    server.expectServices(more);
-  }
-
   /// Connects to another member for a call or two. The caller closes the channel. Looks the name
   /// up, and so may block.
   ///
@@ -297,14 +280,9 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  /// The event loops, which read and write the network: services encode their responses there.
-  /// Tasks must not block.
-  public Executor executor() {
-    return loops;
-  }
-
-  /// Runs short periodic tasks on the threads of the network.
-  public ScheduledExecutorService timer() {
+  /// The event loops, which read and write the network: services encode their responses and run
+  /// their timers there. Tasks must not block.
+  public ScheduledExecutorService executor() {
     return loops;
   }
 

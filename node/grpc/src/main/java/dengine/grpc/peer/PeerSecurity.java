@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// How a node connects to its peers, and whom it takes for one. For any thread.
 public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
 
+  /// Plaintext only: every connection is trusted.
+  public static final PeerSecurity OFF = new PeerSecurity(null);
+
   /// Time enough to get a new certificate.
   private static final Duration SOON = Duration.ofDays(30);
 
@@ -32,7 +35,7 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
   ///
   /// @throws TlsFileException if one of them cannot be used
   public static PeerSecurity of(NodeTls settings) {
-    return new PeerSecurity(settings.mode() == TlsMode.OFF ? null : new NodeCertificates(settings));
+    return settings.mode() == TlsMode.OFF ? OFF : new PeerSecurity(new NodeCertificates(settings));
   }
 
   /// The node's certificates; empty if it speaks in the clear only.

@@ -69,8 +69,7 @@ public final class RequestPipelines {
 
   /// The pipeline for the current call.
   public RequestPipeline forCall() {
-    RequestPipelines own = ofThisCaller();
-    return own == this ? forCallOfSameCaller() : own.forCallOfSameCaller();
+    return ofThisCaller().forCallOfSameCaller();
   }
 
   private RequestPipeline forCallOfSameCaller() {

@@ -7,36 +7,22 @@ import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.engine.NodeStatus;
 import dengine.engine.ReplicaStatus;
-import dengine.engine.spi.MetaStore;
-import dengine.grpc.auth.CallerInterceptor;
-import dengine.grpc.auth.ConnectionTrust;
 import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.call.EarlyHeadersInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
-import dengine.grpc.call.RequestCounter;
-import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
 import dengine.proto.client.RaftClientServiceGrpc;
-import dengine.tls.NodeTls;
 import io.grpc.BindableService;
-import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
-import java.net.SocketAddress;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// All gRPC services of a server except the peer protocol: the [MemberServices], and on top of one
 /// [Client] the client service of the original d-engine, sessions and watches. [#on] registers them
@@ -52,72 +38,22 @@ public final class ClientServices implements AutoCloseable {
   private final HttpCallers httpCallers;
   private final List<ServerServiceDefinition> forClients;
 
-  /// @param identity the node's cluster and id
+  /// Creates the services without registering them.
+  ///
   /// @param client the engine's; its asynchronous form must not block
-  /// @param admin the engine's; its calls may block
-  /// @param lifecycle the engine's
-  /// @param status this node's view of itself; called on any thread
-  /// @param replicas this node's view of the members' versions and states; called on any thread
-  /// @param maxRequestBytes most bytes of one request, as the server was configured; clients learn
-  ///     it
-  /// @param maxCallsPerConnection most concurrent calls of one connection
-  /// @param network executor that encodes responses: [GrpcTransport#executor]
-  /// @param dial connects to another member at `host:port`
-  public ClientServices(
-      MetaStore.Identity identity,
-      Client client,
-      Admin admin,
-      Lifecycle lifecycle,
-      Supplier<NodeStatus> status,
-      Supplier<ReplicaStatus> replicas,
-      ServiceOptions options,
-      int maxRequestBytes,
-      int maxCallsPerConnection,
-      Executor network,
-      Function<String, ManagedChannel> dial) {
-    this(
-        new MemberServices(
-            new MemberServices.Port(
-                identity, "", dial, new RequestCounter(), List::of, PeerSecurity.of(NodeTls.OFF)),
-            new MemberServices.Member(admin, lifecycle, status, replicas, usersOf(client)),
-            options),
-        client,
-        options,
-        maxRequestBytes,
-        maxCallsPerConnection,
-        network,
-        new RequestMemory(),
-        () -> false,
-        connection -> {});
-  }
-
-  private ClientServices(
-      MemberServices members,
-      Client client,
-      ServiceOptions options,
-      int maxRequestBytes,
-      int maxCallsPerConnection,
-      Executor network,
-      RequestMemory memory,
-      BooleanSupplier pacing,
-      Consumer<SocketAddress> disconnect) {
+  public ClientServices(MemberServices members, Client client, ServiceOptions options) {
     this.members = members;
-    MetaStore.Identity identity = members.port.identity();
-    RequestPipelines pipelines = new RequestPipelines(client, options, members.port.requests());
-    UnaryResponder responder = new UnaryResponder(network, memory);
+    MemberServices.Port port = members.port;
+    RequestPipelines pipelines = new RequestPipelines(client, options, port.requests());
+    UnaryResponder responder = new UnaryResponder(port.network(), port.memory());
     this.watches =
-        new KeyWatches(maxCallsPerConnection, memory.maxEventBytes(), network, disconnect);
-    members.port.requests().includeWatches(watches::count);
-    this.sessions =
-        new SessionService(
-            pipelines,
-            new SessionCommands(options),
-            identity,
-            options,
-            maxRequestBytes,
-            network,
-            memory,
-            pacing);
+        new KeyWatches(
+            port.maxCallsPerConnection(),
+            port.memory().maxEventBytes(),
+            port.network(),
+            port.disconnect());
+    port.requests().includeWatches(watches::count);
+    this.sessions = new SessionService(pipelines, options, port);
     this.httpCallers = new HttpCallers(() -> rulesOf(client), members.passwords);
     if (client instanceof CallerAware engine) {
       engine.whenRulesChange(() -> sessions.rulesChanged(engine::rules));
@@ -127,20 +63,11 @@ public final class ClientServices implements AutoCloseable {
         Stream.of(
                 intercept(
                     RaftClientServiceGrpc.bindService(original), new EarlyHeadersInterceptor()),
-                new WatchesService(pipelines, watches, identity).bindService(),
+                new WatchesService(pipelines, watches, port.identity()).bindService(),
                 sessions.bindService())
             .map(one -> intercept(one, new RemoteAddressInterceptor()))
-            .map(one -> guard(one, client, members.port.trust()))
+            .map(members.callers::guard)
             .toList();
-  }
-
-  /// Adds to a service of any protocol the checks of its callers and of their requests.
-  ///
-  /// @param client knows who may do what, if it is [CallerAware]
-  /// @param trust whose connections these are
-  public static ServerServiceDefinition guard(
-      ServerServiceDefinition service, Client client, ConnectionTrust trust) {
-    return new CallerInterceptor(usersOf(client), trust).guard(service);
   }
 
   /// Creates all services and registers them with a transport.
@@ -152,18 +79,10 @@ public final class ClientServices implements AutoCloseable {
       Supplier<NodeStatus> status,
       Supplier<ReplicaStatus> replicas,
       ServiceOptions options) {
-    var member = new MemberServices.Member(admin, lifecycle, status, replicas, usersOf(client));
-    ClientServices services =
-        new ClientServices(
-            MemberServices.on(transport, member, options),
-            client,
-            options,
-            transport.maxMessageBytes(),
-            transport.maxCallsPerConnection(),
-            transport.executor(),
-            transport.requestMemory(),
-            transport.server()::isPacing,
-            transport.server()::disconnect);
+    CallerAware users = client instanceof CallerAware engine ? engine : null;
+    var member = new MemberServices.Member(admin, lifecycle, status, replicas, users);
+    var services =
+        new ClientServices(MemberServices.on(transport, member, options), client, options);
     services.forClients.forEach(transport.server()::registerDirect);
     return services;
   }
@@ -192,10 +111,6 @@ public final class ClientServices implements AutoCloseable {
     members.close();
     sessions.close();
     watches.close();
-  }
-
-  private static @Nullable CallerAware usersOf(Client client) {
-    return client instanceof CallerAware engine ? engine : null;
   }
 
   private static AccessRules rulesOf(Client client) {

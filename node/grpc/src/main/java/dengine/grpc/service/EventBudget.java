@@ -10,6 +10,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 
 /// Bounds the events of all watches that were sent and not read yet. An event is in memory once,
 /// however many watches wait for it, but each copy that is being sent takes network buffers: ten
@@ -27,8 +28,9 @@ final class EventBudget {
   private final long most;
   private final Executor network;
 
-  /// Called while others wait: ends the watches whose events were sent before this time.
-  private final Overdue overdue;
+  /// Called while others wait: ends the watches whose clients have not read the events sent before
+  /// this time.
+  private final LongConsumer overdue;
 
   private final AtomicLong unread = new AtomicLong();
   private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
@@ -36,12 +38,7 @@ final class EventBudget {
   private long parkedBytes;
   private final AtomicBoolean checking = new AtomicBoolean();
 
-  /// Ends watches that take memory from others because their clients do not read.
-  interface Overdue {
-    void endThoseSentBefore(long nanos);
-  }
-
-  EventBudget(long most, Executor network, Overdue overdue) {
+  EventBudget(long most, Executor network, LongConsumer overdue) {
     this.most = most;
     this.network = network;
     this.overdue = overdue;
@@ -127,7 +124,7 @@ final class EventBudget {
   private void check() {
     checking.set(false);
     if (!waiting.isEmpty()) {
-      overdue.endThoseSentBefore(System.nanoTime() - PATIENCE_NANOS);
+      overdue.accept(System.nanoTime() - PATIENCE_NANOS);
       wakeOne();
       checkLater();
     }

@@ -20,6 +20,7 @@ import dengine.grpc.auth.ConnectionTrust;
 import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestCounter;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.WireError;
 import dengine.grpc.peer.GrpcTransport;
@@ -30,8 +31,12 @@ import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
+import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,21 +63,33 @@ public final class MemberServices implements AutoCloseable {
   ///
   /// @param machine the name of the state machine; empty for the key-value store
   /// @param dial connects to another member at `host:port`
-  record Port(
+  /// @param maxRequestBytes the configured limit of one request, which clients are told
+  /// @param network encodes responses
+  /// @param pacing whether connections with large requests are currently held back
+  /// @param disconnect closes the connection with this remote address
+  public record Port(
       MetaStore.Identity identity,
       String machine,
       Function<String, ManagedChannel> dial,
       RequestCounter requests,
       Supplier<List<String>> warnings,
-      ConnectionTrust trust) {}
+      ConnectionTrust trust,
+      int maxRequestBytes,
+      int maxCallsPerConnection,
+      Executor network,
+      RequestMemory memory,
+      BooleanSupplier pacing,
+      Consumer<SocketAddress> disconnect) {}
 
   final Port port;
   final AdminCalls calls;
+  final CallerInterceptor callers;
   final PasswordAuthenticator passwords = new PasswordAuthenticator(System::nanoTime);
   final List<ServerServiceDefinition> services;
   private final LifecycleService lifecycle;
 
-  MemberServices(Port port, Member member, ServiceOptions options) {
+  /// Creates the services without registering them.
+  public MemberServices(Port port, Member member, ServiceOptions options) {
     this.port = port;
     this.calls = new AdminCalls(member.admin(), options);
     this.lifecycle = new LifecycleService(member.lifecycle(), port.identity());
@@ -98,7 +115,7 @@ public final class MemberServices implements AutoCloseable {
       var auth = new AuthService(calls, users, passwords);
       all.add(intercept(AuthGrpc.bindService(auth), new RemoteAddressInterceptor()));
     }
-    var callers = new CallerInterceptor(users, port.trust());
+    this.callers = new CallerInterceptor(users, port.trust());
     this.services = all.stream().map(one -> callers.guard(AuditedCall.around(one))).toList();
   }
 
@@ -107,11 +124,17 @@ public final class MemberServices implements AutoCloseable {
     Port port =
         new Port(
             transport.identity(),
-            transport.machine().name(),
+            transport.options().machine().name(),
             transport::dial,
             transport.requestCounter(),
             transport::warnings,
-            transport.trust());
+            transport.trust(),
+            transport.options().maxMessageBytes(),
+            transport.options().maxCallsPerConnection(),
+            transport.executor(),
+            transport.requestMemory(),
+            transport.server()::isPacing,
+            transport.server()::disconnect);
     MemberServices created = new MemberServices(port, member, options);
     created.services.forEach(service -> transport.server().register(service, false));
     created.lifecycle.publishHealth(transport);

@@ -16,6 +16,7 @@ import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.api.expiry.Expiry;
 import dengine.grpc.admin.AdminCalls;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
@@ -63,7 +64,7 @@ record RaftClientService(
         caller,
         () -> write(pipeline, command),
         RaftClientService::written,
-        RaftClientService::failed);
+        failure -> fail(caller, failure));
   }
 
   private static CompletableFuture<Swap> write(RequestPipeline pipeline, WriteCommand command) {
@@ -111,11 +112,19 @@ record RaftClientService(
         .build();
   }
 
-  private static ClientResponse failed(WireError wireError) {
-    return ClientResponse.newBuilder()
-        .setError(wireError.failure().getCode())
-        .setMetadata(wireError.failure().getMetadata())
-        .build();
+  /// Reports a failure in the response's error field if it belongs there, otherwise as a status.
+  private static void fail(StreamObserver<ClientResponse> caller, Throwable failure) {
+    WireError error = WireError.of(failure);
+    if (error.inBody()) {
+      Calls.respond(
+          caller,
+          ClientResponse.newBuilder()
+              .setError(error.failure().getCode())
+              .setMetadata(error.failure().getMetadata())
+              .build());
+    } else {
+      caller.onError(error.asDetailedStatus());
+    }
   }
 
   @Override
@@ -127,7 +136,7 @@ record RaftClientService(
         caller,
         () -> read(pipeline, request, policy),
         RaftClientService::found,
-        RaftClientService::failed);
+        failure -> fail(caller, failure));
   }
 
   private static CompletableFuture<Values> read(
@@ -170,7 +179,8 @@ record RaftClientService(
             atLeast(pipeline, request.getMinRevision())
                 .submit(new Request.ScanPage(scan(request)))
                 .thenApply(page -> whole(page, knowsPages)),
-        RaftClientService::scanned);
+        RaftClientService::scanned,
+        failure -> caller.onError(WireError.of(failure).asDetailedStatus()));
   }
 
   private Scan scan(ScanRequest request) {

@@ -1,9 +1,7 @@
 package dengine.grpc.service;
 
 import dengine.api.Leader;
-import dengine.engine.spi.MetaStore;
 import dengine.grpc.call.Calls;
-import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.Request;
 import dengine.grpc.request.RequestPipelines;
@@ -18,12 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,36 +30,17 @@ final class SessionService extends SessionImplBase {
   private static final long REASSURANCE_MILLIS = 500;
 
   private final RequestPipelines pipelines;
-  private final SessionCommands commands;
-  private final MetaStore.Identity identity;
   private final ServiceOptions options;
-  private final int maxRequestBytes;
-  private final Executor network;
+  private final MemberServices.Port port;
   private final Set<SessionStream> open = ConcurrentHashMap.newKeySet();
-  private final RequestMemory memory;
-  private final BooleanSupplier pacing;
   private @Nullable Future<?> reassurance;
   private volatile boolean closing;
 
-  /// @param pacing whether connections with large requests are held back at present
-  SessionService(
-      RequestPipelines pipelines,
-      SessionCommands commands,
-      MetaStore.Identity identity,
-      ServiceOptions options,
-      int maxRequestBytes,
-      Executor network,
-      RequestMemory memory,
-      BooleanSupplier pacing) {
+  SessionService(RequestPipelines pipelines, ServiceOptions options, MemberServices.Port port) {
     this.pipelines = pipelines;
-    this.commands = commands;
-    this.identity = identity;
     this.options = options;
-    this.maxRequestBytes = maxRequestBytes;
-    this.network = network;
-    this.memory = memory;
-    this.pacing = pacing;
-    if (network instanceof ScheduledExecutorService timer) {
+    this.port = port;
+    if (port.network() instanceof ScheduledExecutorService timer) {
       reassurance =
           timer.scheduleWithFixedDelay(
               this::reassure, REASSURANCE_MILLIS, REASSURANCE_MILLIS, TimeUnit.MILLISECONDS);
@@ -73,7 +50,7 @@ final class SessionService extends SessionImplBase {
   /// While large requests are held back, pings wait behind them. The clients must not take the
   /// server for dead.
   private void reassure() {
-    if (pacing.getAsBoolean()) {
+    if (port.pacing().getAsBoolean()) {
       open.forEach(SessionStream::reassure);
     }
   }
@@ -83,7 +60,7 @@ final class SessionService extends SessionImplBase {
     ServerCallStreamObserver<SessionResponse> call = Calls.serverSide(caller);
     RequestPipelines own = pipelines.ofThisCaller();
     SessionStream session =
-        new SessionStream(call, own, commands, options, network, memory, open::remove);
+        new SessionStream(call, own, options, port.network(), port.memory(), open::remove);
     open.add(session);
     CompletableFuture<Optional<Leader>> _ =
         own.forCall()
@@ -100,7 +77,7 @@ final class SessionService extends SessionImplBase {
   /// Called by the thread that applies entries, where an exception would stop the node.
   void rulesChanged(Supplier<AccessRules> rules) {
     try {
-      network.execute(() -> checkCallers(rules.get()));
+      port.network().execute(() -> checkCallers(rules.get()));
     } catch (RejectedExecutionException closed) {
       // The transport was closed, and all sessions with it.
     }
@@ -117,10 +94,10 @@ final class SessionService extends SessionImplBase {
   private Welcome welcome(Optional<Leader> leader) {
     Welcome.Builder welcome =
         Welcome.newBuilder()
-            .setClusterId(identity.clusterId())
-            .setNodeId(identity.nodeId())
+            .setClusterId(port.identity().clusterId())
+            .setNodeId(port.identity().nodeId())
             .setMaxInFlight(options.maxInFlight())
-            .setMaxRequestBytes(maxRequestBytes)
+            .setMaxRequestBytes(port.maxRequestBytes())
             .setMaxValueBytes(options.maxValueBytes());
     leader.ifPresent(known -> welcome.setLeaderId(known.id()).setLeaderAddress(known.address()));
     return welcome.build();

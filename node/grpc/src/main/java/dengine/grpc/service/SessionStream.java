@@ -112,14 +112,13 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   SessionStream(
       ServerCallStreamObserver<SessionResponse> call,
       RequestPipelines pipelines,
-      SessionCommands commands,
       ServiceOptions options,
       Executor network,
       RequestMemory memory,
       Consumer<SessionStream> ended) {
     this.call = call;
     this.pipelines = pipelines;
-    this.commands = commands;
+    this.commands = new SessionCommands(options);
     this.options = options;
     this.network = network;
     this.memory = memory;

@@ -100,7 +100,11 @@ final class UnreadAnswersTest {
     UnaryResponder responder = new UnaryResponder(server.executor(), memory);
     ServerCalls.UnaryMethod<BytesValue, BytesValue> get =
         (_, caller) ->
-            responder.answer(caller, () -> CompletableFuture.supplyAsync(() -> READ), _ -> LARGE);
+            responder.answer(
+                caller,
+                () -> CompletableFuture.supplyAsync(() -> READ),
+                _ -> LARGE,
+                failure -> caller.onError(WireError.of(failure).asDetailedStatus()));
     server
         .server()
         .registerDirect(

@@ -120,7 +120,6 @@ public class InterleavedSessionTest {
     return new SessionStream(
         call,
         new RequestPipelines(store.client(), ServiceOptions.DEFAULT, new RequestCounter()),
-        new SessionCommands(ServiceOptions.DEFAULT),
         ServiceOptions.DEFAULT,
         network,
         new RequestMemory(),

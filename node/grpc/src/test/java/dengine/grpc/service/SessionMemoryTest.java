@@ -30,7 +30,6 @@ final class SessionMemoryTest {
       new SessionStream(
           call,
           new RequestPipelines(store.client(), ServiceOptions.DEFAULT, new RequestCounter()),
-          new SessionCommands(ServiceOptions.DEFAULT),
           ServiceOptions.DEFAULT,
           Runnable::run,
           memory,

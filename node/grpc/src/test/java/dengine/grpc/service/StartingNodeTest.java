@@ -47,7 +47,7 @@ final class StartingNodeTest {
 
   @Test
   void callsAreUnavailableUntilTheServicesAreRegistered() {
-    transport.expectServices(true);
+    transport.server().expectServices(true);
     Status early = ask();
     assertThat(early.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(early.getDescription()).contains("starting");
@@ -62,7 +62,7 @@ final class StartingNodeTest {
             FakeNode::status,
             () -> FakeNode.replicas(ClusterVersion.OLDEST),
             ServiceOptions.DEFAULT)) {
-      transport.expectServices(false);
+      transport.server().expectServices(false);
       assertThat(server.listMembers(ListMembersRequest.getDefaultInstance()).getLeaderId())
           .isEqualTo(1);
     }

@@ -20,7 +20,7 @@ final class ClientPort implements AutoCloseable {
   private ClientPort(GrpcTransport transport) {
     this.transport = transport;
     // Clients reconnect at once when a node returns, and "not implemented" ends their watches.
-    transport.expectServices(true);
+    transport.server().expectServices(true);
   }
 
   /// @param address on loopback
@@ -43,7 +43,7 @@ final class ClientPort implements AutoCloseable {
             engine.node()::replicas,
             ServiceOptions.DEFAULT);
     etcd = EtcdServices.on(transport, engine, ServiceOptions.DEFAULT);
-    transport.expectServices(false);
+    transport.server().expectServices(false);
   }
 
   @Override

@@ -6,8 +6,12 @@ import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
 import dengine.engine.spi.Clock;
+import dengine.grpc.call.RequestCounter;
+import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import dengine.raft.Membership;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -68,24 +72,31 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             ? ServiceOptions.DEFAULT
             : ServiceOptions.DEFAULT.withSessionBounds(
                 1 + random.nextInt(4), 1 + random.nextInt(2000));
-    parts
-        .process()
-        .offer(
-            new ClientServices(
-                    engine.node().identity(),
-                    engine.client(),
-                    engine.admin(),
-                    engine.lifecycle(),
-                    engine::status,
-                    engine.node()::replicas,
-                    bounds,
-                    MAX_REQUEST_BYTES,
-                    MAX_CALLS,
-                    parts.process()::execute,
-                    address -> {
-                      throw new IllegalStateException("no node joins through " + address);
-                    })
-                .services());
+    var port =
+        new MemberServices.Port(
+            engine.node().identity(),
+            "",
+            address -> {
+              throw new IllegalStateException("no node joins through " + address);
+            },
+            new RequestCounter(),
+            List::of,
+            PeerSecurity.OFF,
+            MAX_REQUEST_BYTES,
+            MAX_CALLS,
+            parts.process()::execute,
+            new RequestMemory(),
+            () -> false,
+            _ -> {});
+    var member =
+        new MemberServices.Member(
+            engine.admin(),
+            engine.lifecycle(),
+            engine::status,
+            engine.node()::replicas,
+            engine.client());
+    var members = new MemberServices(port, member, bounds);
+    parts.process().offer(new ClientServices(members, engine.client(), bounds).services());
   }
 
   private static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {
