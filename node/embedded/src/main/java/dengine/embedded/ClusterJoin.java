@@ -20,59 +20,49 @@ import org.jspecify.annotations.Nullable;
 
 /// Joins a node to an existing cluster: finds out the cluster's id before anything is written, and
 /// asks the cluster to add the node once it runs and can answer.
-final class ClusterJoin {
-
-  private ClusterJoin() {}
+///
+/// @param machine the name of the node's state machine, which the cluster to join must run too
+/// @param given the application's storage; null for files in the data directory
+record ClusterJoin(
+    EngineConfig config, String machine, @Nullable StorageEngine given, StorageOptions options) {
 
   /// Fills in the cluster's id: the one in the node's data or, on a new disk, the one of the
   /// cluster to join. A single node on a new disk gets a random id, so that two single nodes that
   /// use one address one after the other are never mistaken for each other.
-  ///
-  /// @param machine the name of the node's state machine, which the cluster to join must run too
-  static EngineConfig locate(
-      EngineConfig config,
-      String machine,
-      @Nullable StorageEngine given,
-      StorageOptions options,
-      RandomGenerator random) {
+  EngineConfig locate(RandomGenerator random) {
     if (config.isClusterKnown()) {
       return config;
     }
     long cluster =
-        owner(config, given, options)
-            .map(MetaStore.Identity::clusterId)
-            .orElseGet(() -> clusterOfNewDisk(config, machine, random));
+        owner().map(MetaStore.Identity::clusterId).orElseGet(() -> clusterOfNewDisk(random));
     return config.withClusterId(cluster);
   }
 
   /// Checks the state machine of the cluster to join if the configuration has the cluster's id, in
   /// which case [#locate] asks nobody.
-  static void checkMachine(
-      EngineConfig config, String machine, @Nullable StorageEngine given, StorageOptions options) {
+  void checkMachine() {
     Join join = config.join();
-    if (join != null && config.isClusterKnown() && owner(config, given, options).isEmpty()) {
-      var _ = find(config, join, machine);
+    if (join != null && config.isClusterKnown() && owner().isEmpty()) {
+      var _ = find(join);
     }
   }
 
-  private static Optional<MetaStore.Identity> owner(
-      EngineConfig config, @Nullable StorageEngine given, StorageOptions options) {
+  private Optional<MetaStore.Identity> owner() {
     return given == null
         ? FileStorageEngine.owner(config.dataDir(), options)
         : given.meta().identity();
   }
 
-  private static JoinClient.Cluster find(EngineConfig config, Join join, String machine) {
+  private JoinClient.Cluster find(Join join) {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
       return JoinClient.find(join.seeds(), security, machine, join.timeout());
     }
   }
 
-  private static long clusterOfNewDisk(
-      EngineConfig config, String machine, RandomGenerator random) {
+  private long clusterOfNewDisk(RandomGenerator random) {
     Join join = config.join();
     if (join != null) {
-      return find(config, join, machine).clusterId();
+      return find(join).clusterId();
     }
     long drawn = random.nextLong();
     while (drawn == 0) {
@@ -84,12 +74,7 @@ final class ClusterJoin {
   /// Waits until the node is a member, unless it knows that it is one.
   ///
   /// @return the members' addresses by id, if the cluster had to be asked
-  static Map<Integer, String> join(
-      EngineConfig config,
-      String machine,
-      Node node,
-      StorageEngine storage,
-      @Nullable Transport transport) {
+  Map<Integer, String> join(Node node, StorageEngine storage, @Nullable Transport transport) {
     Join join = config.join();
     if (join == null || transport == null || node.membership().membership().isMember(node.id())) {
       return Map.of();
@@ -97,8 +82,8 @@ final class ClusterJoin {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
       Map<Integer, String> members =
           node.membership().membership().equals(Membership.NONE)
-              ? join(config, machine, join, security, node, storage)
-              : rejoin(machine, join, security, node);
+              ? join(join, security, node, storage)
+              : rejoin(join, security, node);
       members.forEach(
           (id, address) -> {
             if (id != node.id()) {
@@ -109,13 +94,8 @@ final class ClusterJoin {
     }
   }
 
-  private static Map<Integer, String> join(
-      EngineConfig config,
-      String machine,
-      Join join,
-      PeerSecurity security,
-      Node node,
-      StorageEngine storage) {
+  private Map<Integer, String> join(
+      Join join, PeerSecurity security, Node node, StorageEngine storage) {
     NewMember self =
         new NewMember(
             node.id(),
@@ -141,8 +121,7 @@ final class ClusterJoin {
 
   /// A node that was removed must not join again just because it is started as before. It comes
   /// back only if an operator has added it again.
-  private static Map<Integer, String> rejoin(
-      String machine, Join join, PeerSecurity security, Node node) {
+  private Map<Integer, String> rejoin(Join join, PeerSecurity security, Node node) {
     Map<Integer, String> members =
         JoinClient.find(join.seeds(), security, machine, join.timeout()).members();
     if (!members.containsKey(node.id())) {

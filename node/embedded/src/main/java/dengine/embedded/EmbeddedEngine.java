@@ -167,8 +167,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// @throws ClusterUnavailableException if no member answers in time
   /// @throws StorageException if the directory cannot be used
   public static EngineConfig located(EngineConfig config) {
-    return ClusterJoin.locate(
-        config, MachineName.STORE, null, StorageOptions.DEFAULT, new SecureRandom());
+    return new ClusterJoin(config, MachineName.STORE, null, StorageOptions.DEFAULT)
+        .locate(new SecureRandom());
   }
 
   /// The state machine of this engine, for reading what this node has applied.

@@ -95,14 +95,14 @@ final class NodeSetup {
     Node node = null;
     try {
       String machineName = contents.prepare();
+      var cluster = new ClusterJoin(config, machineName, storage, storageOptions);
       if (asksToJoin) {
-        ClusterJoin.checkMachine(config, machineName, storage, storageOptions);
+        cluster.checkMachine();
       }
       EngineConfig located =
           serverPort()
               .map(port -> config.withClusterId(port.identity().clusterId()))
-              .orElseGet(
-                  () -> ClusterJoin.locate(config, machineName, storage, storageOptions, random));
+              .orElseGet(() -> cluster.locate(random));
       MetaStore.Identity identity =
           new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
       if (engine == null) {
@@ -126,7 +126,8 @@ final class NodeSetup {
       host.shutdown().watch(started);
       LeaderLog.follow(started, network);
       if (asksToJoin) {
-        host.cluster().joined(ClusterJoin.join(located, machineName, node, engine, network));
+        var joining = new ClusterJoin(located, machineName, storage, storageOptions);
+        host.cluster().joined(joining.join(node, engine, network));
       }
       return started;
     } catch (Throwable failure) {

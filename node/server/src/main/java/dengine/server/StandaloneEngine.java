@@ -10,7 +10,6 @@ import dengine.engine.spi.StorageException;
 import dengine.etcd.EtcdServices;
 import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.auth.HttpCallers;
-import dengine.grpc.auth.MonitorAccess;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
@@ -45,7 +44,6 @@ import org.jspecify.annotations.Nullable;
 public final class StandaloneEngine implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(StandaloneEngine.class.getName());
-  private static final Duration LONGEST_REQUEST = Duration.ofMinutes(1);
 
   private final ServerConfig config;
   private final EmbeddedEngine engine;
@@ -196,12 +194,11 @@ public final class StandaloneEngine implements AutoCloseable {
       EngineMetrics counted = metrics;
       PrometheusMeterRegistry scraped = registry;
       HttpCallers callers = services.httpCallers();
-      MonitorAccess access = new MonitorAccess(callers);
       http.answer(
           "/metrics",
           query ->
-              access
-                  .refusal(query.authorization(), query.client().getHostAddress())
+              callers
+                  .metricsRefusal(query.authorization(), query.client().getHostAddress())
                   .map(why -> HttpAnswer.text(401, why + "\n"))
                   .orElseGet(() -> HttpAnswer.text(200, scrape(counted, scraped))));
       new ClusterPage(engine, callers, statuses, config.tls().clientCertificates()).answer(http);
@@ -315,9 +312,9 @@ public final class StandaloneEngine implements AutoCloseable {
   private static ServiceOptions serviceOptions(ServerConfig config) {
     ServiceOptions standard = ServiceOptions.DEFAULT;
     Duration longest =
-        config.defaultDeadline().compareTo(LONGEST_REQUEST) > 0
+        config.defaultDeadline().compareTo(standard.maxDeadline()) > 0
             ? config.defaultDeadline()
-            : LONGEST_REQUEST;
+            : standard.maxDeadline();
     return new ServiceOptions(
         config.defaultReadPolicy(),
         config.allowClientOverride(),

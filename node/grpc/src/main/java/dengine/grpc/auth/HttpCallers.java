@@ -1,5 +1,6 @@
 package dengine.grpc.auth;
 
+import dengine.api.DEngineException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.grpc.call.RequestHeaders;
@@ -14,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Finds out who asks over HTTP: by a name and password, which browsers and metric scrapers can
-/// send, or by a token. Any thread.
+/// send, or by a token. It also decides who may see metrics. Any thread.
 public final class HttpCallers {
 
   private static final String BASIC = "Basic ";
@@ -52,6 +53,28 @@ public final class HttpCallers {
     return header.regionMatches(true, 0, BASIC, 0, BASIC.length())
         ? signIn(header.substring(BASIC.length()).strip(), origin, now)
         : Caller.NOBODY;
+  }
+
+  /// Why the caller may not see metrics; empty if permitted. May take a tenth of a second.
+  ///
+  /// @param authorization the header of that name
+  /// @param origin where the request comes from
+  public Optional<String> metricsRefusal(Optional<String> authorization, String origin) {
+    AccessRules now = rules();
+    if (!now.isEnabled()) {
+      return Optional.empty();
+    }
+    if (authorization.isEmpty()) {
+      return Optional.of("sign in first, as a user with the role monitor");
+    }
+    try {
+      Caller caller = caller(authorization, origin, now);
+      return now.mayMonitor(caller)
+          ? Optional.empty()
+          : Optional.of(String.valueOf(now.refusal(caller, "see metrics").getMessage()));
+    } catch (DEngineException refused) {
+      return Optional.of(String.valueOf(refused.getMessage()));
+    }
   }
 
   private Caller signIn(String encoded, String origin, AccessRules now) {
