@@ -5,12 +5,11 @@ import dengine.engine.Configuration;
 import dengine.engine.NodeException;
 import dengine.engine.Watching;
 import dengine.raft.RoleChange;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +20,7 @@ public final class LifecycleFeed {
   /// Most conditions that wait for a slow subscriber; an election causes a few.
   static final int MAX_WAITING = 64;
 
-  private final Executor carrier;
-  private final List<StateSubscriber<Condition>> subscribers = new CopyOnWriteArrayList<>();
-  private volatile Condition present;
+  private final PublishedState<Condition> conditions;
 
   // What the present condition was computed from. Owned by the event loop.
   private RoleChange role;
@@ -34,8 +31,7 @@ public final class LifecycleFeed {
   /// any node yet.
   LifecycleFeed(RoleChange role, Executor carrier) {
     this.role = role;
-    this.carrier = carrier;
-    this.present =
+    Condition first =
         new Condition(
             1,
             Condition.Phase.WAITING,
@@ -45,23 +41,16 @@ public final class LifecycleFeed {
             "",
             0,
             Optional.empty());
+    this.conditions = new PublishedState<>(first, carrier, MAX_WAITING);
   }
 
   public Condition present() {
-    return present;
+    return conditions.present();
   }
 
   /// Passes the present condition to the callback, and then each new one, on tasks of their own.
   public Watching watch(Consumer<Condition> callback) {
-    StateSubscriber<Condition> subscriber = new StateSubscriber<>(callback, carrier, MAX_WAITING);
-    // First subscribe, then read `present`: what is published in between is then delivered.
-    subscribers.add(subscriber);
-    Condition now = present;
-    subscriber.offer(now.number(), now);
-    return () -> {
-      subscriber.close();
-      subscribers.remove(subscriber);
-    };
+    return conditions.watch(callback);
   }
 
   /// Completes a waiting caller's future if this condition is the wanted one, or fails it if the
@@ -91,7 +80,7 @@ public final class LifecycleFeed {
   /// @param mayAct whether the node leads and has applied what its predecessors committed
   /// @param firstApplied the core's [dengine.raft.Raft#firstApplied]
   void update(RoleChange now, boolean mayAct, long firstApplied, Configuration effective) {
-    Condition before = present;
+    Condition before = present();
     // Once known it stays the same, even if compaction removes the entry from the log.
     boolean isKnown = now.term() == before.term() && before.firstCommit() != 0;
     long first = isKnown ? before.firstCommit() : firstApplied;
@@ -108,15 +97,16 @@ public final class LifecycleFeed {
     int leader = mayNotActYet ? 0 : now.leader();
     Condition.Phase phase = leader == 0 ? Condition.Phase.WAITING : Condition.Phase.SERVING;
     publish(
-        new Condition(
-            before.number() + 1,
-            before.isEnding() ? before.phase() : phase,
-            Optional.of(mayNotActYet ? RoleChange.Kind.CANDIDATE : shown(now.role())),
-            now.term(),
-            leader,
-            leader == 0 ? "" : effective.membership().member(leader).address(),
-            first,
-            before.cause()));
+        number ->
+            new Condition(
+                number,
+                before.isEnding() ? before.phase() : phase,
+                Optional.of(mayNotActYet ? RoleChange.Kind.CANDIDATE : shown(now.role())),
+                now.term(),
+                leader,
+                leader == 0 ? "" : effective.membership().member(leader).address(),
+                first,
+                before.cause()));
   }
 
   /// A pre-candidate only asks whether it would be elected (thesis §9.6): it has begun no term and
@@ -128,18 +118,19 @@ public final class LifecycleFeed {
 
   /// The node takes no new calls, but completes the ones it has.
   void stopping() {
-    Condition before = present;
+    Condition before = present();
     if (!before.isEnding()) {
       publish(
-          new Condition(
-              before.number() + 1,
-              Condition.Phase.STOPPING,
-              before.role(),
-              before.term(),
-              before.leader(),
-              before.leaderAddress(),
-              before.firstCommit(),
-              before.cause()));
+          number ->
+              new Condition(
+                  number,
+                  Condition.Phase.STOPPING,
+                  before.role(),
+                  before.term(),
+                  before.leader(),
+                  before.leaderAddress(),
+                  before.firstCommit(),
+                  before.cause()));
     }
   }
 
@@ -147,38 +138,27 @@ public final class LifecycleFeed {
   ///
   /// @param cause null if its owner stopped it
   void ended(Condition.Phase phase, @Nullable Throwable cause) {
-    Condition before = present;
+    Condition before = present();
     if (phase.compareTo(before.phase()) >= 0) {
       publish(
-          new Condition(
-              before.number() + 1,
-              phase,
-              Optional.empty(),
-              before.term(),
-              0,
-              "",
-              before.firstCommit(),
-              before.cause().or(() -> Optional.ofNullable(cause))));
+          number ->
+              new Condition(
+                  number,
+                  phase,
+                  Optional.empty(),
+                  before.term(),
+                  0,
+                  "",
+                  before.firstCommit(),
+                  before.cause().or(() -> Optional.ofNullable(cause))));
     }
   }
 
-  private void publish(Condition next) {
-    if (!areSameExceptForNumber(next, present)) {
-      present = next;
-      subscribers.forEach(subscriber -> subscriber.offer(next.number(), next));
+  /// Publishes a condition under the next number, unless nothing but the number would change.
+  private void publish(LongFunction<Condition> numbered) {
+    Condition before = present();
+    if (!numbered.apply(before.number()).equals(before)) {
+      conditions.publish(numbered.apply(before.number() + 1));
     }
-  }
-
-  private static boolean areSameExceptForNumber(Condition one, Condition other) {
-    return one.equals(
-        new Condition(
-            one.number(),
-            other.phase(),
-            other.role(),
-            other.term(),
-            other.leader(),
-            other.leaderAddress(),
-            other.firstCommit(),
-            other.cause()));
   }
 }

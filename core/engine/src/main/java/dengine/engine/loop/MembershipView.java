@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,14 +31,10 @@ public final class MembershipView {
     }
   }
 
-  private record Committed(long version, Configuration configuration) {}
-
   private final int self;
   private final Transport transport;
-  private final Executor carrier;
-  private final List<StateSubscriber<Configuration>> subscribers = new CopyOnWriteArrayList<>();
+  private final PublishedState<Configuration> committed;
   private volatile Configuration effective;
-  private volatile Committed committed;
 
   // Owned by the event loop.
   private final Set<Integer> known = new TreeSet<>();
@@ -61,9 +56,8 @@ public final class MembershipView {
       Executor carrier) {
     this.self = self;
     this.effective = effective;
-    this.committed = new Committed(0, committed);
+    this.committed = new PublishedState<>(committed, carrier, 1);
     this.transport = transport;
-    this.carrier = carrier;
   }
 
   /// The configuration that Raft uses: the newest in the log, committed or not (§6).
@@ -73,7 +67,7 @@ public final class MembershipView {
 
   /// The newest committed configuration. It cannot be rolled back.
   Configuration committed() {
-    return committed.configuration;
+    return committed.present();
   }
 
   /// Whether the node knows that it is no longer a member.
@@ -85,15 +79,7 @@ public final class MembershipView {
   /// Passes the present committed configuration to the callback, and then each new one, on tasks of
   /// their own.
   public Watching watch(Consumer<Configuration> callback) {
-    StateSubscriber<Configuration> subscriber = new StateSubscriber<>(callback, carrier, 1);
-    // First subscribe, then read `committed`: what is published in between is then delivered.
-    subscribers.add(subscriber);
-    Committed present = committed;
-    subscriber.offer(present.version, present.configuration);
-    return () -> {
-      subscriber.close();
-      subscribers.remove(subscriber);
-    };
+    return committed.watch(callback);
   }
 
   /// Gives the transport the peers that the node starts with. Only the first call does anything.
@@ -179,11 +165,8 @@ public final class MembershipView {
   }
 
   private void commit(Configuration latest) {
-    Committed before = committed;
-    if (!latest.equals(before.configuration)) {
-      Committed now = new Committed(before.version + 1, latest);
-      committed = now;
-      subscribers.forEach(subscriber -> subscriber.offer(now.version, latest));
+    if (!latest.equals(committed())) {
+      committed.publish(latest);
     }
   }
 

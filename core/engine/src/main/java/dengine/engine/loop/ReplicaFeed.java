@@ -8,7 +8,6 @@ import dengine.engine.replica.Health;
 import dengine.raft.ClusterVersion;
 import java.lang.System.Logger;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -19,15 +18,15 @@ public final class ReplicaFeed {
   private static final Logger LOG = System.getLogger(ReplicaFeed.class.getName());
 
   private final int self;
-  private final Executor carrier;
-  private final List<StateSubscriber<ReplicaStatus>> subscribers = new CopyOnWriteArrayList<>();
   private volatile ReplicaStatus present =
       new ReplicaStatus(ClusterVersion.OLDEST, ClusterVersion.OLDEST, 0, 0, List.of());
-  private long notifications;
+
+  /// Follows `present` once a second.
+  private final PublishedState<ReplicaStatus> notifications;
 
   ReplicaFeed(int self, Executor carrier) {
     this.self = self;
-    this.carrier = carrier;
+    this.notifications = new PublishedState<>(present, carrier, 1);
   }
 
   static State stateOf(Health health) {
@@ -46,17 +45,11 @@ public final class ReplicaFeed {
 
   /// Passes the status to the callback about once a second, on tasks of their own.
   public Watching watch(Consumer<ReplicaStatus> callback) {
-    StateSubscriber<ReplicaStatus> subscriber = new StateSubscriber<>(callback, carrier, 1);
-    subscribers.add(subscriber);
-    return () -> {
-      subscriber.close();
-      subscribers.remove(subscriber);
-    };
+    return notifications.watchNext(callback);
   }
 
   void notifySubscribers() {
-    notifications++;
-    subscribers.forEach(subscriber -> subscriber.offer(notifications, present));
+    notifications.publish(present);
   }
 
   /// @param ownReason what is wrong with this node's state, if anything is
