@@ -48,17 +48,12 @@ public final class NodeSnapshots {
     this.clock = clock;
     this.logBase = logBase;
     UnreadableSnapshots unreadable = new UnreadableSnapshots(id, store);
-    this.taker =
-        new SnapshotTaker(
-            name + "-snapshot", id, store, options, clock, execution, loop, counters, unreadable);
-    this.transfers =
-        new SnapshotTransfers(
-            name + "-transfer",
-            clock,
-            execution,
-            new SnapshotSender(
-                id, store, options, clock, transport, loop, counters, this::logBase, unreadable),
-            new SnapshotReceiver(id, store, options, clock, transport, loop, counters));
+    SnapshotContext node =
+        new SnapshotContext(id, store, options, clock, loop, counters, unreadable);
+    this.taker = new SnapshotTaker(name + "-snapshot", node, execution);
+    SnapshotSender sender = new SnapshotSender(node, transport, () -> this.logBase);
+    SnapshotReceiver receiver = new SnapshotReceiver(node, transport);
+    this.transfers = new SnapshotTransfers(name + "-transfer", clock, execution, sender, receiver);
   }
 
   public SnapshotTaker taker() {
@@ -91,15 +86,9 @@ public final class NodeSnapshots {
     taker.close();
   }
 
-  /// Index right before the log's first entry.
-  long logBase() {
-    return logBase;
-  }
-
   /// The log now begins right after this position.
-  @SuppressWarnings("NonAtomicVolatileUpdate")
-  public // one writer: the event loop
-  void logBegins(Position base) {
+  @SuppressWarnings("NonAtomicVolatileUpdate") // one writer: the event loop
+  public void logBegins(Position base) {
     logBase = Math.max(logBase, base.index());
   }
 

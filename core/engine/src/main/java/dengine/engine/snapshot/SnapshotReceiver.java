@@ -1,9 +1,6 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.NodeStatus;
-import dengine.engine.SnapshotOptions;
-import dengine.engine.event.EventQueue;
-import dengine.engine.spi.Clock;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
@@ -22,13 +19,8 @@ final class SnapshotReceiver {
 
   private static final Logger LOG = System.getLogger(SnapshotReceiver.class.getName());
 
-  private final int id;
-  private final SnapshotStore store;
-  private final SnapshotOptions options;
-  private final Clock clock;
+  private final SnapshotContext node;
   private final Transport transport;
-  private final EventQueue loop;
-  private final SnapshotCounters counters;
   private @Nullable Incoming incoming;
 
   /// A transfer in progress.
@@ -71,21 +63,9 @@ final class SnapshotReceiver {
 
   private volatile int lastSender;
 
-  SnapshotReceiver(
-      int id,
-      SnapshotStore store,
-      SnapshotOptions options,
-      Clock clock,
-      Transport transport,
-      EventQueue loop,
-      SnapshotCounters counters) {
-    this.id = id;
-    this.store = store;
-    this.options = options;
-    this.clock = clock;
+  SnapshotReceiver(SnapshotContext node, Transport transport) {
+    this.node = node;
     this.transport = transport;
-    this.loop = loop;
-    this.counters = counters;
   }
 
   /// Starts a transfer, or continues with the same file from another sender. A newer snapshot
@@ -103,7 +83,8 @@ final class SnapshotReceiver {
       }
       boolean silent =
           fetch.from() != present.from
-              && clock.nanoTime() - present.heardAt >= options.pieceTimeout().toNanos();
+              && node.clock().nanoTime() - present.heardAt
+                  >= node.options().pieceTimeout().toNanos();
       if (position.index() < present.position().index() && !silent) {
         return;
       }
@@ -120,11 +101,11 @@ final class SnapshotReceiver {
         || !present.window.arrived(piece.offset(), piece.bytes())) {
       return;
     }
-    present.heardAt = clock.nanoTime();
+    present.heardAt = node.clock().nanoTime();
     present.requestedAt = present.heardAt;
     present.patience =
-        Math.max(options.pieceTimeout().toNanos(), present.patience - present.patience / 8);
-    counters.bytesReceived.add(piece.bytes().length);
+        Math.max(node.options().pieceTimeout().toNanos(), present.patience - present.patience / 8);
+    node.counters().bytesReceived.add(piece.bytes().length);
     try {
       writeInOrder(present);
       if (present.file.received() == present.offer.bytes()) {
@@ -152,16 +133,18 @@ final class SnapshotReceiver {
     if (present == null) {
       return Long.MAX_VALUE;
     }
-    long over = present.heardAt + options.idleTimeout().toNanos();
+    long over = present.heardAt + node.options().idleTimeout().toNanos();
     if (now - over >= 0) {
-      String why = "nothing came for " + options.idleTimeout();
+      String why = "nothing came for " + node.options().idleTimeout();
       // Otherwise the sender would offer the same snapshot for ever.
       sendEnd(present.from, present.offer, false, why);
       giveUp(present, why);
       return Long.MAX_VALUE;
     }
     if (now - present.requestedAt >= present.patience) {
-      long most = Math.max(options.pieceTimeout().toNanos(), options.idleTimeout().toNanos() / 8);
+      long most =
+          Math.max(
+              node.options().pieceTimeout().toNanos(), node.options().idleTimeout().toNanos() / 8);
       present.patience = Math.min(2 * present.patience, most);
       present.window.requestAllAgain();
       present.requestedAt = now;
@@ -194,25 +177,29 @@ final class SnapshotReceiver {
   private void begin(Effect.FetchSnapshot fetch) {
     Message.OfferSnapshot offer = fetch.offer();
     Snapshot wanted =
-        new Snapshot(offer.point(), offer.bytes(), offer.fingerprint(), clock.wallMillis());
+        new Snapshot(offer.point(), offer.bytes(), offer.fingerprint(), node.clock().wallMillis());
     SnapshotStore.Receiving file;
     try {
-      file = store.receive(wanted);
+      file = node.store().receive(wanted);
     } catch (Throwable failure) {
-      counters.transfersFailed.increment();
+      node.counters().transfersFailed.increment();
       sendEnd(fetch.from(), offer, false, reason(failure));
       log(Logger.Level.WARNING, "snapshot-refused", fetch.from(), offer, reason(failure));
-      loop.post(new Event.FetchFailed(offer.point().position()), false);
+      node.loop().post(new Event.FetchFailed(offer.point().position()), false);
       return;
     }
     if (file.received() > 0) {
-      counters.resumed.increment();
+      node.counters().resumed.increment();
     }
     TransferWindow window =
         new TransferWindow(
-            file.received(), offer.bytes(), options.pieceBytes(), options.piecesInFlight());
-    long patience = options.pieceTimeout().toNanos();
-    Incoming begun = new Incoming(file, window, fetch.from(), offer, clock.nanoTime(), patience);
+            file.received(),
+            offer.bytes(),
+            node.options().pieceBytes(),
+            node.options().piecesInFlight());
+    long patience = node.options().pieceTimeout().toNanos();
+    Incoming begun =
+        new Incoming(file, window, fetch.from(), offer, node.clock().nanoTime(), patience);
     incoming = begun;
     log(Logger.Level.INFO, "snapshot-fetch", fetch.from(), offer, "from=" + file.received());
     if (file.received() == offer.bytes()) {
@@ -232,7 +219,7 @@ final class SnapshotReceiver {
     present.from = fetch.from();
     present.offer = fetch.offer();
     if (another) {
-      present.heardAt = clock.nanoTime();
+      present.heardAt = node.clock().nanoTime();
       present.requestedAt = present.heardAt;
       present.window.requestAllAgain();
       requestPieces(present);
@@ -267,11 +254,11 @@ final class SnapshotReceiver {
   private void finish(Incoming present) {
     Snapshot whole = present.file.finish();
     close(present);
-    counters.received.increment();
+    node.counters().received.increment();
     sendEnd(present.from, present.offer, true, "");
     log(Logger.Level.INFO, "snapshot-fetched", present.from, present.offer, "complete");
     lastSender = present.from;
-    loop.post(new Event.SnapshotFetched(whole.point()), false);
+    node.loop().post(new Event.SnapshotFetched(whole.point()), false);
   }
 
   int lastSender() {
@@ -286,9 +273,9 @@ final class SnapshotReceiver {
 
   private void giveUp(Incoming present, String why) {
     close(present);
-    counters.transfersFailed.increment();
+    node.counters().transfersFailed.increment();
     log(Logger.Level.WARNING, "snapshot-fetch-failed", present.from, present.offer, why);
-    loop.post(new Event.FetchFailed(present.position()), false);
+    node.loop().post(new Event.FetchFailed(present.position()), false);
   }
 
   private void close(Incoming present) {
@@ -319,6 +306,11 @@ final class SnapshotReceiver {
         () ->
             "node=%d event=%s peer=%d index=%d bytes=%d detail=\"%s\""
                 .formatted(
-                    id, event, from, offer.point().position().index(), offer.bytes(), detail));
+                    node.id(),
+                    event,
+                    from,
+                    offer.point().position().index(),
+                    offer.bytes(),
+                    detail));
   }
 }

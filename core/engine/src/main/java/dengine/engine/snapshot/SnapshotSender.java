@@ -2,8 +2,6 @@ package dengine.engine.snapshot;
 
 import dengine.engine.NodeStatus;
 import dengine.engine.SnapshotOptions;
-import dengine.engine.event.EventQueue;
-import dengine.engine.spi.Clock;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
@@ -39,15 +37,9 @@ final class SnapshotSender {
   /// Pieces sent before the worker handles new messages.
   private static final int PIECES_PER_TURN = 16;
 
-  private final int id;
-  private final SnapshotStore store;
-  private final SnapshotOptions options;
-  private final Clock clock;
+  private final SnapshotContext node;
   private final Transport transport;
-  private final EventQueue loop;
-  private final SnapshotCounters counters;
   private final LongSupplier logBase;
-  private final UnreadableSnapshots unreadable;
   private final TokenBucket tokens;
   private final int pieceBytes;
   private final Map<Integer, OutgoingSnapshot> active = new LinkedHashMap<>();
@@ -58,27 +50,12 @@ final class SnapshotSender {
   private final Map<Integer, Position> interrupted = new HashMap<>();
 
   /// @param logBase index right before the log's first entry
-  SnapshotSender(
-      int id,
-      SnapshotStore store,
-      SnapshotOptions options,
-      Clock clock,
-      Transport transport,
-      EventQueue loop,
-      SnapshotCounters counters,
-      LongSupplier logBase,
-      UnreadableSnapshots unreadable) {
-    this.id = id;
-    this.store = store;
-    this.options = options;
-    this.clock = clock;
+  SnapshotSender(SnapshotContext node, Transport transport, LongSupplier logBase) {
+    this.node = node;
     this.transport = transport;
-    this.loop = loop;
-    this.counters = counters;
     this.logBase = logBase;
-    this.unreadable = unreadable;
-    this.tokens = new TokenBucket(options.transferBytesPerSecond(), clock.nanoTime());
-    this.pieceBytes = pieceBytes(options);
+    this.tokens = new TokenBucket(node.options().transferBytesPerSecond(), node.clock().nanoTime());
+    this.pieceBytes = pieceBytes(node.options());
   }
 
   /// A peer needs a snapshot. The latest request of a peer counts; a transfer in progress
@@ -88,7 +65,7 @@ final class SnapshotSender {
     if (present == null) {
       waiting.put(send.to(), send);
     } else if (present.position().index() >= logBase.getAsLong()) {
-      present.renew(send, clock.nanoTime());
+      present.renew(send, node.clock().nanoTime());
     } else { // rule C7: the log does not reach back to that snapshot any more
       end(present);
       waiting.put(send.to(), send);
@@ -111,7 +88,7 @@ final class SnapshotSender {
               ask.term(), ask.session(), ask.position(), false, "it is not being sent"));
       return;
     }
-    present.asked(ask, clock.nanoTime());
+    present.asked(ask, node.clock().nanoTime());
   }
 
   /// The receiver has ended the transfer.
@@ -121,7 +98,7 @@ final class SnapshotSender {
       return;
     }
     if (end.complete()) {
-      counters.sent.increment();
+      node.counters().sent.increment();
       interrupted.remove(from);
       backoffs.remove(from);
       log(Logger.Level.INFO, "snapshot-sent", present, "complete");
@@ -130,7 +107,7 @@ final class SnapshotSender {
     } else {
       if (present.isFullySent()) {
         // The bytes are sent as they are on disk, and may be damaged there.
-        unreadable.suspect(present.position());
+        node.unreadable().suspect(present.position());
       }
       backOff(from);
       fail(present, end.reason());
@@ -141,7 +118,7 @@ final class SnapshotSender {
   /// Returns the time of the next check, which is in the past if there is more to do at once.
   long work(long now) {
     for (OutgoingSnapshot present : List.copyOf(active.values())) {
-      if (present.isIdle(now, options.idleTimeout().toNanos())) {
+      if (present.isIdle(now, node.options().idleTimeout().toNanos())) {
         fail(present, "the peer is silent");
       }
     }
@@ -176,7 +153,7 @@ final class SnapshotSender {
 
   private void begin(long now) {
     Iterator<Effect.SendSnapshot> next = waiting.values().iterator();
-    while (next.hasNext() && active.size() < options.concurrentSends()) {
+    while (next.hasNext() && active.size() < node.options().concurrentSends()) {
       Effect.SendSnapshot send = next.next();
       Backoff backoff = backoffs.get(send.to());
       if (backoff == null || backoff.isOver(now)) {
@@ -192,13 +169,13 @@ final class SnapshotSender {
       SnapshotStore.Reading file = open(chosen.point().position());
       active.put(
           send.to(),
-          new OutgoingSnapshot(send, chosen, file, options.pieceTimeout().toNanos(), now));
+          new OutgoingSnapshot(send, chosen, file, node.options().pieceTimeout().toNanos(), now));
     } catch (Throwable failure) {
       LOG.log(
           Logger.Level.WARNING,
-          () -> "node=%d event=snapshot-unreadable peer=%d".formatted(id, send.to()),
+          () -> "node=%d event=snapshot-unreadable peer=%d".formatted(node.id(), send.to()),
           failure);
-      counters.transfersFailed.increment();
+      node.counters().transfersFailed.increment();
       backOff(send.to());
       report(send);
     }
@@ -206,9 +183,9 @@ final class SnapshotSender {
 
   private SnapshotStore.Reading open(Position position) {
     try {
-      return store.open(position);
+      return node.store().open(position);
     } catch (StorageException failure) {
-      unreadable.add(position);
+      node.unreadable().add(position);
       throw failure;
     }
   }
@@ -216,13 +193,13 @@ final class SnapshotSender {
   /// The newest snapshot, or the one that the peer has received partly, if the log continues after
   /// it (rule C7).
   private Snapshot choose(int peer) {
-    List<Snapshot> all = store.list();
+    List<Snapshot> all = node.store().list();
     Position part = interrupted.get(peer);
     for (Snapshot snapshot : all) {
       Position position = snapshot.point().position();
       if (position.equals(part)
           && position.index() >= logBase.getAsLong()
-          && !unreadable.contains(position)) {
+          && !node.unreadable().contains(position)) {
         return snapshot;
       }
     }
@@ -257,9 +234,9 @@ final class SnapshotSender {
   private long due(long now) {
     long due = Long.MAX_VALUE;
     for (OutgoingSnapshot present : active.values()) {
-      due = Math.min(due, present.due(options.idleTimeout().toNanos()));
+      due = Math.min(due, present.due(node.options().idleTimeout().toNanos()));
     }
-    if (active.size() < options.concurrentSends()) {
+    if (active.size() < node.options().concurrentSends()) {
       for (int peer : waiting.keySet()) {
         Backoff backoff = backoffs.get(peer);
         due = Math.min(due, backoff == null ? now : backoff.until(now));
@@ -293,9 +270,9 @@ final class SnapshotSender {
 
   private void sendPiece(OutgoingSnapshot present) {
     try {
-      Message.Transfer.Piece piece = present.nextPiece(pieceBytes, clock.nanoTime());
+      Message.Transfer.Piece piece = present.nextPiece(pieceBytes, node.clock().nanoTime());
       tokens.pass(piece.bytes().length);
-      counters.bytesSent.add(piece.bytes().length);
+      node.counters().bytesSent.add(piece.bytes().length);
       transport.send(present.peer(), piece);
     } catch (Throwable failure) {
       Effect.SendSnapshot effect = present.effect();
@@ -311,7 +288,7 @@ final class SnapshotSender {
 
   /// Ends a transfer that may be resumed later.
   private void fail(OutgoingSnapshot present, String why) {
-    counters.transfersFailed.increment();
+    node.counters().transfersFailed.increment();
     log(Logger.Level.WARNING, "snapshot-not-sent", present, why);
     if (present.wasRequested()) {
       interrupted.put(present.peer(), present.position());
@@ -323,7 +300,7 @@ final class SnapshotSender {
   private void backOff(int peer) {
     backoffs
         .computeIfAbsent(peer, _ -> new Backoff(FIRST_WAIT, LAST_WAIT))
-        .failed(clock.nanoTime());
+        .failed(node.clock().nanoTime());
   }
 
   private void end(OutgoingSnapshot present) {
@@ -336,7 +313,7 @@ final class SnapshotSender {
   }
 
   private void report(Effect.SendSnapshot effect) {
-    loop.post(new Event.SnapshotSent(effect.to(), effect.session()), false);
+    node.loop().post(new Event.SnapshotSent(effect.to(), effect.session()), false);
   }
 
   private void log(Logger.Level level, String event, OutgoingSnapshot present, String detail) {
@@ -345,7 +322,7 @@ final class SnapshotSender {
         () ->
             "node=%d event=%s peer=%d index=%d bytes=%d sent=%d detail=\"%s\""
                 .formatted(
-                    id,
+                    node.id(),
                     event,
                     present.peer(),
                     present.position().index(),

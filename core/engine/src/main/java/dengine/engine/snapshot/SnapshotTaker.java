@@ -1,11 +1,9 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.NodeException;
-import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
-import dengine.engine.event.EventQueue;
-import dengine.engine.spi.Clock;
+import dengine.engine.snapshot.ThrottledOutputStream.Pace;
 import dengine.engine.spi.DigestMismatchException;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.SnapshotStore;
@@ -24,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Takes snapshots when the policy says so or on request, one at a time and in two phases: the
@@ -39,13 +38,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private static final long FIRST_RETRY = 1_000_000_000L;
   private static final long LAST_RETRY = 300_000_000_000L;
 
-  private final int id;
-  private final SnapshotStore store;
-  private final SnapshotOptions options;
-  private final Clock clock;
-  private final EventQueue loop;
-  private final SnapshotCounters counters;
-  private final UnreadableSnapshots unreadable;
+  private final SnapshotContext node;
   private final Execution.Worker worker;
 
   private final ConcurrentLinkedQueue<CompletableFuture<Snapshot>> requests =
@@ -79,27 +72,12 @@ public final class SnapshotTaker implements Applier.Progress {
   private long lastBytes;
   private long lastAt;
 
-  SnapshotTaker(
-      String name,
-      int id,
-      SnapshotStore store,
-      SnapshotOptions options,
-      Clock clock,
-      Execution execution,
-      EventQueue loop,
-      SnapshotCounters counters,
-      UnreadableSnapshots unreadable) {
-    this.id = id;
-    this.store = store;
-    this.options = options;
-    this.clock = clock;
-    this.loop = loop;
-    this.counters = counters;
-    this.unreadable = unreadable;
-    this.lastAt = clock.nanoTime();
-    this.worker = execution.worker(name, clock, this::round);
-    unreadable.wakeWith(worker::wake);
-    store.latest().ifPresent(this::countFromNewest);
+  SnapshotTaker(String name, SnapshotContext node, Execution execution) {
+    this.node = node;
+    this.lastAt = node.clock().nanoTime();
+    this.worker = execution.worker(name, node.clock(), this::round);
+    node.unreadable().wakeWith(worker::wake);
+    node.store().latest().ifPresent(this::countFromNewest);
   }
 
   /// @param applier the source of views
@@ -174,7 +152,7 @@ public final class SnapshotTaker implements Applier.Progress {
           } catch (Throwable failure) {
             LOG.log(
                 Logger.Level.WARNING,
-                () -> "node=" + id + " event=evidence-not-saved cause=\"" + failure + "\"");
+                () -> "node=" + node.id() + " event=evidence-not-saved cause=\"" + failure + "\"");
           } finally {
             view.release();
             done.run();
@@ -188,7 +166,7 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   private void writeEvidence(Applier.ViewResult.Taken taken) throws IOException {
-    Optional<SnapshotStore.Writing> file = taken.point().flatMap(store::createEvidence);
+    Optional<SnapshotStore.Writing> file = taken.point().flatMap(node.store()::createEvidence);
     if (file.isEmpty()) {
       return;
     }
@@ -196,8 +174,7 @@ public final class SnapshotTaker implements Applier.Progress {
       copy(
           taken.view().orElseThrow(),
           writing,
-          () ->
-              closing ? ThrottledOutputStream.Pace.ABORTED : ThrottledOutputStream.Pace.FULL_SPEED,
+          () -> closing ? Pace.ABORTED : Pace.FULL_SPEED,
           true);
       writing.finish();
     }
@@ -220,7 +197,7 @@ public final class SnapshotTaker implements Applier.Progress {
 
   private void countFromNewest(Snapshot newest) {
     lastIndex = newest.point().position().index();
-    long ageMillis = Math.max(0, clock.wallMillis() - newest.createdMillis());
+    long ageMillis = Math.max(0, node.clock().wallMillis() - newest.createdMillis());
     lastAt -= Math.min(ageMillis, Long.MAX_VALUE / 4_000_000) * 1_000_000;
   }
 
@@ -244,7 +221,7 @@ public final class SnapshotTaker implements Applier.Progress {
       cleanupDue = false;
       cleanUp();
     }
-    unreadable.readSuspected(() -> closing);
+    node.unreadable().readSuspected(() -> closing);
     Applier.@Nullable ViewResult view = answers.poll();
     if (view != null) {
       viewRequested = false;
@@ -254,9 +231,9 @@ public final class SnapshotTaker implements Applier.Progress {
       return Long.MAX_VALUE;
     }
     countFromReceived();
-    long now = clock.nanoTime();
+    long now = node.clock().nanoTime();
     long next = setThresholds(now);
-    boolean due = isDue(now) || unreadable.containsNewest(appliedIndex);
+    boolean due = isDue(now) || node.unreadable().containsNewest(appliedIndex);
     if (!requests.isEmpty() || (due && !unsupported && backoff.isOver(now))) {
       requestView();
       return Long.MAX_VALUE;
@@ -266,7 +243,7 @@ public final class SnapshotTaker implements Applier.Progress {
 
   /// A snapshot received from a peer counts like one taken here.
   private void countFromReceived() {
-    store
+    node.store()
         .latest()
         .map(newest -> newest.point().position().index())
         .filter(index -> index > lastIndex)
@@ -276,11 +253,13 @@ public final class SnapshotTaker implements Applier.Progress {
   private void remember(long index, long bytes) {
     lastIndex = index;
     lastBytes = bytes;
-    lastAt = clock.nanoTime();
+    lastAt = node.clock().nanoTime();
   }
 
   private boolean isDue(long now) {
-    return options.policy().isDue(appliedIndex - lastIndex, appliedBytes - lastBytes, now - lastAt);
+    return node.options()
+        .policy()
+        .isDue(appliedIndex - lastIndex, appliedBytes - lastBytes, now - lastAt);
   }
 
   /// Sets the thresholds at which the applier wakes this worker, **before** reading how far the
@@ -292,7 +271,7 @@ public final class SnapshotTaker implements Applier.Progress {
       wakeAtBytes = Long.MAX_VALUE;
       return unsupported ? Long.MAX_VALUE : backoff.until(now);
     }
-    SnapshotPolicy policy = options.policy();
+    SnapshotPolicy policy = node.options().policy();
     long age = policy.maxAgeNanos();
     boolean aged = age != Long.MAX_VALUE && now - lastAt >= age;
     wakeAtIndex = lastIndex + (aged ? 1 : Math.min(policy.maxEntries(), Long.MAX_VALUE / 2));
@@ -333,28 +312,29 @@ public final class SnapshotTaker implements Applier.Progress {
     if (point.isEmpty()) {
       if (inProgress.isEmpty()) {
         // Not a failure, but checking all the time would be useless.
-        backoff.failed(clock.nanoTime());
+        backoff.failed(node.clock().nanoTime());
       }
       refuse("nothing that a snapshot could hold has been applied");
       return;
     }
-    Optional<Snapshot> newest = store.latest();
+    Optional<Snapshot> newest = node.store().latest();
     if (newest.isPresent() && isCurrent(newest.get(), point.get().position())) {
       complete(newest.get());
       return;
     }
     Snapshot written = write(point.get(), view, taken.totalBytes());
     backoff.succeeded();
-    unreadable.remove(point.get().position());
+    node.unreadable().remove(point.get().position());
     remember(point.get().position().index(), taken.totalBytes());
-    loop.post(new Event.SnapshotTaken(point.get(), taken.keepFrom()), false);
+    node.loop().post(new Event.SnapshotTaken(point.get(), taken.keepFrom()), false);
     complete(written);
     deleteOld(Math.max(appliedIndex, point.get().position().index()));
   }
 
   private boolean isCurrent(Snapshot newest, Position wanted) {
     long index = newest.point().position().index();
-    return index > wanted.index() || (index == wanted.index() && !unreadable.contains(newest));
+    return index > wanted.index()
+        || (index == wanted.index() && !node.unreadable().contains(newest));
   }
 
   /// Deletes old snapshots, unless a received one has yet to be restored: there may be two of
@@ -363,10 +343,10 @@ public final class SnapshotTaker implements Applier.Progress {
   /// @param reached index that the state machine has reached at least
   private void deleteOld(long reached) {
     boolean installed =
-        store.latest().filter(it -> it.point().position().index() <= reached).isPresent();
+        node.store().latest().filter(it -> it.point().position().index() <= reached).isPresent();
     if (installed) {
-      int count = olderAreWrong ? 1 : options.retainCount();
-      store.retain(count);
+      int count = olderAreWrong ? 1 : node.options().retainCount();
+      node.store().retain(count);
       if (count == 1) {
         olderAreWrong = false;
       }
@@ -379,41 +359,39 @@ public final class SnapshotTaker implements Applier.Progress {
     } catch (RuntimeException failure) {
       LOG.log(
           Logger.Level.WARNING,
-          () -> "node=" + id + " event=retain-failed cause=\"" + failure + "\"");
+          () -> "node=" + node.id() + " event=retain-failed cause=\"" + failure + "\"");
     }
   }
 
   /// @param bytes of entries applied up to `point`
   private Snapshot write(SnapshotPoint point, StateMachine.View view, long bytes)
       throws IOException {
-    long start = clock.nanoTime();
+    long start = node.clock().nanoTime();
     Snapshot written;
-    try (SnapshotStore.Writing writing = store.create(point)) {
+    try (SnapshotStore.Writing writing = node.store().create(point)) {
       copy(view, writing, () -> pace(point.position().index(), bytes), mismatchTolerated);
       written = writing.finish();
     }
-    long millis = (clock.nanoTime() - start) / 1_000_000;
-    counters.taken.increment();
-    counters.lastBytes = written.bytes();
-    counters.lastMillis = millis;
+    long millis = (node.clock().nanoTime() - start) / 1_000_000;
+    node.counters().taken.increment();
+    node.counters().lastBytes = written.bytes();
+    node.counters().lastMillis = millis;
     LOG.log(
         Logger.Level.INFO,
         () ->
             "node=%d event=snapshot-taken index=%d bytes=%d millis=%d"
-                .formatted(id, point.position().index(), written.bytes(), millis));
+                .formatted(node.id(), point.position().index(), written.bytes(), millis));
     return written;
   }
 
   /// @param anyState whether a state that does not match its digest is accepted too
   private void copy(
-      StateMachine.View view,
-      SnapshotStore.Writing writing,
-      ThrottledOutputStream.PaceSource pace,
-      boolean anyState)
+      StateMachine.View view, SnapshotStore.Writing writing, Supplier<Pace> pace, boolean anyState)
       throws IOException {
     try {
       view.writeTo(
-          new ThrottledOutputStream(writing.stream(), options.writeBytesPerSecond(), clock, pace));
+          new ThrottledOutputStream(
+              writing.stream(), node.options().writeBytesPerSecond(), node.clock(), pace));
     } catch (DigestMismatchException mismatch) {
       if (!anyState) {
         throw mismatch;
@@ -423,13 +401,13 @@ public final class SnapshotTaker implements Applier.Progress {
 
   /// How fast to write. When the next snapshot is due already, at full speed: throttling must not
   /// let the log grow beyond what the policy allows.
-  private ThrottledOutputStream.Pace pace(long index, long bytes) {
+  private Pace pace(long index, long bytes) {
     if (closing) {
-      return ThrottledOutputStream.Pace.ABORTED;
+      return Pace.ABORTED;
     }
-    return options.policy().isDue(appliedIndex - index, appliedBytes - bytes, 0)
-        ? ThrottledOutputStream.Pace.FULL_SPEED
-        : ThrottledOutputStream.Pace.THROTTLED;
+    return node.options().policy().isDue(appliedIndex - index, appliedBytes - bytes, 0)
+        ? Pace.FULL_SPEED
+        : Pace.THROTTLED;
   }
 
   private void complete(Snapshot snapshot) {
@@ -446,14 +424,14 @@ public final class SnapshotTaker implements Applier.Progress {
       fail(new NodeException.Stopped("the node has stopped", null));
       return;
     }
-    backoff.failed(clock.nanoTime());
-    counters.failed.increment();
+    backoff.failed(node.clock().nanoTime());
+    node.counters().failed.increment();
     if (cause instanceof DigestMismatchException mismatch) {
       onMismatch.accept(mismatch);
     }
     LOG.log(
         Logger.Level.WARNING,
-        () -> "node=" + id + " event=snapshot-failed cause=\"" + cause + "\"",
+        () -> "node=" + node.id() + " event=snapshot-failed cause=\"" + cause + "\"",
         cause);
     fail(cause);
   }

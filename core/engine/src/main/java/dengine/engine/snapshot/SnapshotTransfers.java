@@ -22,21 +22,11 @@ public final class SnapshotTransfers {
   /// Most messages taken per round, so that a flood of them does not hold up the transfers.
   private static final int MAX_TASKS_PER_ROUND = 64;
 
-  private sealed interface Task {}
-
-  private record Received(int from, Message.Transfer message) implements Task {}
-
-  private record Send(Effect.SendSnapshot effect) implements Task {}
-
-  private record SendUnlessBusy(Effect.SendSnapshot effect) implements Task {}
-
-  private record Fetch(Effect.FetchSnapshot effect) implements Task {}
-
   private final Clock clock;
   private final SnapshotSender sender;
   private final SnapshotReceiver receiver;
   private final Execution.Worker worker;
-  private final ConcurrentLinkedQueue<Task> inbox = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger messages = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
   private volatile List<NodeStatus.Transfer> inProgress = List.of();
@@ -60,14 +50,12 @@ public final class SnapshotTransfers {
 
   /// Sends a snapshot to a peer. Called by the event loop only.
   public void send(Effect.SendSnapshot effect) {
-    inbox.add(new Send(effect));
-    worker.wake();
+    submit(() -> sender.send(effect));
   }
 
   /// The same unless the peer is being sent one already.
   public void sendUnlessBusy(Effect.SendSnapshot effect) {
-    inbox.add(new SendUnlessBusy(effect));
-    worker.wake();
+    submit(() -> sender.sendUnlessBusy(effect));
   }
 
   /// The peer that sent the last complete snapshot; 0 before the first one.
@@ -77,8 +65,7 @@ public final class SnapshotTransfers {
 
   /// Receives a snapshot from a peer. Called by the event loop only.
   public void fetch(Effect.FetchSnapshot effect) {
-    inbox.add(new Fetch(effect));
-    worker.wake();
+    submit(() -> receiver.fetch(effect));
   }
 
   /// Queues a peer's message about a transfer. Any thread.
@@ -87,8 +74,7 @@ public final class SnapshotTransfers {
     int count = messages.incrementAndGet();
     long waiting = bytes.addAndGet(size);
     if (count <= MAX_MESSAGES && waiting <= MAX_BYTES) {
-      inbox.add(new Received(from, message));
-      worker.wake();
+      submit(() -> take(from, message));
     } else {
       messages.decrementAndGet();
       bytes.addAndGet(-size);
@@ -115,10 +101,10 @@ public final class SnapshotTransfers {
       return Long.MAX_VALUE;
     }
     int taken = 0;
-    for (Task task = inbox.poll();
+    for (Runnable task = inbox.poll();
         task != null;
         task = taken < MAX_TASKS_PER_ROUND ? inbox.poll() : null) {
-      take(task);
+      task.run();
       taken++;
     }
     long now = clock.nanoTime();
@@ -129,22 +115,20 @@ public final class SnapshotTransfers {
     return taken < MAX_TASKS_PER_ROUND ? due : now;
   }
 
-  private void take(Task task) {
-    switch (task) {
-      case Send(Effect.SendSnapshot effect) -> sender.send(effect);
-      case SendUnlessBusy(Effect.SendSnapshot effect) -> sender.sendUnlessBusy(effect);
-      case Fetch(Effect.FetchSnapshot effect) -> receiver.fetch(effect);
-      case Received(int from, Message.Transfer message) -> {
-        messages.decrementAndGet();
-        bytes.addAndGet(-size(message));
-        switch (message) {
-          case Message.Transfer.Ask ask -> sender.asked(from, ask);
-          case Message.Transfer.Piece piece -> receiver.arrived(piece);
-          case Message.Transfer.End end -> {
-            sender.ended(from, end);
-            receiver.ended(from, end);
-          }
-        }
+  private void submit(Runnable task) {
+    inbox.add(task);
+    worker.wake();
+  }
+
+  private void take(int from, Message.Transfer message) {
+    messages.decrementAndGet();
+    bytes.addAndGet(-size(message));
+    switch (message) {
+      case Message.Transfer.Ask ask -> sender.asked(from, ask);
+      case Message.Transfer.Piece piece -> receiver.arrived(piece);
+      case Message.Transfer.End end -> {
+        sender.ended(from, end);
+        receiver.ended(from, end);
       }
     }
   }

@@ -5,6 +5,7 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /// Limits the rate at which a snapshot is written, so that the log keeps its share of disk and
 /// processors. Writing fails once the node is closing: closing must not wait until gigabytes are
@@ -24,18 +25,14 @@ final class ThrottledOutputStream extends FilterOutputStream {
     ABORTED
   }
 
-  /// Asked for the pace at each write.
-  @FunctionalInterface
-  interface PaceSource {
-    Pace now();
-  }
-
-  private final PaceSource paceSource;
+  private final Supplier<Pace> paceSource;
   private final Clock clock;
   private final TokenBucket bucket;
 
   /// @param bytesPerSecond the rate while the pace is [Pace#THROTTLED]
-  ThrottledOutputStream(OutputStream out, long bytesPerSecond, Clock clock, PaceSource paceSource) {
+  /// @param paceSource asked at each write
+  ThrottledOutputStream(
+      OutputStream out, long bytesPerSecond, Clock clock, Supplier<Pace> paceSource) {
     super(out);
     this.paceSource = paceSource;
     this.clock = clock;
@@ -73,7 +70,7 @@ final class ThrottledOutputStream extends FilterOutputStream {
   }
 
   private boolean isCalm() throws IOException {
-    return switch (paceSource.now()) {
+    return switch (paceSource.get()) {
       case THROTTLED -> true;
       case FULL_SPEED -> false;
       case ABORTED ->

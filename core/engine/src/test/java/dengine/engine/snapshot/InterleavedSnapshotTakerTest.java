@@ -97,17 +97,16 @@ public class InterleavedSnapshotTakerTest {
 
     Bench(SnapshotPolicy policy) {
       ModelledExecution threads = new ModelledExecution(carrier);
-      this.taker =
-          new SnapshotTaker(
-              "snapshot",
+      SnapshotContext node =
+          new SnapshotContext(
               1,
               store,
               SnapshotOptions.DEFAULT.withPolicy(policy),
               threads,
-              threads,
               this,
               new SnapshotCounters(),
               new UnreadableSnapshots(1, store));
+      this.taker = new SnapshotTaker("snapshot", node, threads);
       ModelThreads.share(this, taker);
     }
 

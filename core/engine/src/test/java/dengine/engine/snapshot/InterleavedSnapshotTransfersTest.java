@@ -59,23 +59,22 @@ public class InterleavedSnapshotTransfersTest {
     Bench() {
       ModelledExecution threads = new ModelledExecution(carrier);
       SnapshotOptions options = SnapshotOptions.DEFAULT.withTransfer(0, 1, 2);
-      SnapshotCounters counters = new SnapshotCounters();
+      SnapshotContext node =
+          new SnapshotContext(
+              1,
+              store,
+              options,
+              threads,
+              this,
+              new SnapshotCounters(),
+              new UnreadableSnapshots(1, store));
       this.transfers =
           new SnapshotTransfers(
               "transfer",
               threads,
               threads,
-              new SnapshotSender(
-                  1,
-                  store,
-                  options,
-                  threads,
-                  this,
-                  this,
-                  counters,
-                  () -> 0,
-                  new UnreadableSnapshots(1, store)),
-              new SnapshotReceiver(1, store, options, threads, this, this, counters));
+              new SnapshotSender(node, this, () -> 0),
+              new SnapshotReceiver(node, this));
       ModelThreads.share(this, transfers);
     }
 

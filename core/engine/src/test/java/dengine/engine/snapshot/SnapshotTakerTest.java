@@ -357,9 +357,9 @@ final class SnapshotTakerTest {
   private SnapshotTaker start(SnapshotPolicy policy) {
     SnapshotOptions options =
         SnapshotOptions.DEFAULT.withPolicy(policy).withRetention(2, 0, 0).withWriting(64 << 10);
-    SnapshotTaker taker =
-        new SnapshotTaker(
-            "snapshot", 1, store, options, threads, threads, events, counters, unreadable);
+    SnapshotContext node =
+        new SnapshotContext(1, store, options, threads, events, counters, unreadable);
+    SnapshotTaker taker = new SnapshotTaker("snapshot", node, threads);
     taker.start(
         answer -> {
           asked.add(answer);

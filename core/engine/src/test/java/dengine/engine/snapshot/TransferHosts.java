@@ -67,22 +67,15 @@ class TransferHosts {
 
     private SnapshotTransfers start() {
       Transport transport = new Loopback(id);
+      SnapshotContext node =
+          new SnapshotContext(id, store, options, threads, events, counters, unreadable);
       SnapshotTransfers started =
           new SnapshotTransfers(
               "transfer",
               threads,
               threads,
-              new SnapshotSender(
-                  id,
-                  store,
-                  options,
-                  threads,
-                  transport,
-                  events,
-                  counters,
-                  () -> logBase,
-                  unreadable),
-              new SnapshotReceiver(id, store, options, threads, transport, events, counters));
+              new SnapshotSender(node, transport, () -> logBase),
+              new SnapshotReceiver(node, transport));
       started.start();
       return started;
     }

@@ -1,0 +1,16 @@
+package dengine.engine.snapshot;
+
+import dengine.engine.SnapshotOptions;
+import dengine.engine.event.EventQueue;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.SnapshotStore;
+
+/// What taking, sending and receiving snapshots share on one node.
+record SnapshotContext(
+    int id,
+    SnapshotStore store,
+    SnapshotOptions options,
+    Clock clock,
+    EventQueue loop,
+    SnapshotCounters counters,
+    UnreadableSnapshots unreadable) {}
