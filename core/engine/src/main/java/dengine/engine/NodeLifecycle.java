@@ -13,7 +13,6 @@ import dengine.engine.recovery.NodeRecovery;
 import dengine.engine.snapshot.NodeSnapshots;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
-import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.raft.Event;
@@ -35,11 +34,7 @@ final class NodeLifecycle {
   private static final Logger LOG = System.getLogger(NodeLifecycle.class.getName());
 
   private final int id;
-  private final NodeOptions options;
-  private final Clock clock;
-  private final Execution execution;
-  private final StateMachine stateMachine;
-  private final StorageEngine storage;
+  private final NodeParts parts;
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /// Completes when everything is released. [Node#close] waits for this one and not for
@@ -55,11 +50,7 @@ final class NodeLifecycle {
 
   NodeLifecycle(NodeParts parts) {
     this.id = parts.identity().nodeId();
-    this.options = parts.options();
-    this.clock = parts.clock();
-    this.execution = parts.execution();
-    this.stateMachine = parts.stateMachine();
-    this.storage = parts.storage();
+    this.parts = parts;
   }
 
   /// Makes the components that carry out the effects of the core. Starts none of them.
@@ -129,19 +120,19 @@ final class NodeLifecycle {
   }
 
   void start(EventLoop loop, Transport.Receiver receiver) {
-    EventLoop.Components parts = loop.components();
-    parts.writer().start();
-    parts.reader().start();
-    parts.ticker().start();
-    parts.snapshots().start(parts.applier(), parts.writer());
+    EventLoop.Components components = loop.components();
+    components.writer().start();
+    components.reader().start();
+    components.ticker().start();
+    components.snapshots().start(components.applier(), components.writer());
     try {
-      parts.transport().announce(stateMachine::capacity);
-      parts.transport().start(receiver);
+      components.transport().announce(parts.stateMachine()::capacity);
+      components.transport().start(receiver);
     } catch (Throwable failure) {
       if (closing.compareAndSet(false, true)) {
         NodeException.Stopped why =
             new NodeException.Stopped("the transport does not start", failure);
-        release(loop, new Shutdown(clock, this::unclean), why);
+        release(loop, shutdown(), why);
       }
       awaitRelease();
       throw failure;
@@ -176,9 +167,9 @@ final class NodeLifecycle {
       loop.requestStatus(seen);
       release(
           loop,
-          new Shutdown(clock, this::unclean)
-              .thenAwait(() -> seen.isDone() && loop.isIdle(), options.closeTimeout())
-              .thenAwait(() -> hasTransferred(loop), options.raft().electionTimeout()),
+          shutdown()
+              .thenAwait(() -> seen.isDone() && loop.isIdle(), parts.options().closeTimeout())
+              .thenAwait(() -> hasTransferred(loop), parts.options().raft().electionTimeout()),
           new NodeException.Stopped("the node was closed", null));
     }
   }
@@ -191,7 +182,7 @@ final class NodeLifecycle {
     }
     if (closing.compareAndSet(false, true)) {
       NodeException.Stopped stopped = new NodeException.Stopped("the node stopped itself", why);
-      release(loop, new Shutdown(clock, this::unclean), stopped);
+      release(loop, shutdown(), stopped);
     }
   }
 
@@ -209,27 +200,31 @@ final class NodeLifecycle {
     return requested.isDone();
   }
 
+  private Shutdown shutdown() {
+    return new Shutdown(parts.clock(), this::unclean);
+  }
+
   private void release(EventLoop loop, Shutdown first, NodeException.Stopped why) {
-    EventLoop.Components parts = loop.components();
+    EventLoop.Components components = loop.components();
     CompletableFuture<Void> halted = new CompletableFuture<>();
     Shutdown steps =
         first
             .then(() -> loop.halt(why, halted))
             .thenAwait(halted::isDone)
-            .then(parts.applier()::close)
-            .then(parts.transport()::close)
-            .then(parts.ticker()::close)
-            .then(parts.writer()::close)
-            .then(parts.reader()::close)
-            .then(parts.snapshots()::close)
-            .thenAwait(parts.applier()::isIdle, options.closeTimeout())
-            .then(() -> closeStateMachine(parts.applier()))
-            .then(storage::close)
+            .then(components.applier()::close)
+            .then(components.transport()::close)
+            .then(components.ticker()::close)
+            .then(components.writer()::close)
+            .then(components.reader()::close)
+            .then(components.snapshots()::close)
+            .thenAwait(components.applier()::isIdle, parts.options().closeTimeout())
+            .then(() -> closeStateMachine(components.applier()))
+            .then(parts.storage()::close)
             .then(() -> loop.publishPhase(Condition.Phase.STOPPED, cause))
             .then(() -> complete(released))
             .then(() -> complete(terminated));
     try {
-      execution.runLast("dengine-" + id + "-stop", clock, steps);
+      parts.execution().runLast("dengine-" + id + "-stop", parts.clock(), steps);
     } catch (Throwable noThread) {
       closing.set(false); // otherwise no later call could try again
       throw noThread;
@@ -241,10 +236,10 @@ final class NodeLifecycle {
     if (!applier.isIdle()) {
       throw new IllegalStateException(
           "the state machine did not return within "
-              + options.closeTimeout()
+              + parts.options().closeTimeout()
               + "; it is not closed, and what it holds stays held until the process ends");
     }
-    stateMachine.close();
+    parts.stateMachine().close();
   }
 
   private void complete(CompletableFuture<Void> future) {

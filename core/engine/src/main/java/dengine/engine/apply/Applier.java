@@ -77,23 +77,7 @@ public final class Applier {
     default void installed() {}
   }
 
-  private sealed interface Work {}
-
-  /// @param calls the calls that wait for some of these entries, ascending by index
-  private record Entries(List<Entry> entries, List<PendingCall.Write> calls) implements Work {}
-
-  /// Forget the readers that wait no more: all places are taken.
-  private record Expiry() implements Work {}
-
-  private record Readers(List<Ticket> readers, long index) implements Work {}
-
-  private record ViewRequest(Consumer<ViewResult> answer) implements Work {}
-
-  private record Install(SnapshotPoint point) implements Work {}
-
-  private record Founding(Membership founders) implements Work {}
-
-  private record Task(Runnable action) implements Work {}
+  private record Readers(List<Ticket> readers, long index) {}
 
   private final StateMachine stateMachine;
   private final AppliedState state;
@@ -102,7 +86,7 @@ public final class Applier {
   private final boolean neverWaits;
   private final Clock clock;
   private final EventQueue loop;
-  private final SerialExecutor<Work> executor;
+  private final SerialExecutor<Runnable> executor;
 
   /// With a comparator of our own: the model checker does not look into the JDK's comparators.
   private final PriorityQueue<Readers> waiting =
@@ -194,13 +178,15 @@ public final class Applier {
   /// Applies entries. Does so on the calling thread if the applier is idle, the batch is small, the
   /// state machine promises to be quick, and its last batch was quick: a slow one must not hold up
   /// the network or the log.
+  ///
+  /// @param calls the calls that wait for some of these entries, ascending by index
   public void apply(List<Entry> entries, List<PendingCall.Write> calls) {
     if (inSlices) {
       applyInSlices(entries, calls);
       return;
     }
     boolean quick = neverWaits && entries.size() <= INLINE_ENTRIES && lastNanos < INLINE_NANOS;
-    executor.submit(new Entries(entries, calls), quick && !mayTakeLong(entries));
+    executor.submit(() -> applyNow(entries, calls), quick && !mayTakeLong(entries));
   }
 
   private boolean mayTakeLong(List<Entry> entries) {
@@ -237,8 +223,9 @@ public final class Applier {
       while (endCall < calls.size() && calls.get(endCall).index() <= entries.get(to - 1).index()) {
         endCall++;
       }
-      executor.submit(
-          new Entries(entries.subList(from, to), calls.subList(firstCall, endCall)), here);
+      List<Entry> part = entries.subList(from, to);
+      List<PendingCall.Write> itsCalls = calls.subList(firstCall, endCall);
+      executor.submit(() -> applyNow(part, itsCalls), here);
       from = to;
       firstCall = endCall;
       slicesNanos = clock.nanoTime() - start;
@@ -255,24 +242,24 @@ public final class Applier {
       NodeException refusal = new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls"));
       readers.forEach(reader -> ((PendingCall.Read) reader).fail(refusal));
       if (expiring.compareAndSet(false, true)) {
-        executor.submit(new Expiry(), false);
+        executor.submit(this::makeRoom, false);
       }
     } else {
       waitingReaders.addAndGet(readers.size());
-      executor.submit(new Readers(readers, index), true);
+      executor.submit(() -> addWaiting(new Readers(readers, index)), true);
     }
   }
 
   /// Takes a view of the state between two batches. Answers on the thread that applies, or never if
   /// the state machine is broken.
   public void requestView(Consumer<ViewResult> answer) {
-    executor.submit(new ViewRequest(answer), false);
+    executor.submit(() -> answer.accept(viewUnlessPaused()), false);
   }
 
   /// Restores a snapshot, after the work that is queued already. That takes long, so it never runs
   /// on the calling thread.
   public void install(SnapshotPoint point) {
-    executor.submit(new Install(point), false);
+    executor.submit(() -> installNow(point), false);
   }
 
   /// Sets the observer. Called before the first entry.
@@ -288,7 +275,7 @@ public final class Applier {
             checkpointRequested.set(false);
             checkpoint();
           };
-      executor.submit(new Task(task), false);
+      executor.submit(task, false);
     }
   }
 
@@ -313,17 +300,17 @@ public final class Applier {
           untrustedUpTo = Math.max(Math.max(index, applied), stateMachine.appliedIndex());
           answer.accept(untrustedUpTo, view());
         };
-    executor.submit(new Task(task), false);
+    executor.submit(task, false);
   }
 
   /// Restores a snapshot that the core has not asked for.
   public void repair(SnapshotPoint point) {
-    executor.submit(new Task(() -> restore(point)), false);
+    executor.submit(() -> restore(point), false);
   }
 
   /// The cluster was founded with these members. Called before the first entry.
   public void found(Membership founders) {
-    executor.submit(new Founding(founders), true);
+    executor.submit(() -> state.found(founders), true);
   }
 
   /// Whether the calling thread is applying.
@@ -331,7 +318,7 @@ public final class Applier {
     return executor.runsHere();
   }
 
-  private void run(List<Work> batch) {
+  private void run(List<Runnable> batch) {
     try {
       process(batch);
     } catch (Throwable defect) {
@@ -340,35 +327,31 @@ public final class Applier {
     }
   }
 
-  private void process(List<Work> batch) {
-    for (Work work : batch) {
+  private void process(List<Runnable> batch) {
+    for (Runnable work : batch) {
       if (broken) {
         return;
       }
-      switch (work) {
-        case Entries(List<Entry> entries, List<PendingCall.Write> calls) ->
-            applyNow(entries, calls);
-        case Readers readers -> {
-          waiting.add(readers);
-          if (waiting.size() >= dropAt) {
-            dropExpired();
-          }
-        }
-        case Expiry() -> {
-          expiring.set(false);
-          dropExpired();
-        }
-        case ViewRequest(Consumer<ViewResult> answer) -> answer.accept(viewUnlessPaused());
-        case Install(SnapshotPoint point) -> installNow(point);
-        case Founding(Membership founders) -> state.found(founders);
-        case Task(Runnable action) -> action.run();
-      }
+      work.run();
       while (!waiting.isEmpty() && waiting.peek().index <= applied) {
         List<Ticket> readers = waiting.remove().readers;
         waitingReaders.addAndGet(-readers.size());
         release(readers);
       }
     }
+  }
+
+  private void addWaiting(Readers readers) {
+    waiting.add(readers);
+    if (waiting.size() >= dropAt) {
+      dropExpired();
+    }
+  }
+
+  /// All places for readers are taken: frees those of readers that wait no more.
+  private void makeRoom() {
+    expiring.set(false);
+    dropExpired();
   }
 
   /// Forgets readers whose deadline has passed: the index that they wait for may never come. Looks

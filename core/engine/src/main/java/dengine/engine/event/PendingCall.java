@@ -154,10 +154,6 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     /// The node that passed the call on to this one, and the number that it gave it.
     public record Origin(int node, long call) {}
 
-    public Write(byte[] command, long deadline, @Nullable Completion completion) {
-      this(command, deadline, completion, new AtomicLong(), 0);
-    }
-
     /// @param pendingBytes includes `bytes` until the call has ended
     public Write(
         byte[] command,

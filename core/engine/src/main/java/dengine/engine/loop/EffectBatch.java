@@ -1,33 +1,26 @@
 package dengine.engine.loop;
 
+import dengine.engine.apply.Applier;
 import dengine.engine.event.PendingCall;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
-import dengine.raft.Membership;
 import dengine.raft.Message;
-import dengine.raft.SnapshotPoint;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// The effects of one turn of the event loop that reach outside the loop. They are carried out at
 /// the end of the turn, the disk's first. Owned by the event loop.
 final class EffectBatch {
 
-  /// Work for the applier, which needs it in this order.
-  private sealed interface ApplierWork {}
-
-  private record Entries(List<Entry> entries, List<PendingCall.Write> calls)
-      implements ApplierWork {}
-
-  private record Restore(SnapshotPoint point) implements ApplierWork {}
-
-  private record Founders(Membership membership) implements ApplierWork {}
-
   private final List<Effect.Persist> persists = new ArrayList<>();
   private final List<Effect.Compact> compactions = new ArrayList<>();
   private final List<Effect.Found> foundings = new ArrayList<>();
   private final List<Effect.Send> sends = new ArrayList<>();
-  private final List<ApplierWork> applierWork = new ArrayList<>();
+
+  /// The applier needs it in this order.
+  private final List<Consumer<Applier>> applierWork = new ArrayList<>();
+
   private final List<Effect.ServeReads> servedReads = new ArrayList<>();
   private final List<Effect.SendSnapshot> snapshotSends = new ArrayList<>();
   private final List<Effect.FetchSnapshot> snapshotFetches = new ArrayList<>();
@@ -42,7 +35,7 @@ final class EffectBatch {
 
   void add(Effect.Found found) {
     foundings.add(found);
-    applierWork.add(new Founders(found.membership()));
+    applierWork.add(applier -> applier.found(found.membership()));
   }
 
   void add(Effect.Send send) {
@@ -50,11 +43,11 @@ final class EffectBatch {
   }
 
   void add(List<Entry> entries, List<PendingCall.Write> calls) {
-    applierWork.add(new Entries(entries, calls));
+    applierWork.add(applier -> applier.apply(entries, calls));
   }
 
   void add(Effect.Install install) {
-    applierWork.add(new Restore(install.point()));
+    applierWork.add(applier -> applier.install(install.point()));
   }
 
   void add(Effect.ServeReads reads) {
@@ -94,13 +87,8 @@ final class EffectBatch {
       int peer = sends.getFirst().to();
       components.transport().sendAll(peer, takeMessagesTo(peer));
     }
-    for (ApplierWork next : applierWork) {
-      switch (next) {
-        case Entries(List<Entry> entries, List<PendingCall.Write> calls) ->
-            components.applier().apply(entries, calls);
-        case Restore(SnapshotPoint point) -> components.applier().install(point);
-        case Founders(Membership membership) -> components.applier().found(membership);
-      }
+    for (Consumer<Applier> work : applierWork) {
+      work.accept(components.applier());
     }
     applierWork.clear();
     components.applier().endTurn();

@@ -10,6 +10,7 @@ import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Position;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -186,7 +187,7 @@ public class InterleavedApplierTest {
     }
 
     PendingCall.Write call(long index) {
-      PendingCall.Write call = new PendingCall.Write(new byte[0], 0, null);
+      PendingCall.Write call = new PendingCall.Write(new byte[0], 0, null, new AtomicLong(), 0);
       call.accepted(new Position(index, 1));
       return call;
     }

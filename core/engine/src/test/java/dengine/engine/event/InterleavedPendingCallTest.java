@@ -3,6 +3,7 @@ package dengine.engine.event;
 import dengine.engine.NodeException;
 import dengine.fixtures.interleaving.ModelThreads;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,7 @@ public class InterleavedPendingCallTest {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {
-          PendingCall.Write call = new PendingCall.Write(new byte[0], 0, null);
+          PendingCall.Write call = new PendingCall.Write(new byte[0], 0, null, new AtomicLong(), 0);
           Object[] got = new Object[1];
           ModelThreads.share(call);
           ModelThreads.run(

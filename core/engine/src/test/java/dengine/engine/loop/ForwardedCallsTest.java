@@ -14,6 +14,7 @@ import dengine.raft.RoleChange;
 import dengine.raft.RoleChange.Kind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -55,7 +56,7 @@ final class ForwardedCallsTest {
   }
 
   private static PendingCall.Write write(int bytes) {
-    return new PendingCall.Write(new byte[bytes], DEADLINE, null);
+    return new PendingCall.Write(new byte[bytes], DEADLINE, null, new AtomicLong(), 0);
   }
 
   @Test

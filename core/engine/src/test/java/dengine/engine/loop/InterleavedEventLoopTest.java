@@ -36,6 +36,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
@@ -133,7 +134,9 @@ public class InterleavedEventLoopTest {
 
     @Operation
     public void write() {
-      submit(completion -> new PendingCall.Write(new byte[0], Long.MAX_VALUE, completion));
+      submit(
+          completion ->
+              new PendingCall.Write(new byte[0], Long.MAX_VALUE, completion, new AtomicLong(), 0));
     }
 
     @Operation

@@ -11,6 +11,7 @@ import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.Position;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class PendingCallsTest {
@@ -112,7 +113,8 @@ final class PendingCallsTest {
   }
 
   private PendingCall.Write acceptedWrite(long index, long term) {
-    PendingCall.Write write = new PendingCall.Write(new byte[1], Long.MAX_VALUE, null);
+    PendingCall.Write write =
+        new PendingCall.Write(new byte[1], Long.MAX_VALUE, null, new AtomicLong(), 0);
     assertThat(calls.take(write, 0)).isTrue();
     calls.accept(write, new Position(index, term));
     return write;
