@@ -159,7 +159,7 @@ public final class OfflineDirectory implements AutoCloseable {
   /// @throws StorageException.Inconsistent if the node has found its own data wrong
   public void verify() {
     requireTrusted();
-    for (Path path : SnapshotNames.newestFirst(listed())) {
+    for (Path path : SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory))) {
       try (SnapshotFile file = SnapshotFile.open(disk, path)) {
         file.verify();
       }
@@ -185,7 +185,9 @@ public final class OfflineDirectory implements AutoCloseable {
   ///
   /// @throws StorageException.CannotBeFenced if it cannot
   void requireFenceable() {
-    if (lock.isEmpty() && listed().contains(directory.resolve(FileStorageEngine.LOCK))) {
+    if (lock.isEmpty()
+        && DiskErrors.listOrThrow(disk, directory)
+            .contains(directory.resolve(FileStorageEngine.LOCK))) {
       throw new StorageException.CannotBeFenced(
           directory, "its " + FileStorageEngine.LOCK + " cannot be opened for writing");
     }
@@ -223,14 +225,6 @@ public final class OfflineDirectory implements AutoCloseable {
       }
     }
     return Optional.ofNullable(intact);
-  }
-
-  private List<Path> listed() {
-    try {
-      return disk.list(directory);
-    } catch (IOException e) {
-      throw DiskErrors.of("list", directory, 0, e);
-    }
   }
 
   @Override

@@ -56,10 +56,6 @@ final class QuarantineFile {
   }
 
   private static boolean exists(Disk disk, Path directory) {
-    try {
-      return disk.list(directory).contains(directory.resolve(NAME));
-    } catch (IOException e) {
-      throw DiskErrors.of("list", directory, 0, e);
-    }
+    return DiskErrors.listOrThrow(disk, directory).contains(directory.resolve(NAME));
   }
 }

@@ -1,12 +1,14 @@
 package dengine.storage.file;
 
 import dengine.engine.spi.StorageException;
+import dengine.storage.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Turns I/O errors into exceptions that tell the operator what to do.
@@ -59,6 +61,15 @@ public final class DiskErrors {
       candidate = candidate.getParent();
     }
     return candidate;
+  }
+
+  /// [Disk#list] for a caller that handles no I/O errors itself.
+  public static List<Path> listOrThrow(Disk disk, Path directory) {
+    try {
+      return disk.list(directory);
+    } catch (IOException e) {
+      throw of("list", directory, 0, e);
+    }
   }
 
   /// Closes a file after an earlier failure, and ignores errors: the earlier one is reported.

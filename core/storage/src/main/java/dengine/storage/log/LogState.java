@@ -13,7 +13,10 @@ import java.util.List;
 final class LogState {
 
   private HardState hardState;
+
+  /// The position right before the first entry.
   private Position base;
+
   private long baseTime;
   private long lastIndex;
   private long released;
@@ -30,11 +33,6 @@ final class LogState {
 
   HardState hardState() {
     return hardState;
-  }
-
-  /// The position right before the first entry.
-  Position base() {
-    return base;
   }
 
   /// Cluster time at the base, in milliseconds.

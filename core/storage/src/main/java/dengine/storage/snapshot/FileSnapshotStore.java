@@ -198,7 +198,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       reserve.require(path, bytes);
     } catch (StorageException.DiskFull full) {
       Path evidence = directory.resolve(SnapshotNames.EVIDENCE);
-      if (!files().contains(evidence)) {
+      if (!DiskErrors.listOrThrow(disk, directory).contains(evidence)) {
         throw full;
       }
       disk.delete(evidence);
@@ -215,7 +215,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     if (count < 1) {
       throw new IllegalArgumentException("retain " + count + " snapshots, at least 1");
     }
-    List<Path> files = SnapshotNames.newestFirst(files());
+    List<Path> files = SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory));
     synchronized (this) {
       while (finished.size() > count) {
         finished.pollFirstEntry();
@@ -231,14 +231,6 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   private static boolean isOlder(Path file, Position oldest) {
     return SnapshotNames.BY_INDEX.compare(SnapshotNames.position(file).orElseThrow(), oldest) < 0;
-  }
-
-  private List<Path> files() {
-    try {
-      return disk.list(directory);
-    } catch (IOException e) {
-      throw DiskErrors.of("list", directory, 0, e);
-    }
   }
 
   private void delete(List<Path> files) {
