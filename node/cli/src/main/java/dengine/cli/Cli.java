@@ -62,11 +62,7 @@ final class Cli {
     return Root.COMMANDS;
   }
 
-  static CommandLine parser(CommandContext context) {
-    return parser(context, Root.COMMANDS);
-  }
-
-  private static CommandLine parser(CommandContext context, List<Class<?>> commands) {
+  static CommandLine parser(CommandContext context, List<Class<?>> commands) {
     CommandLine line = new CommandLine(Root.class, new Commands(context));
     commands.forEach(line::addSubcommand);
     line.setCaseInsensitiveEnumValuesAllowed(true);

@@ -190,7 +190,7 @@ final class ContainersTest {
     environment.put("DENGINE_CONFIG", DEPLOY.resolve("container.toml").toString());
 
     ServerCommand server =
-        Cli.parser(context)
+        Cli.parser(context, Root.COMMANDS)
             .parseArgs(command.toArray(String[]::new))
             .subcommand()
             .commandSpec()

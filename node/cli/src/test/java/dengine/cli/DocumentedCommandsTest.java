@@ -29,7 +29,7 @@ final class DocumentedCommandsTest {
     CommandContext context =
         new CommandContext(
             InputStream.nullInputStream(), System.out, System.err, Map.of(), new Shell());
-    CommandLine parser = Cli.parser(context);
+    CommandLine parser = Cli.parser(context, Root.COMMANDS);
     List<String> shown = new ArrayList<>();
     List<String> refused = new ArrayList<>();
 

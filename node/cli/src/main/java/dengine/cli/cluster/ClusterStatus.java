@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The status of a cluster, combined from the reports of its nodes: which one leads, and how far
@@ -57,15 +58,20 @@ record ClusterStatus(
     return new ClusterStatus(leader, distinct, ids);
   }
 
+  /// The nodes that have answered.
+  Stream<NodeReport.Answered> answered() {
+    return only(NodeReport.Answered.class);
+  }
+
+  private <T extends NodeReport> Stream<T> only(Class<T> kind) {
+    return reports.stream().filter(kind::isInstance).map(kind::cast);
+  }
+
   /// The node whose view of the cluster is the most recent: the leader, or else the one with the
   /// highest commit index.
   Optional<NodeReport.Answered> bestInformed() {
     return leader.or(
-        () ->
-            reports.stream()
-                .filter(NodeReport.Answered.class::isInstance)
-                .map(NodeReport.Answered.class::cast)
-                .max(Comparator.comparingLong(NodeReport.Answered::commitIndex)));
+        () -> answered().max(Comparator.comparingLong(NodeReport.Answered::commitIndex)));
   }
 
   /// The name of the application's state machine; empty for the key-value store.
@@ -79,21 +85,16 @@ record ClusterStatus(
 
   /// Whether a node is there but silent, for instance because it pauses: it may lead.
   boolean isAnySilent() {
-    return reports.stream()
-        .anyMatch(report -> report instanceof NodeReport.Unreachable node && node.isSilent());
+    return only(NodeReport.Unreachable.class).anyMatch(NodeReport.Unreachable::isSilent);
   }
 
   /// The node that would answer if the command connected in another way; empty if any node has
   /// answered.
   Optional<NodeReport.Unreachable> refusal() {
-    if (reports.stream().anyMatch(NodeReport.Answered.class::isInstance)) {
+    if (answered().findAny().isPresent()) {
       return Optional.empty();
     }
-    return reports.stream()
-        .filter(NodeReport.Unreachable.class::isInstance)
-        .map(NodeReport.Unreachable.class::cast)
-        .filter(node -> !node.remedy().isEmpty())
-        .findFirst();
+    return only(NodeReport.Unreachable.class).filter(node -> !node.remedy().isEmpty()).findFirst();
   }
 
   /// Checks that the cluster has a leader.
@@ -118,7 +119,7 @@ record ClusterStatus(
       NodeReport.Unreachable node = refusal.get();
       return node.address() + ": " + node.reason() + ": " + node.remedy();
     }
-    long answered = reports.stream().filter(NodeReport.Answered.class::isInstance).count();
+    long answered = answered().count();
     String count = answered + " of " + reports.size() + " answer, ";
     // If one node is a member, the cluster exists. Another one that waits for a cluster is then
     // misconfigured, which does not explain why there is no leader.
@@ -135,19 +136,15 @@ record ClusterStatus(
   }
 
   private boolean has(NodeReport.Standing standing) {
-    return reports.stream()
-        .anyMatch(r -> r instanceof NodeReport.Answered a && a.standing() == standing);
+    return answered().anyMatch(node -> node.standing() == standing);
   }
 
   /// Versions and replica states. Removed nodes are left out, because their views are stale.
   ReplicaSummary replicas() {
     Map<Integer, ReplicaStatus> views = new TreeMap<>();
-    for (NodeReport report : reports) {
-      if (report instanceof NodeReport.Answered node
-          && node.standing() != NodeReport.Standing.REMOVED) {
-        view(node).ifPresent(view -> views.put(node.id(), view));
-      }
-    }
+    answered()
+        .filter(node -> node.standing() != NodeReport.Standing.REMOVED)
+        .forEach(node -> view(node).ifPresent(view -> views.put(node.id(), view)));
     return new ReplicaSummary(views);
   }
 
@@ -206,20 +203,18 @@ record ClusterStatus(
   /// What operators should change, with the node that says so.
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
-    for (NodeReport report : reports) {
-      if (report instanceof NodeReport.Answered node) {
-        node.details().stream()
-            .flatMap(known -> known.warnings().stream())
-            .forEach(warning -> warnings.add("node " + node.id() + ": " + warning));
-        if (!stateMachine(node).equals(stateMachine())) {
-          warnings.add(
-              "node "
-                  + node.id()
-                  + " runs "
-                  + MachineKind.describe(stateMachine(node).orElse(""))
-                  + ", so it cannot form a cluster with nodes that run "
-                  + MachineKind.describe(stateMachine().orElse("")));
-        }
+    for (NodeReport.Answered node : answered().toList()) {
+      node.details().stream()
+          .flatMap(known -> known.warnings().stream())
+          .forEach(warning -> warnings.add("node " + node.id() + ": " + warning));
+      if (!stateMachine(node).equals(stateMachine())) {
+        warnings.add(
+            "node "
+                + node.id()
+                + " runs "
+                + MachineKind.describe(stateMachine(node).orElse(""))
+                + ", so it cannot form a cluster with nodes that run "
+                + MachineKind.describe(stateMachine().orElse("")));
       }
     }
     return warnings;

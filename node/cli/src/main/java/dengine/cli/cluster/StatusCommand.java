@@ -42,10 +42,8 @@ public final class StatusCommand extends ClusterCommand {
       case JSON -> context.out().println(Json.of(status.json()));
       case VALUE -> context.out().println(status.leader().map(l -> l.address()).orElse(""));
     }
-    status.warnings().forEach(warning -> context.err().println("dengine: " + warning));
-    replicas
-        .alarming()
-        .forEach(one -> context.err().println("dengine: " + ReplicaSummary.alarm(one)));
+    status.warnings().forEach(context::report);
+    replicas.alarming().forEach(one -> context.report(ReplicaSummary.alarm(one)));
     status.requireLeader(endpoints);
     return replicas.alarming().isEmpty() ? ExitCode.OK : ExitCode.NEGATIVE;
   }

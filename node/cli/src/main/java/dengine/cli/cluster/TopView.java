@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One update of `top`: the present status of a cluster, and its rates since the previous update.
@@ -42,7 +41,7 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
               parts.add("cluster " + Long.toHexString(leader.clusterId()));
               parts.add("leader " + leader.id());
               parts.add("term " + leader.term());
-              parts.add(answered(now).count() + " of " + now.reports().size() + " answer");
+              parts.add(now.answered().count() + " of " + now.reports().size() + " answer");
               parts.add(rate(commitsPerSecond(leader)) + " commits/s");
               parts.add(rate(requestsPerSecond()) + " requests/s");
             },
@@ -151,25 +150,19 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
 
   /// The sum over all nodes that report requests.
   private Optional<Double> requestsPerSecond() {
-    return answered(now).flatMap(node -> requestsPerSecond(node).stream()).reduce(Double::sum);
+    return now.answered().flatMap(node -> requestsPerSecond(node).stream()).reduce(Double::sum);
   }
 
   private Optional<Double> perSecond(
       NodeReport.Answered node, ToLongFunction<NodeReport.Answered> total) {
     Optional<NodeReport.Answered> earlier =
-        before.flatMap(view -> answered(view).filter(one -> one.id() == node.id()).findFirst());
+        before.flatMap(view -> view.answered().filter(one -> one.id() == node.id()).findFirst());
     if (earlier.isEmpty() || elapsed.isZero()) {
       return Optional.empty();
     }
     long more = total.applyAsLong(node) - total.applyAsLong(earlier.get());
     // The counters of a restarted node begin at 0 again.
     return more < 0 ? Optional.empty() : Optional.of(more * NANOS_PER_SECOND / elapsed.toNanos());
-  }
-
-  private static Stream<NodeReport.Answered> answered(ClusterStatus status) {
-    return status.reports().stream()
-        .filter(NodeReport.Answered.class::isInstance)
-        .map(NodeReport.Answered.class::cast);
   }
 
   private static String rate(Optional<Double> perSecond) {

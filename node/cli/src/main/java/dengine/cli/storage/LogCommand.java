@@ -255,14 +255,12 @@ public final class LogCommand {
   /// Warns of snapshots whose damage shows without reading them completely.
   static void warn(OfflineDirectory.Inspection found, CommandContext context) {
     for (DamagedSnapshot damaged : found.damaged()) {
-      context
-          .err()
-          .println(
-              "dengine: warning: "
-                  + damaged.damage().file()
-                  + " is damaged at offset "
-                  + damaged.damage().offset()
-                  + " and is not used; while it is the newest snapshot, the node does not start");
+      context.report(
+          "warning: "
+              + damaged.damage().file()
+              + " is damaged at offset "
+              + damaged.damage().offset()
+              + " and is not used; while it is the newest snapshot, the node does not start");
     }
   }
 
