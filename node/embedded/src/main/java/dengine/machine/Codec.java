@@ -49,9 +49,10 @@ public interface Codec<T> {
   /// collections and maps of these. On the module path, open their package to `com.google.gson`.
   ///
   /// The names of records, components and enum constants are part of the format. A component that
-  /// the bytes lack is null or 0, and an unknown name is an error. A record's constructor runs on
-  /// every node and in every replay of the log, so it must be deterministic, and must keep
-  /// accepting old commands.
+  /// the bytes lack is null or 0. An unknown name is an error unless its value is null, so a
+  /// command with a new component that is not null needs a new `requiredVersion`. A record's
+  /// constructor runs on every node and in every replay of the log, so it must be deterministic,
+  /// and must keep accepting old commands.
   ///
   /// @throws IllegalArgumentException if a type is not supported
   static <T> Codec<T> json(Class<T> type) {

@@ -169,7 +169,8 @@ final class JsonFormat<T> {
       }
       JsonObject object = JsonParser.parseReader(in).getAsJsonObject();
       for (String name : object.keySet()) {
-        if (!components.contains(name)) {
+        // A newer release writes null for a component that this command does not use.
+        if (!components.contains(name) && !object.get(name).isJsonNull()) {
           throw new IOException(type.getName() + " has no component \"" + name + '"');
         }
       }

@@ -293,6 +293,9 @@ final class ReplicaTest {
 
     @Override
     public long bytesWritten(byte[] command) {
+      if (command.length == 2) {
+        throw new OutOfMemoryError("simulated");
+      }
       return command.length == 1 ? command[1] : 0;
     }
 
@@ -341,6 +344,9 @@ final class ReplicaTest {
       assertThatThrownBy(() -> replica.submit(new byte[1]))
           .isInstanceOf(InvalidRequestException.class)
           .hasMessageContaining("ArrayIndexOutOfBounds");
+      assertThatThrownBy(() -> replica.submit(new byte[2]))
+          .as("an error can strike after the command was queued")
+          .isInstanceOf(OutcomeUnknownException.class);
     }
   }
 

@@ -59,6 +59,11 @@ final class CodecTest {
     assertThat(decode("{'Buy':{'item':'tea'}}")).isEqualTo(new Buy("tea", 0, null));
   }
 
+  @Test
+  void aNewComponentThatIsNullDoesNotStopAnOldRelease() throws IOException {
+    assertThat(decode("{'Nothing':{'note':null}}")).isEqualTo(new Nothing());
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

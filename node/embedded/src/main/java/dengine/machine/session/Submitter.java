@@ -147,9 +147,14 @@ public final class Submitter {
     Completion ended = (verdict, failure) -> attemptEnded(call, now + timeout, verdict, failure);
     try {
       node().proposeViaLeader(command, Duration.ofNanos(timeout), ended);
-    } catch (Throwable thrown) { // from the state machine's estimate of the command's size
+    } catch (Exception thrown) { // from the state machine's estimate of the command's size
       String why = "the state machine rejected the command: " + thrown;
       ended.ended(null, new NodeException.Refused(new Refusal.Invalid(why)));
+    } catch (Throwable error) { // such as running out of memory, possibly after it was queued
+      Call failed = remove(call.number);
+      if (failed != null) {
+        failed.completion.ended(null, new NodeException.OutcomeUnknown("submit failed: " + error));
+      }
     }
   }
 
@@ -222,13 +227,14 @@ public final class Submitter {
 
   /// The first copy of one of this node's commands has been applied.
   void applied(long number, @Nullable Object result) {
-    Call call;
-    synchronized (this) {
-      call = pending.remove(number);
-    }
+    Call call = remove(number);
     if (call != null) {
       call.completion.ended(result, null);
     }
+  }
+
+  private synchronized @Nullable Call remove(long number) {
+    return pending.remove(number);
   }
 
   /// An entry of this term has been applied. An attempt that went to an earlier leader and is still

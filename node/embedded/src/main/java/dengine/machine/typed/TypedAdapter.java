@@ -234,8 +234,8 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   }
 
   /// The log is deleted behind a snapshot, so one that `load` cannot read would lose the data on
-  /// every node at once. A forgotten flush is enough for that. The trial holds the lock, in case
-  /// the instances share some of their state.
+  /// every node at once. A forgotten flush is enough for that. The trial holds the lock, so that a
+  /// correct `load` does no harm even if the instances share state, against the rules.
   private void requireLoadable(MemorySnapshot snapshot) {
     String problem = "load() does not restore what save() wrote (%s); does save() flush?";
     OptionalLong saved = digest();

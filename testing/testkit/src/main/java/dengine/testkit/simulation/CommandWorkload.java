@@ -106,6 +106,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   }
 
   private static boolean takesSnapshots(StateMachine machine) {
+    machine.setVersion(machine.oldestVersion());
     Optional<StateMachine.View> view = machine.view();
     view.ifPresent(StateMachine.View::close);
     machine.close();

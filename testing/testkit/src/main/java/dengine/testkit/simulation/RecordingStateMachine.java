@@ -157,7 +157,11 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
 
   @Override
   public Optional<View> view() {
-    return machine.view().map(CheckedView::new);
+    try {
+      return machine.view().map(CheckedView::new);
+    } catch (RuntimeException failure) {
+      throw appliedCommands.violated(node, "the machine cannot take a snapshot: " + failure);
+    }
   }
 
   @Override

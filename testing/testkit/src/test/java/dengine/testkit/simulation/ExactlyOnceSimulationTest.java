@@ -116,7 +116,7 @@ final class ExactlyOnceSimulationTest {
     class Unflushed extends Ledger {
       @Override
       public void save(OutputStream out) throws IOException {
-        super.save(new BufferedOutputStream(out));
+        super.save(total == 0 ? out : new BufferedOutputStream(out));
       }
     }
     var simulation = ClusterSimulation.of(Unflushed::new, Ledger::command);
