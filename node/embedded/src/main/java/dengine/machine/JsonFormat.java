@@ -58,9 +58,10 @@ final class JsonFormat<T> {
             .registerTypeAdapter(Duration.class, new IsoText<>(Duration::parse).nullSafe())
             .registerTypeAdapter(LocalDate.class, new IsoText<>(LocalDate::parse).nullSafe())
             .registerTypeAdapterFactory(JsonFormat::sealed);
-    this.writer = new Variants<>(gson.create(), type);
+    Gson plain = gson.create();
     // Only for reading: to write a field, Gson would prefer a record's adapter to its interface's.
     this.reader = new Variants<>(gson.registerTypeAdapterFactory(new Strict()).create(), type);
+    this.writer = new Variants<>(plain, type);
   }
 
   String format(T value) {
@@ -104,6 +105,9 @@ final class JsonFormat<T> {
     @Override
     public <S> @Nullable TypeAdapter<S> create(Gson gson, TypeToken<S> type) {
       Class<?> raw = type.getRawType();
+      if (raw.isRecord()) {
+        Arrays.stream(raw.getRecordComponents()).forEach(part -> requireSupported(gson, part));
+      }
       if (raw.isRecord() || raw.isEnum()) {
         return new KnownNames<>(raw, gson.getDelegateAdapter(this, type)).nullSafe();
       }
@@ -116,6 +120,16 @@ final class JsonFormat<T> {
         return null;
       }
       throw unsupported(type.getType());
+    }
+  }
+
+  private static void requireSupported(Gson gson, RecordComponent part) {
+    try {
+      requireConcrete(part.getGenericType());
+      var _ = gson.getAdapter(TypeToken.get(part.getGenericType()));
+    } catch (IllegalArgumentException unsupported) {
+      String where = part.getDeclaringRecord().getSimpleName() + "." + part.getName();
+      throw new IllegalArgumentException(where + ": " + unsupported.getMessage(), unsupported);
     }
   }
 
@@ -132,9 +146,10 @@ final class JsonFormat<T> {
 
   private static IllegalArgumentException unsupported(Type type) {
     return new IllegalArgumentException(
-        "Codec.json does not support components of the type "
+        "Codec.json does not support the type "
             + type.getTypeName()
-            + "; see its Javadoc");
+            + "; use primitives, strings, enums, UUID, BigDecimal, BigInteger, Instant, Duration,"
+            + " LocalDate, records, sealed interfaces, and arrays, collections or maps of these");
   }
 
   private static final class KnownNames<S> extends TypeAdapter<S> {
@@ -147,7 +162,6 @@ final class JsonFormat<T> {
       this.lenient = lenient;
       if (type.isRecord()) {
         for (RecordComponent part : type.getRecordComponents()) {
-          requireConcrete(part.getGenericType());
           components.add(part.getName());
         }
       }

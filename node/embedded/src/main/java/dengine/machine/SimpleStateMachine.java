@@ -56,7 +56,8 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// node. An exception is treated like one from [#apply], which is then not called.
   ///
   /// @param index the log index, which increases, but may repeat after a restore or a recovery
-  /// @param timeMillis the cluster time in milliseconds, which never decreases
+  /// @param timeMillis how long the cluster has been running, which never decreases. It is not the
+  ///     time of day, and stands still while no node is up
   default void advance(long index, long timeMillis) {}
 
   /// A hash of the whole state, by which the cluster finds and repairs a node that differs. Equal

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -121,9 +122,17 @@ final class CodecTest {
 
   record Untyped(Map<String, Object> anything) {}
 
-  @ParameterizedTest
-  @ValueSource(classes = {Dated.class, Untyped.class, String.class})
-  void typesThatNodesCouldReadDifferentlyAreRejectedAtOnce(Class<?> type) {
-    assertThatThrownBy(() -> Codec.json(type)).hasMessageMatching(".*(Date|Object|String).*");
+  record Maybe(Optional<String> note) {}
+
+  @Test
+  void unsupportedTypesAreRejectedAtOnceAndByName() {
+    Map.of(
+            Dated.class, "Dated.when: .* java.util.Date;.*",
+            Untyped.class, "Untyped.anything: .* java.lang.Object;.*",
+            Maybe.class, "Maybe.note: .* java.util.Optional.*",
+            String.class, ".* not java.lang.String")
+        .forEach(
+            (type, message) ->
+                assertThatThrownBy(() -> Codec.json(type)).hasMessageMatching(message));
   }
 }

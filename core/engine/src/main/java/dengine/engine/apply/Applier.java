@@ -445,7 +445,8 @@ public final class Applier {
       if (!paused) {
         broken = true;
         String where = batch.entries().getFirst() + ".." + batch.entries().getLast();
-        loop.fail(new IllegalStateException("the state machine failed in " + where, failure));
+        String why = "the state machine failed in " + where + ": " + failure;
+        loop.fail(new IllegalStateException(why, failure));
       }
       return false;
     }
