@@ -46,7 +46,8 @@ public interface Codec<T> {
   ///
   /// Components may be primitives and their wrappers, strings, enums, `UUID`, `BigDecimal`,
   /// `BigInteger`, `Instant`, `Duration`, `LocalDate`, records, sealed interfaces, and arrays,
-  /// collections and maps of these. On the module path, open their package to `com.google.gson`.
+  /// collections and maps of these. The keys of a map must be single values such as strings. On the
+  /// module path, open their package to `com.google.gson`.
   ///
   /// The names of records, components and enum constants are part of the format. A component that
   /// the bytes lack is null or 0. An unknown name is an error unless its value is null, so a

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.ConcurrentModificationException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -159,7 +160,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   public Optional<View> view() {
     try {
       return machine.view().map(CheckedView::new);
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException | AssertionError failure) {
       throw appliedCommands.violated(node, "the machine cannot take a snapshot: " + failure);
     }
   }
@@ -202,7 +203,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
           };
       try {
         view.writeTo(out);
-      } catch (IOException failure) {
+      } catch (IOException | ConcurrentModificationException | AssertionError failure) {
         if (diskFailed) {
           throw failure;
         }
