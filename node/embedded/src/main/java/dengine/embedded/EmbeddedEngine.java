@@ -5,7 +5,6 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
 import dengine.api.RejectedException;
 import dengine.engine.Node;
-import dengine.engine.NodeBuilder;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
@@ -231,14 +230,14 @@ public final class EmbeddedEngine extends EmbeddedNode {
     }
 
     /// Whether the cluster's version may rise as soon as every member can run the new one; true by
-    /// default. See [NodeBuilder#autoUpgrade].
+    /// default. See [dengine.engine.NodeBuilder#autoUpgrade].
     public Builder autoUpgrade(boolean enabled) {
       setup.autoUpgrade = enabled;
       return this;
     }
 
     /// Whether this node replaces a state that is wrong, rather than stop; true by default. See
-    /// [NodeBuilder#autoRepair].
+    /// [dengine.engine.NodeBuilder#autoRepair].
     public Builder autoRepair(boolean enabled) {
       setup.autoRepair = enabled;
       return this;

@@ -10,7 +10,6 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
 import dengine.engine.Completion;
-import dengine.engine.NodeBuilder;
 import dengine.engine.NodeException;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -346,13 +345,13 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
-    /// See [NodeBuilder#autoUpgrade]; true by default.
+    /// See [dengine.engine.NodeBuilder#autoUpgrade]; true by default.
     public Builder<M, C, R> autoUpgrade(boolean enabled) {
       setup.autoUpgrade = enabled;
       return this;
     }
 
-    /// See [NodeBuilder#autoRepair]; true by default.
+    /// See [dengine.engine.NodeBuilder#autoRepair]; true by default.
     public Builder<M, C, R> autoRepair(boolean enabled) {
       setup.autoRepair = enabled;
       return this;

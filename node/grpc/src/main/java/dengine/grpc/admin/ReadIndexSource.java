@@ -1,8 +1,6 @@
 package dengine.grpc.admin;
 
-import dengine.api.Admin;
-
-/// An [Admin] that can make a linearizable read without knowing the state machine.
+/// An [dengine.api.Admin] that can make a linearizable read without knowing the state machine.
 public interface ReadIndexSource {
 
   /// Returns an applied index that covers every write acknowledged before this call. Blocks until a
