@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// the runner, so there is never more than one. A runner takes at most as many items as are
 /// counted: an item is added to the queue before it is counted, so each of them is certainly there.
 /// When the run has to wait for a carrier thread, it is marked `unclaimed` meanwhile, and the
-/// thread that claims it becomes the runner.
+/// thread that claims it becomes the runner. A run that waits for more items is `deferred`, and the
+/// thread that clears this flag hands it over.
 public final class SerialExecutor<T> {
 
   /// The largest batch that a submitting thread runs. Under load the work moves to a carrier
@@ -30,6 +31,7 @@ public final class SerialExecutor<T> {
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger backlog = new AtomicInteger();
   private final AtomicBoolean unclaimed = new AtomicBoolean();
+  private final AtomicBoolean deferred = new AtomicBoolean();
   private final Executor carrier;
   private final Consumer<List<T>> work;
   private final int maxBatch;
@@ -68,8 +70,7 @@ public final class SerialExecutor<T> {
 
   /// Whether the calling thread is running a batch: then it must not wait for another one.
   public boolean runsHere() {
-    Thread running = runner;
-    return running != null && running.equals(Thread.currentThread());
+    return Thread.currentThread().equals(runner);
   }
 
   /// Items submitted and not yet finished.
@@ -82,7 +83,60 @@ public final class SerialExecutor<T> {
   /// @param inline whether the calling thread may run the batch if the executor is idle
   public void submit(T item, boolean inline) {
     queue.add(item);
-    if (backlog.getAndIncrement() == 0 && !(inline && runInline())) {
+    if (backlog.getAndIncrement() == 0) {
+      start(inline);
+    } else {
+      resume();
+    }
+  }
+
+  /// Like [#submit], but starts no batch before enough items wait. An item that is submitted in any
+  /// other way ends the wait.
+  ///
+  /// @param enough only a running batch may change it. If that batch sets it above 1, it must
+  ///     ensure that an ordinary item follows in time, for example from a timer
+  public void submitDeferrable(T item, boolean inline, AtomicInteger enough) {
+    queue.add(item);
+    int waiting = backlog.incrementAndGet();
+    int wanted = enough.get(); // after counting, so that a new runner sees the last batch's value
+    if (waiting > 1) {
+      if (waiting >= wanted) {
+        resume();
+      }
+    } else if (wanted <= 1) {
+      start(inline);
+    } else {
+      deferred.set(true);
+      if (backlog.get() > 1) {
+        resume(); // the other item's thread may have missed the flag
+      }
+    }
+  }
+
+  /// Submits the item that deferred ones wait for, and runs that batch on the calling thread
+  /// however large it is: it has had its time to grow.
+  public void submitAwaited(T item) {
+    if (sharedThread != null || Thread.currentThread().isVirtual()) {
+      submit(item, false);
+    } else if (addAndAcquire(item) && !runBatch()) {
+      start(false);
+    }
+  }
+
+  /// Returns whether the calling thread has become the runner.
+  private boolean addAndAcquire(T item) {
+    queue.add(item);
+    return backlog.getAndIncrement() == 0 || deferred.compareAndSet(true, false);
+  }
+
+  private void resume() {
+    if (deferred.get() && deferred.compareAndSet(true, false)) {
+      start(false);
+    }
+  }
+
+  private void start(boolean inline) {
+    if (!(inline && runInline())) {
       unclaimed.set(true);
       handOver();
     }
@@ -91,8 +145,7 @@ public final class SerialExecutor<T> {
   /// Submits `first`, then runs an action that submits more items. All of them become one batch,
   /// where otherwise each would be a batch of its own.
   public void submitTogether(T first, Runnable submissions) {
-    queue.add(first);
-    boolean held = backlog.getAndIncrement() == 0;
+    boolean held = addAndAcquire(first);
     if (held) {
       unclaimed.set(true);
     }

@@ -20,6 +20,7 @@ import dengine.engine.spi.Transport;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Event;
+import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Raft;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,9 @@ public final class EventLoop implements EventQueue {
 
   private static final int MAX_BATCH = 4096;
   private static final int FEW_CALLS = 4;
+  private static final int MANY_CALLS = 16;
+  private static final int MAX_DEFERRED_READS = 256;
+  private static final long MAX_READ_DEFERRAL_NANOS = 5_000_000;
 
   /// The components that carry out effects.
   public record Components(
@@ -66,6 +71,8 @@ public final class EventLoop implements EventQueue {
   private final PendingCalls calls = new PendingCalls();
   private final ForwardedCalls forwarded;
   private final ProposalBatcher proposals = new ProposalBatcher();
+  private final AtomicInteger enoughWrites = new AtomicInteger();
+  private final AtomicInteger enoughReads = new AtomicInteger();
   private final EffectBatch effects = new EffectBatch();
   private final LeadershipView leadership;
   private final LifecycleFeed lifecycle;
@@ -144,12 +151,21 @@ public final class EventLoop implements EventQueue {
 
   /// Takes a call. The loop ends it in any case.
   public void submit(PendingCall call) {
-    executor.submit(call, crowd <= FEW_CALLS);
+    boolean inline = crowd <= FEW_CALLS;
+    switch (call) {
+      case PendingCall.Write write -> executor.submitDeferrable(write, inline, enoughWrites);
+      case PendingCall.Read read when read.index() > 0 -> executor.submit(read, inline);
+      case PendingCall.Read read -> executor.submitDeferrable(read, inline, enoughReads);
+    }
   }
 
   @Override
   public void post(Event event, boolean inline) {
-    executor.submit(new LoopEvent.CoreEvent(event), inline && crowd <= FEW_CALLS);
+    if (inline && event instanceof Event.Received && enoughReads.get() > 0) {
+      executor.submitAwaited(new LoopEvent.CoreEvent(event));
+    } else {
+      executor.submit(new LoopEvent.CoreEvent(event), inline && crowd <= FEW_CALLS);
+    }
   }
 
   @Override
@@ -280,7 +296,12 @@ public final class EventLoop implements EventQueue {
             sort(call, reads);
           }
         }
-        case LoopEvent.CoreEvent(Event news) -> step(now, news);
+        case LoopEvent.CoreEvent(Event news) -> {
+          if (enoughReads.get() > 0) {
+            ask(reads, now); // this event may start the round that they were deferred for
+          }
+          step(now, news);
+        }
         case LoopEvent.LeaderAnswer(int from, Message.Forward answer) -> hear(from, answer);
         case LoopEvent.Task(Runnable action) when stopped == null -> action.run();
         case LoopEvent.Task unused -> {}
@@ -293,9 +314,7 @@ public final class EventLoop implements EventQueue {
       passOn(reads);
     }
     propose(now);
-    if (!reads.isEmpty()) {
-      step(now, new Event.ReadAsked(reads));
-    }
+    ask(reads, now);
     if (now >= raft.nextDeadline()) {
       step(now, new Event.Tick());
     }
@@ -303,10 +322,17 @@ public final class EventLoop implements EventQueue {
     statusRequests.forEach(request -> request.answer().complete(status(now)));
   }
 
+  private void ask(List<Ticket> reads, long now) {
+    if (!reads.isEmpty()) {
+      step(now, new Event.ReadAsked(List.copyOf(reads)));
+      reads.clear();
+    }
+  }
+
   private void propose(long now) {
     boolean leads = leadership.role().role() == RoleChange.Kind.LEADER && stopped == null;
     // Without peers there are no messages to save, and the log writer groups its syncs by itself.
-    boolean replicates = leads && raft.membership().members().size() > 1;
+    boolean replicates = leads && hasPeers(raft.membership());
     long uncommitted = raft.last().index() - raft.commit();
     List<Event.Proposal> batch = proposals.take(replicates, uncommitted, now);
     if (leads && !batch.isEmpty()) {
@@ -315,6 +341,10 @@ public final class EventLoop implements EventQueue {
     if (!batch.isEmpty()) {
       step(now, new Event.Proposed(batch));
     }
+  }
+
+  private static boolean hasPeers(Membership members) {
+    return members.voters().size() + members.learners().size() > 1 || members.isJoint();
   }
 
   /// Rejects a command that the cluster's version does not have.
@@ -535,8 +565,20 @@ public final class EventLoop implements EventQueue {
     components.membership().disconnectRemoved();
     calls.endTurn(now);
     idle = calls.isEmpty();
+    scheduleNextTurn(now);
+  }
+
+  /// Waking a thread costs more than a call does. So under load, a call starts no turn in which it
+  /// would only join the held proposals, or the reads that wait for the next ReadIndex round.
+  private void scheduleNextTurn(long now) {
     long due = Math.min(raft.nextDeadline(), Math.min(calls.sweepDue(), replicas.nextDeadline()));
+    boolean readsWait = stopped == null && crowd >= MANY_CALLS && raft.load().pendingReads() > 0;
+    if (readsWait) {
+      due = Math.min(due, now + MAX_READ_DEFERRAL_NANOS);
+    }
     components.ticker().wakeAt(stopped == null ? Math.min(due, proposals.due()) : Long.MAX_VALUE);
+    enoughWrites.set(stopped == null ? proposals.missing() : 0);
+    enoughReads.set(readsWait ? MAX_DEFERRED_READS : 0);
   }
 
   private void publish(long now) {
@@ -575,6 +617,8 @@ public final class EventLoop implements EventQueue {
 
   private void stop(NodeException.Stopped why) {
     stopped = why;
+    enoughWrites.set(0);
+    enoughReads.set(0);
     leadership.publish(Long.MIN_VALUE, 0, false, raft.commit());
     lifecycle.ended(Condition.Phase.STOPPING, why.getCause());
     calls.stop(why);

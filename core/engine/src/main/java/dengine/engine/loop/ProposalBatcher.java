@@ -21,6 +21,10 @@ final class ProposalBatcher {
   /// At this size, the cost per batch no longer matters.
   static final int MAX_BYTES = 256 << 10;
 
+  /// Below this many proposals, a second batch costs more than overlapping the two gains. A batch
+  /// then waits for nearly all writes in flight.
+  private static final int SMALL_BATCH = 128;
+
   private List<Event.Proposal> held = new ArrayList<>();
   private long heldBytes;
   private long due = Long.MAX_VALUE;
@@ -47,7 +51,7 @@ final class ProposalBatcher {
     peak = now < peakExpires ? Math.max(peak, inFlight) : inFlight;
     peakExpires = now + IDLE_NANOS;
     due = Math.min(due, now + MAX_DELAY_NANOS);
-    boolean small = 2L * held.size() < peak && heldBytes < MAX_BYTES;
+    boolean small = held.size() < target() && heldBytes < MAX_BYTES;
     if (replicates && peak >= MIN_IN_FLIGHT && small && now < due) {
       return List.of();
     }
@@ -60,6 +64,19 @@ final class ProposalBatcher {
     // A caller whose deadline has passed meanwhile was told that nothing was written.
     batch.removeIf(proposal -> ((PendingCall) proposal.ticket()).isDone());
     return batch;
+  }
+
+  private long target() {
+    return Math.max(Math.ceilDiv(peak, 2), Math.min(peak - peak / 8, SMALL_BATCH));
+  }
+
+  /// About how many more proposals complete the batch; 0 if none are held.
+  int missing() {
+    if (held.isEmpty()) {
+      return 0;
+    }
+    long fitting = (MAX_BYTES - heldBytes) / (heldBytes / held.size() + 1);
+    return (int) Math.min(target() - held.size(), fitting);
   }
 
   /// When the held proposals must be taken.

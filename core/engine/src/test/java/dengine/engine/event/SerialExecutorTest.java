@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,6 +27,51 @@ final class SerialExecutorTest {
 
     assertThat(runners).containsExactly(Thread.currentThread());
     assertThat(executor.backlog()).isZero();
+  }
+
+  @Test
+  void deferrableItemsWaitUntilThereAreEnoughOrAnotherItemArrives() {
+    List<List<Integer>> batches = new ArrayList<>();
+    SerialExecutor<Integer> executor =
+        new SerialExecutor<>(Runnable::run, 10, batch -> batches.add(List.copyOf(batch)));
+    AtomicInteger enough = new AtomicInteger(3);
+
+    List.of(1, 2, 3, 4).forEach(item -> executor.submitDeferrable(item, true, enough));
+    executor.submit(5, true);
+    executor.submitDeferrable(6, true, enough);
+    executor.submitTogether(7, () -> executor.submit(8, true));
+
+    assertThat(batches).containsExactly(List.of(1, 2, 3), List.of(4, 5), List.of(6, 7, 8));
+  }
+
+  @Test
+  void anOrdinaryItemNeverWaitsBehindADeferredOne() throws Exception {
+    AtomicInteger never = new AtomicInteger(Integer.MAX_VALUE);
+    AtomicInteger done = new AtomicInteger();
+    SerialExecutor<Integer> executor =
+        new SerialExecutor<>(Runnable::run, 10, batch -> batch.forEach(done::addAndGet));
+    Phaser step = new Phaser(2);
+    int rounds = 20_000;
+    Thread other =
+        Thread.ofPlatform()
+            .daemon()
+            .start(
+                () -> {
+                  for (int i = 0; i < rounds; i++) {
+                    step.arriveAndAwaitAdvance();
+                    executor.submitDeferrable(0, false, never);
+                    step.arriveAndAwaitAdvance();
+                  }
+                });
+
+    for (int i = 1; i <= rounds; i++) {
+      step.arriveAndAwaitAdvance();
+      executor.submit(1, false);
+      step.arriveAndAwaitAdvance();
+      assertThat(done).hasValue(i);
+      executor.submit(0, false);
+    }
+    other.join();
   }
 
   @Test

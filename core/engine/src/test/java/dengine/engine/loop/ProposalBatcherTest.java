@@ -9,6 +9,8 @@ import dengine.engine.event.PendingCall;
 import dengine.raft.Event;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProposalBatcherTest {
   private final ProposalBatcher batcher = new ProposalBatcher();
@@ -28,16 +30,18 @@ class ProposalBatcherTest {
     assertThat(batcher.due()).isEqualTo(Long.MAX_VALUE);
   }
 
-  @Test
-  void proposalsWaitUntilTheyAreHalfOfTheWritesInFlight() {
+  @ParameterizedTest
+  @CsvSource({"100, 88", "200, 128", "1000, 500"})
+  void proposalsWaitUntilTheyAreAtLeastHalfOfTheWritesInFlight(int inFlight, int size) {
     add(1);
-    assertThat(batcher.take(true, 99, 0)).isEmpty();
-    for (int held = 2; held < 50; held++) {
+    assertThat(batcher.take(true, inFlight - 1, 0)).isEmpty();
+    for (int held = 2; held < size; held++) {
       add(1);
-      assertThat(batcher.take(true, 50, 0)).isEmpty();
+      assertThat(batcher.take(true, inFlight - size, 0)).isEmpty();
+      assertThat(batcher.missing()).isEqualTo(size - held);
     }
     add(1);
-    assertThat(batcher.take(true, 50, 0)).hasSize(50);
+    assertThat(batcher.take(true, inFlight - size, 0)).hasSize(size);
   }
 
   @Test
