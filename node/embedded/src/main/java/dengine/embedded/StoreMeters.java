@@ -17,7 +17,7 @@ final class StoreMeters {
     bindWatches(engine.of(EmbeddedEngine::watchActivity));
     engine.gauge(
         "dengine.watch.limit.watchers",
-        "the maximum number of native watches",
+        "the maximum number of watches",
         e -> e.config().watch().maxWatchers());
   }
 

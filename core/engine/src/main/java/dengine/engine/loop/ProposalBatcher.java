@@ -8,9 +8,9 @@ import java.util.List;
 /// Collects a busy leader's proposals into large batches. Owned by the event loop.
 ///
 /// Each batch costs every node a message and a sync, however small it is, and callers that submit
-/// one by one split the load into many small batches. So proposals wait until they make up half of
-/// the recent number of writes in flight: one half is replicated while the other collects. They
-/// never wait under a light load, or longer than [#MAX_DELAY_NANOS].
+/// one by one split the load into many small batches. So proposals wait until they make up at least
+/// half of the recent number of writes in flight: one half is replicated while the other collects.
+/// They never wait under a light load, or longer than [#MAX_DELAY_NANOS].
 final class ProposalBatcher {
   static final int MIN_IN_FLIGHT = 16;
   static final long MAX_DELAY_NANOS = 1_000_000;

@@ -31,8 +31,8 @@ public enum MemoryShare {
   /// Unread events in the buffers of all watches.
   WATCH_BUFFERS(1, 16),
 
-  /// The registrations of all watches opened through etcd's protocol.
-  ETCD_WATCHES(1, 16),
+  /// The registrations of all watches.
+  WATCHES(1, 16, 16 << 20),
 
   /// Requests in flight and unread responses on one port. The share is small because a request
   /// exists about four times: as received, as parsed, in the log, and as sent to peers.

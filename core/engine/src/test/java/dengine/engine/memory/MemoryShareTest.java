@@ -38,7 +38,8 @@ final class MemoryShareTest {
       case ROCKSDB_LEASES -> total / 100 * 20;
       case PENDING_WRITES -> Math.max(16 * MIB, total / 8);
       case RESPONSE -> Math.max(4 * MIB, total / 16);
-      case WATCH_BUFFERS, ETCD_WATCHES -> total / 16;
+      case WATCH_BUFFERS -> total / 16;
+      case WATCHES -> Math.max(16 * MIB, total / 16); // and room for its 10,000 native watches
       case ETCD_RANGE -> Math.max(4 * MIB, total / 6); // newer than that release
       case REQUESTS -> total / 20;
       case UNAPPLIED_ENTRIES -> Math.max(4 * MIB, total / 32);

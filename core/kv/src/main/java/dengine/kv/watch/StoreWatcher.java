@@ -83,6 +83,11 @@ final class StoreWatcher extends Watcher implements BufferedWatch.Source {
     this.watch = new BufferedWatch(from - 1, bufferSize, bufferBytes, carrier, this);
   }
 
+  @Override
+  long bytes() {
+    return super.bytes() + BASE_BYTES; // the empty buffer and the handle
+  }
+
   /// The buffer has taken an event of this revision.
   void got(long revision) {
     afterShared = revision == lastRevision ? bufferSize : Math.max(0, afterShared - 1);

@@ -10,7 +10,8 @@ import java.time.Duration;
 /// @param historyBytes most bytes of these changes, at least 1
 /// @param bufferSize most events in the buffer of a watch, 1 to [WatchOptions#LARGEST_BUFFER]
 /// @param bufferBytes most bytes of these events if there is more than one, at least 1
-/// @param maxWatchers most watches at a time, at least 0
+/// @param maxWatchers the maximum number of watches of all protocols, at least 0. The memory budget
+///     limits them too
 /// @param progressInterval time between two progress events of a watch, roughly; zero for none
 public record WatchLimits(
     int historySize,
@@ -23,10 +24,10 @@ public record WatchLimits(
   /// Most changes that a history may have.
   public static final int LARGEST_HISTORY = 1 << 24;
 
-  /// A history of 65,536 changes or 32 MiB, buffers of 1024 events or 4 MiB, 10,000 watches,
+  /// A history of 65,536 changes or 32 MiB, buffers of 1024 events or 4 MiB, a million watches,
   /// progress every 30 s. A single entry may remove a thousand expired keys, and each is an event.
   public static final WatchLimits DEFAULT =
-      new WatchLimits(65_536, 32L << 20, 1024, 4L << 20, 10_000, Duration.ofSeconds(30));
+      new WatchLimits(65_536, 32L << 20, 1024, 4L << 20, 1_000_000, Duration.ofSeconds(30));
 
   public WatchLimits {
     inRange("historySize", historySize, 1, LARGEST_HISTORY);

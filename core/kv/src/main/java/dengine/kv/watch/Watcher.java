@@ -1,5 +1,6 @@
 package dengine.kv.watch;
 
+import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.WatchEvent;
 import dengine.kv.history.Position;
@@ -9,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// One watch of any protocol, as the dispatcher sees it. Internal: public for the etcd module. Only
 /// the dispatcher's thread calls its methods.
 public abstract class Watcher {
+
+  /// The memory of a watch without its keys and its buffer.
+  static final int BASE_BYTES = 500;
 
   final Watched what;
 
@@ -50,6 +54,13 @@ public abstract class Watcher {
 
   /// The watch was behind, and now has all changes.
   protected void caughtUp() {}
+
+  /// The memory that the watch counts for, without unread events.
+  long bytes() {
+    return range == null
+        ? (long) BASE_BYTES + what.bytes().length()
+        : (long) BASE_BYTES + range.from().length() + range.to().map(Bytes::length).orElse(0);
+  }
 
   /// Whether all changes of a revision must be delivered in one call of [#accept].
   boolean needsWholeRevisions() {

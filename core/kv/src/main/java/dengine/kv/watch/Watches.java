@@ -13,7 +13,6 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.history.PastChanges;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.Set;
@@ -21,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 public final class Watches implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(Watches.class.getName());
-  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   /// What the worker has to do to the dispatcher, which belongs to it.
   private sealed interface Registration {}
@@ -53,7 +50,7 @@ public final class Watches implements AutoCloseable {
   private final Queue<Task> tasks = new ArrayDeque<>();
   private final Execution.Worker worker;
   private final StoreWatcher.Owner owner = new Owner();
-  private final AtomicInteger watchers = new AtomicInteger();
+  private final WatchQuota quota;
   private final AtomicBoolean started = new AtomicBoolean();
   private final ConcurrentLinkedQueue<Registration> registrations = new ConcurrentLinkedQueue<>();
   private final WatchHandles handles = new WatchHandles();
@@ -91,6 +88,7 @@ public final class Watches implements AutoCloseable {
       RandomGenerator random) {
     this.limits = limits;
     this.execution = execution;
+    this.quota = new WatchQuota(limits, memory);
     this.history = new RecentChanges(limits.historySize(), limits.historyBytes(), revision);
     this.dispatcher = new WatchDispatcher(history, MemoryShare.PENDING_WRITES.of(memory));
     this.buffers = new BufferedWatches(dispatcher, limits, memory, clock, random);
@@ -147,14 +145,6 @@ public final class Watches implements AutoCloseable {
   private CompletableFuture<Watch> watch(
       Watched what, @Nullable KeyRange range, WatchOptions options, BooleanSupplier permitted) {
     handles.closeLost();
-    if (watchers.incrementAndGet() > limits.maxWatchers()) {
-      watchers.decrementAndGet();
-      return CompletableFuture.failedFuture(
-          new RateLimitedException(
-              "this node has reached its limit of watches: max_watcher_count = "
-                  + limits.maxWatchers(),
-              RETRY_AFTER));
-    }
     CompletableFuture<Watch> begun = new CompletableFuture<>();
     if (options.previousValues()) {
       history.wantPrevious();
@@ -176,7 +166,7 @@ public final class Watches implements AutoCloseable {
       CompletableFuture<Watch> begun) {
     try {
       begun.complete(begin(what, range, options, permitted));
-    } catch (CompactedException | ClosedException refused) {
+    } catch (CompactedException | ClosedException | RateLimitedException refused) {
       release(options.previousValues());
       begun.completeExceptionally(refused);
     }
@@ -207,6 +197,7 @@ public final class Watches implements AutoCloseable {
     if (closed) {
       throw new ClosedException("the engine");
     }
+    quota.acquire(watcher);
     register(new Add(watcher));
     if (closed) {
       // The last round of the worker may have missed it.
@@ -240,7 +231,6 @@ public final class Watches implements AutoCloseable {
   }
 
   private void release(boolean previous) {
-    watchers.decrementAndGet();
     if (previous) {
       history.wantPreviousNoMore();
     }
@@ -305,7 +295,7 @@ public final class Watches implements AutoCloseable {
   public WatchActivity activity() {
     RecentChanges.Head head = history.head();
     return new WatchActivity(
-        watchers.get() + dispatch.size(),
+        quota.count(),
         dispatcher.delivered(),
         buffers.overflows(),
         dispatcher.oldestRevision(false),
@@ -351,15 +341,21 @@ public final class Watches implements AutoCloseable {
       }
     }
 
+    /// Starts a watch. Its first events follow after the current task.
+    ///
+    /// @throws RateLimitedException if the node has too many watches
     public void add(Watcher watcher) {
+      quota.acquire(watcher);
       open.add(watcher);
       dispatcher.add(watcher);
     }
 
-    /// Forgets a watch, also after [Watcher#cancel]. Returns whether it was open.
-    public boolean remove(Watcher watcher) {
+    /// Forgets a watch, also after [Watcher#cancel].
+    public void remove(Watcher watcher) {
       dispatcher.remove(watcher);
-      return open.remove(watcher);
+      if (open.remove(watcher)) {
+        quota.release(watcher);
+      }
     }
 
     /// The number of open watches. Any thread.
@@ -394,6 +390,7 @@ public final class Watches implements AutoCloseable {
 
     @Override
     public void ended(StoreWatcher watcher) {
+      quota.release(watcher);
       release(watcher.withPrevious);
     }
   }

@@ -304,7 +304,7 @@ final class Settings {
           "raft.watch.max_watcher_count",
           wholeNumber(0, Integer.MAX_VALUE),
           WATCH.maxWatchers(),
-          "most watches at a time; further ones are refused");
+          "the maximum number of watches, native and etcd; the memory budget limits them too");
   static final Setting<Duration> WATCH_HEARTBEAT =
       setting(
           "raft.watch.heartbeat_interval_ms",

@@ -3,6 +3,7 @@ package dengine.etcd.watch;
 import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.KeyRange;
+import dengine.api.RateLimitedException;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.kv.KvMessages;
@@ -129,7 +130,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   private void cancel(long id) {
     EtcdWatch watch = watches.remove(id);
     if (watch != null) {
-      hub.remove(watch);
+      dispatch.remove(watch);
     }
     if (hub.forgetCompacted(new WatchKey(number, id)) || watch != null) {
       caller.onNext(response(id, dispatch.revision()).setCanceled(true).build());
@@ -151,14 +152,8 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
         request.getStartRevision() < 0
             ? EtcdErrors.COMPACTED
             : now.mayReadAll(who, keys) ? refusal(request.getWatchId(), keys) : DENIED;
-    audit(keys, refusal);
     if (!refusal.isEmpty()) {
-      caller.onNext(
-          response(NO_WATCH, dispatch.revision())
-              .setCreated(true)
-              .setCanceled(true)
-              .setCancelReason(refusal)
-              .build());
+      reject(keys, refusal);
       return;
     }
     long id = request.getWatchId();
@@ -173,19 +168,33 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
 
   private void start(long id, KeyRange keys, WatchCreateRequest request) {
     WatchResponse created = response(id, dispatch.revision()).setCreated(true).build();
-    long from;
     try {
       // Before the response: the client's next write must not change where the watch can start.
-      from = hub.start(keys, request.getStartRevision());
+      long from = hub.start(keys, request.getStartRevision());
+      EtcdWatch watch = new EtcdWatch(this, id, keys, from, request);
+      dispatch.add(watch);
+      watches.put(id, watch);
     } catch (CompactedException gone) {
+      audit(keys, "");
       caller.onNext(created);
       compacted(id, gone.oldestRevision());
       return;
+    } catch (RateLimitedException full) {
+      reject(keys, "etcdserver: too many watches: " + full.getMessage());
+      return;
     }
+    audit(keys, "");
     caller.onNext(created);
-    EtcdWatch watch = new EtcdWatch(this, id, keys, from, request);
-    watches.put(id, watch);
-    hub.add(watch);
+  }
+
+  private void reject(KeyRange keys, String refusal) {
+    audit(keys, refusal);
+    caller.onNext(
+        response(NO_WATCH, dispatch.revision())
+            .setCreated(true)
+            .setCanceled(true)
+            .setCancelReason(refusal)
+            .build());
   }
 
   private void audit(KeyRange keys, String refusal) {
@@ -207,10 +216,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
     if (id != 0 && watches.containsKey(id)) {
       return "mvcc: duplicate watch ID provided on the WatchStream";
     }
-    return hub.hasRoomFor(keys)
-        ? ""
-        : "etcdserver: too many watches, permitted: as many as fit in 1/16 of the"
-            + " memory budget (by default the heap)";
+    return "";
   }
 
   /// As elsewhere, but an empty key begins with the least one here.
@@ -282,7 +288,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   @Override
   public void compacted(EtcdWatch watch, long oldest) {
     watches.remove(watch.id);
-    hub.remove(watch);
+    dispatch.remove(watch);
     compacted(watch.id, oldest);
   }
 
@@ -340,7 +346,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
     for (EtcdWatch watch : List.copyOf(watches.values())) {
       if (!now.mayReadAll(who, watch.keys)) {
         watches.remove(watch.id);
-        hub.remove(watch);
+        dispatch.remove(watch);
         caller.onNext(
             response(watch.id, dispatch.revision())
                 .setCanceled(true)
@@ -373,7 +379,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   private void close() {
     if (!over) {
       over = true;
-      watches.values().forEach(hub::remove);
+      watches.values().forEach(dispatch::remove);
       watches.clear();
       forgetUnread();
       whenClosed.accept(this);

@@ -1,11 +1,8 @@
 package dengine.etcd.watch;
 
-import dengine.api.Bytes;
 import dengine.api.CompactedException;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
-import dengine.engine.memory.MemoryShare;
-import dengine.engine.spi.MemoryBudget;
 import dengine.kv.KeyValueStore;
 import dengine.kv.VersionHistory;
 import dengine.kv.access.RestoreMark;
@@ -13,41 +10,24 @@ import dengine.kv.watch.Watches;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
-/// The watches of etcd's clients in the node's dispatcher: their memory limit, and where they may
-/// start. All methods run on the dispatcher's thread.
+/// The watches of etcd's clients in the node's dispatcher: where they may start, and which have
+/// ended as compacted. All methods run on the dispatcher's thread.
 final class WatchHub {
-
-  /// The size of a watch without its keys.
-  private static final int WATCH_BYTES = 500;
 
   /// The maximum number of compacted watches that are remembered; some clients never cancel them.
   private static final int MAX_COMPACTED = 10_000;
 
   final Watches.Dispatch dispatch;
 
-  /// The maximum size of all watches together.
-  private final long maxBytes;
-
   private final KeyValueStore store;
   private final SequencedSet<WatchKey> compacted = new LinkedHashSet<>();
-  private long bytes;
 
   /// Names a watch without keeping its stream in memory.
   record WatchKey(long stream, long id) {}
 
-  WatchHub(KeyValueStore store, MemoryBudget memory, Watches.Dispatch dispatch) {
-    this.maxBytes = MemoryShare.ETCD_WATCHES.of(memory);
+  WatchHub(KeyValueStore store, Watches.Dispatch dispatch) {
     this.store = store;
     this.dispatch = dispatch;
-  }
-
-  /// Whether there is memory for another watch.
-  boolean hasRoomFor(KeyRange keys) {
-    return bytes + bytesOf(keys) <= maxBytes;
-  }
-
-  private static long bytesOf(KeyRange keys) {
-    return (long) WATCH_BYTES + keys.from().length() + keys.to().map(Bytes::length).orElse(0);
   }
 
   /// The revision at which a new watch starts.
@@ -79,17 +59,6 @@ final class WatchHub {
     }
     Entry current = store.entry(keys.from());
     return current != null && current.keyValue().modRevision() < from;
-  }
-
-  void add(EtcdWatch watch) {
-    bytes += bytesOf(watch.keys);
-    dispatch.add(watch);
-  }
-
-  void remove(EtcdWatch watch) {
-    if (dispatch.remove(watch)) {
-      bytes -= bytesOf(watch.keys);
-    }
   }
 
   /// Notes a watch that has ended as compacted.
