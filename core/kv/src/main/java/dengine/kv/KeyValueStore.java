@@ -181,6 +181,10 @@ public interface KeyValueStore extends StateMachine {
     return new VersionHistory(VersionHistory.Bounds.NONE);
   }
 
+  /// Rewrites the store's files without deleted and compacted data, and waits until that is done.
+  /// Reads and writes continue meanwhile. Does nothing if the store has no files.
+  default void defragment() {}
+
   /// Digest of all keys with their values and revisions, see [StateDigest]: two stores that applied
   /// the same log up to the same revision have the same. Reads every record: for tests and for
   /// troubleshooting.

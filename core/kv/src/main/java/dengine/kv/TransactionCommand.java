@@ -137,6 +137,14 @@ public record TransactionCommand(Transaction transaction) {
     return parts;
   }
 
+  /// Whether a condition on one key holds for all entries of a range. An empty range counts as one
+  /// missing key.
+  public static boolean holdsForAll(Condition each, List<Entry> range) {
+    return range.isEmpty()
+        ? TransactionRun.holds(each, null)
+        : range.stream().allMatch(entry -> TransactionRun.holds(each, entry));
+  }
+
   /// Does what is due.
   ///
   /// @return a [dengine.api.TransactionResult], or a [dengine.api.RejectedException]: then nothing

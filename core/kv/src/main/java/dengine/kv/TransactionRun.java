@@ -181,7 +181,7 @@ final class TransactionRun {
     return seen[0] ? holds[0] : holds(each, null);
   }
 
-  private static boolean holds(Condition condition, @Nullable Entry now) {
+  static boolean holds(Condition condition, @Nullable Entry now) {
     return switch (condition) {
       case Condition.OfValue of ->
           now != null && of.comparison().accepts(now.value().compareTo(of.value()));

@@ -74,6 +74,7 @@ public final class RocksStore implements KeyValueStore {
   private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
 
   private final RocksOptions options;
+  private final ManualCompaction compaction = new ManualCompaction();
   private final DiskQuota quota;
   private final StateDirectory directory;
   private final Growth growth = new Growth(new RecordSizes());
@@ -592,6 +593,19 @@ public final class RocksStore implements KeyValueStore {
   }
 
   @Override
+  public void defragment() {
+    Database files = current().database;
+    try {
+      if (!compaction.run(files)) {
+        throw closed();
+      }
+    } catch (StorageException failed) {
+      reportIfCorrupt(files, failed);
+      throw failed;
+    }
+  }
+
+  @Override
   public long stateHash() {
     return reading(ReadSnapshot::stateHash);
   }
@@ -607,6 +621,7 @@ public final class RocksStore implements KeyValueStore {
     }
     database = null;
     published = null;
+    compaction.close();
     try {
       if (failure == null) {
         last.flush();

@@ -10,7 +10,11 @@ import dengine.kv.KeyValueStore;
 import dengine.kv.KeyValueStoreConformance;
 import dengine.kv.Limits;
 import dengine.kv.TestBatch;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +40,30 @@ class RocksStoreTest extends KeyValueStoreConformance {
     }
 
     assertThat(onDisk.growth(put.encode())).isZero();
+  }
+
+  @Test
+  void defragmentingFreesTheSpaceOfDeletedKeys() throws IOException {
+    KeyValueStore onDisk = open(Limits.DEFAULT);
+    byte[] incompressible = new byte[1 << 20];
+    new Random(1).nextBytes(incompressible);
+    TestBatch.apply(onDisk, new Command.Put(Bytes.of("key"), Bytes.wrap(incompressible)));
+    onDisk.defragment();
+    TestBatch.apply(onDisk, new Command.Delete(Bytes.of("key")));
+    assertThat(tableBytes()).isGreaterThan(1 << 20);
+
+    onDisk.defragment();
+
+    assertThat(tableBytes()).isLessThan(1 << 16);
+  }
+
+  private long tableBytes() throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files
+          .filter(file -> file.toString().endsWith(".sst"))
+          .mapToLong(file -> file.toFile().length())
+          .sum();
+    }
   }
 
   /// The buffers are so small that files are written all the time.

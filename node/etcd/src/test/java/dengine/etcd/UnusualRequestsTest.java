@@ -10,6 +10,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.fixtures.TestPorts;
+import dengine.kv.watch.WatchLimits;
 import dengine.proto.etcd.AuthDisableRequest;
 import dengine.proto.etcd.AuthEnableRequest;
 import dengine.proto.etcd.AuthGrpc;
@@ -22,6 +23,7 @@ import dengine.proto.etcd.AuthUserGrantRoleRequest;
 import dengine.proto.etcd.AuthUserRevokeRoleRequest;
 import dengine.proto.etcd.AuthenticateRequest;
 import dengine.proto.etcd.ClusterGrpc;
+import dengine.proto.etcd.DefragmentRequest;
 import dengine.proto.etcd.DowngradeRequest;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.LeaseGrantRequest;
@@ -37,12 +39,16 @@ import dengine.proto.etcd.MemberRemoveRequest;
 import dengine.proto.etcd.MemberUpdateRequest;
 import dengine.proto.etcd.MoveLeaderRequest;
 import dengine.proto.etcd.PutRequest;
+import dengine.proto.etcd.WatchCreateRequest;
+import dengine.proto.etcd.WatchGrpc;
+import dengine.proto.etcd.WatchRequest;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +74,9 @@ final class UnusualRequestsTest {
   @BeforeEach
   void start() {
     var self = List.of(MemberAddress.voter(1, peerAddress));
-    engine = EmbeddedEngine.start(EngineConfig.of(1, self, directory));
+    engine =
+        EmbeddedEngine.start(
+            EngineConfig.of(1, self, directory).withWatch(WatchLimits.DEFAULT.withMaxWatchers(2)));
     server = EtcdServer.start(engine, "127.0.0.1:0");
     engine.waitReady(Duration.ofSeconds(30));
     channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
@@ -212,6 +220,40 @@ final class UnusualRequestsTest {
     assertThatThrownBy(() -> cluster.memberAdd(add.build())).hasMessageContaining("are invalid");
     add.addPeerURLs("http://" + TestPorts.address()).addPeerURLs("http://" + peerAddress);
     assertThatThrownBy(() -> cluster.memberAdd(add.build())).hasMessageContaining("already exists");
+  }
+
+  @Test
+  void watchesOfBothProtocolsShareOneLimit() throws Exception {
+    var stream =
+        ClientCalls.blockingBidiStreamingCall(
+            channel, WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+    var create =
+        WatchRequest.newBuilder()
+            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")))
+            .build();
+
+    try (var unused = engine.client().watch("a")) {
+      stream.write(create);
+      assertThat(stream.read().getCanceled()).isFalse();
+      stream.write(create);
+      assertThat(stream.read().getCancelReason()).contains("max_watcher_count = 2");
+      assertThatThrownBy(() -> engine.client().watch("a"))
+          .hasMessageContaining("max_watcher_count");
+    }
+
+    stream.write(create);
+    assertThat(stream.read().getCanceled()).isFalse();
+  }
+
+  @Test
+  void defragmentingTakesASnapshot() throws Exception {
+    long revision = engine.client().put("key", "value");
+
+    var unused =
+        MaintenanceGrpc.newBlockingStub(channel).defragment(DefragmentRequest.getDefaultInstance());
+
+    assertThat(engine.admin().saveSnapshot(OutputStream.nullOutputStream()).index())
+        .isGreaterThanOrEqualTo(revision);
   }
 
   private static PutRequest put(String key, long lease) {

@@ -574,6 +574,11 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
+  public void defragment() {
+    inner.defragment();
+  }
+
+  @Override
   public long stateHash() {
     return inner.stateHash();
   }

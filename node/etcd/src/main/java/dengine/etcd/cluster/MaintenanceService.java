@@ -34,6 +34,7 @@ import dengine.proto.etcd.StatusRequest;
 import dengine.proto.etcd.StatusResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -117,14 +118,17 @@ public record MaintenanceService(EtcdContext context, OperatorCalls calls)
     Calls.respond(caller, response.build());
   }
 
-  /// There is nothing to do: the store compacts itself.
+  /// Frees the disk space of deleted and compacted data: in the snapshot, in the log that it
+  /// covers, and in the store's own files.
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> caller) {
-    System.getLogger(MaintenanceService.class.getName())
-        .log(
-            System.Logger.Level.INFO,
-            "event=defragment-skipped reason=\"the store frees space by itself\"");
-    Calls.respond(caller, DefragmentResponse.newBuilder().setHeader(context.header()).build());
+    calls.change(
+        caller,
+        admin -> {
+          context.store().defragment();
+          var unused = admin.withDeadline(Duration.ofHours(1)).createSnapshot();
+          return DefragmentResponse.newBuilder().setHeader(context.header()).build();
+        });
   }
 
   @Override

@@ -32,7 +32,9 @@ import dengine.proto.etcd.TxnRequest;
 import dengine.proto.etcd.TxnResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /// Keys and values, as etcd's clients ask for them.
 public record KvService(EtcdContext context, LeaseRights leases) implements KVGrpc.AsyncService {
@@ -120,7 +122,7 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
     context.answer(
         caller,
         Metering.WRITE,
-        pipeline -> transact(pipeline, alone, HistoricalReads.NONE),
+        pipeline -> transact(alone, HistoricalReads.NONE, all -> commit(pipeline, all)),
         done -> {
           TxnResponse whole = response(alone, done);
           return whole.getResponses(0).getResponseDeleteRange().toBuilder()
@@ -132,13 +134,19 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
+    Optional<RangeRequest> barrier = ReadOnlyTxn.barrier(request);
     context.answer(
         caller,
-        Metering.WRITE,
+        barrier.isPresent() ? Metering.REQUEST : Metering.WRITE,
         pipeline -> {
           leases.check(who, request);
+          Function<Transaction, CompletableFuture<TransactionResult>> execute =
+              all ->
+                  barrier.isPresent()
+                      ? readOnly(pipeline, who, barrier.get(), all)
+                      : commit(pipeline, all);
           return HistoricalReads.read(request, context.store(), range -> read(pipeline, range))
-              .thenCompose(past -> transact(pipeline, request, past));
+              .thenCompose(past -> transact(request, past, execute));
         },
         done -> response(request, done));
   }
@@ -161,13 +169,35 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
   }
 
   private CompletableFuture<Done> transact(
-      RequestPipeline pipeline, TxnRequest request, HistoricalReads past) {
-    return commit(pipeline, messages().transaction(request, past))
+      TxnRequest request,
+      HistoricalReads past,
+      Function<Transaction, CompletableFuture<TransactionResult>> execute) {
+    return execute
+        .apply(messages().transaction(request, past))
         .thenApply(
             result -> {
               past.check(request, result);
               return new Done(result, past);
             });
+  }
+
+  /// If the history cannot serve the reads, the transaction goes through the log after all.
+  private CompletableFuture<TransactionResult> readOnly(
+      RequestPipeline pipeline, Caller who, RangeRequest barrier, Transaction transaction) {
+    context.store().limits().check(transaction);
+    return read(pipeline, barrier)
+        .thenCompose(
+            now ->
+                // Both branches must be permitted. The commit reports and audits a denial.
+                now.revision() == 0 || leases.rules().get().forbidden(who, transaction).isPresent()
+                    ? commit(pipeline, transaction)
+                    : new ReadOnlyTxn(pipeline, now.revision())
+                        .run(transaction)
+                        .exceptionallyCompose(
+                            failure ->
+                                ReadOnlyTxn.needsLog(failure)
+                                    ? commit(pipeline, transaction)
+                                    : CompletableFuture.failedFuture(failure)));
   }
 
   private static CompletableFuture<TransactionResult> commit(
