@@ -1,8 +1,6 @@
 package dengine.rocksdb;
 
 import dengine.api.InvalidRequestException;
-import dengine.api.RateLimitedException;
-import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
@@ -19,9 +17,7 @@ final class ManualCompaction {
 
   /// Returns false if the database or this object was closed first.
   boolean run(Database database) {
-    if (!turn.tryLock()) {
-      throw new RateLimitedException("this node is already defragmenting", Duration.ofSeconds(10));
-    }
+    turn.lock();
     try (CompactRangeOptions options = new CompactRangeOptions()) {
       if (!database.tryRetain()) {
         return false;
@@ -53,6 +49,7 @@ final class ManualCompaction {
     long needed =
         database.property("rocksdb.live-sst-files-size")
             + database.property("rocksdb.cur-size-all-mem-tables");
+    needed *= 2; // a snapshot follows
     long free = database.path.toFile().getUsableSpace();
     if (free < needed) {
       throw new InvalidRequestException(

@@ -117,6 +117,32 @@ final class ReadOnlyTxnTest {
     assertThat(read.getHeader().getRevision()).isGreaterThan(written);
   }
 
+  @Test
+  void aRangeMayStartRightAfterTheLongestKey() {
+    RequestOp.Builder nextPage = get("a".repeat(4096) + "\0", false);
+    nextPage.getRequestRangeBuilder().setRangeEnd(copyFromUtf8("z"));
+
+    TxnResponse read = kv.txn(TxnRequest.newBuilder().addSuccess(nextPage).build());
+
+    assertThat(found(read, 0).getKey().toStringUtf8()).isEqualTo("b");
+  }
+
+  @Test
+  void aComparisonOfALargeValueGoesThroughTheLog() {
+    var large =
+        PutRequest.newBuilder()
+            .setKey(copyFromUtf8("a"))
+            .setValue(copyFromUtf8("x".repeat(1 << 19)));
+    long written = kv.put(large.build()).getHeader().getRevision();
+    var isEmpty =
+        Compare.newBuilder().setKey(large.getKey()).setTarget(Compare.CompareTarget.VALUE);
+
+    TxnResponse read =
+        kv.txn(TxnRequest.newBuilder().addCompare(isEmpty).addFailure(get("b", true)).build());
+
+    assertThat(read.getHeader().getRevision()).isGreaterThan(written);
+  }
+
   private static KeyValue found(TxnResponse response, int range) {
     return response.getResponses(range).getResponseRange().getKvs(0);
   }

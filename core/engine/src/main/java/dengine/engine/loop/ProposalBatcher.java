@@ -21,8 +21,8 @@ final class ProposalBatcher {
   /// At this size, the cost per batch no longer matters.
   static final int MAX_BYTES = 256 << 10;
 
-  /// Below this many proposals, a second batch costs more than overlapping the two gains. A batch
-  /// then waits for nearly all writes in flight.
+  /// Below this many proposals, the fixed cost of a batch outweighs the gain from pipelining. A
+  /// batch then waits for nearly all writes in flight.
   private static final int SMALL_BATCH = 128;
 
   private List<Event.Proposal> held = new ArrayList<>();

@@ -37,11 +37,12 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
 /// What operators ask an etcd node for.
-public record MaintenanceService(EtcdContext context, OperatorCalls calls)
+public record MaintenanceService(EtcdContext context, OperatorCalls calls, Semaphore defragmenting)
     implements MaintenanceGrpc.AsyncService {
 
   /// Clients decide by it what they may ask for.
@@ -50,6 +51,10 @@ public record MaintenanceService(EtcdContext context, OperatorCalls calls)
   /// The server version that clients see. With `RejectOldCluster`, etcd's Go client 3.7 requires
   /// 3.6. Kubernetes requires 3.5.13 to request the progress of watches.
   public static final String RELEASE = "3.6.0";
+
+  public MaintenanceService(EtcdContext context, OperatorCalls calls) {
+    this(context, calls, new Semaphore(1));
+  }
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
@@ -125,8 +130,15 @@ public record MaintenanceService(EtcdContext context, OperatorCalls calls)
     calls.change(
         caller,
         admin -> {
-          context.store().defragment();
-          var unused = admin.withDeadline(Duration.ofHours(1)).createSnapshot();
+          if (!defragmenting.tryAcquire()) {
+            throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: already defragmenting");
+          }
+          try {
+            context.store().defragment();
+            var unused = admin.withDeadline(Duration.ofHours(1)).createSnapshot();
+          } finally {
+            defragmenting.release();
+          }
           return DefragmentResponse.newBuilder().setHeader(context.header()).build();
         });
   }

@@ -185,19 +185,25 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
   private CompletableFuture<TransactionResult> readOnly(
       RequestPipeline pipeline, Caller who, RangeRequest barrier, Transaction transaction) {
     context.store().limits().check(transaction);
+    CompletableFuture<Optional<TransactionResult>> needsLog =
+        CompletableFuture.completedFuture(Optional.empty());
     return read(pipeline, barrier)
         .thenCompose(
             now ->
                 // Both branches must be permitted. The commit reports and audits a denial.
                 now.revision() == 0 || leases.rules().get().forbidden(who, transaction).isPresent()
-                    ? commit(pipeline, transaction)
+                    ? needsLog
                     : new ReadOnlyTxn(pipeline, now.revision())
                         .run(transaction)
-                        .exceptionallyCompose(
-                            failure ->
-                                ReadOnlyTxn.needsLog(failure)
-                                    ? commit(pipeline, transaction)
-                                    : CompletableFuture.failedFuture(failure)));
+                        .thenApply(Optional::of))
+        .exceptionallyCompose(
+            failure ->
+                ReadOnlyTxn.needsLog(failure) ? needsLog : CompletableFuture.failedFuture(failure))
+        .thenCompose(
+            local ->
+                local
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> commit(pipeline, transaction)));
   }
 
   private static CompletableFuture<TransactionResult> commit(

@@ -61,8 +61,8 @@ final class ReadOnlyTxn {
     return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream());
   }
 
-  /// Whether a failure of [#run] only means that the revision is no longer retained, or that the
-  /// transaction is too large.
+  /// Whether a failure of the [#barrier] or of [#run] only means that the revision is no longer
+  /// retained, or that one of the reads exceeds a limit.
   static boolean needsLog(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     return cause instanceof CompactedException || cause instanceof InvalidRequestException;
@@ -94,17 +94,12 @@ final class ReadOnlyTxn {
     for (Operation operation : branch) {
       // Anything else stands for a failed past read, which HistoricalReads reports.
       if (operation instanceof Operation.Query(RangeQuery query)) {
-        done = done.thenCompose(unused -> read(query)).thenAccept(this::add);
+        done = done.thenCompose(unused -> read(query)).thenAccept(ranges::add);
       }
     }
     return done.thenApply(
         unused ->
             new TransactionResult(succeeded, revision, List.of(), ranges, List.of(), List.of()));
-  }
-
-  private void add(RangeResult range) {
-    bytes += ResultSize.of(range);
-    ranges.add(range);
   }
 
   private CompletableFuture<RangeResult> read(RangeQuery query) {
@@ -116,6 +111,7 @@ final class ReadOnlyTxn {
         .thenApply(
             found -> {
               keys += found.count();
+              bytes += ResultSize.of(found);
               return found;
             });
   }
