@@ -64,6 +64,7 @@ final class ManualCompaction {
   }
 
   /// Cancels a running compaction, and waits until it has released the database.
+  @SuppressWarnings("LockNotBeforeTry") // nothing runs between locking and unlocking
   void close() {
     synchronized (this) {
       closed = true;
