@@ -24,6 +24,8 @@ final class UnsupportedSettings {
       Map.of(
           "monitoring.http_address",
           "only a server serves HTTP; an application can use EngineMetrics and lifecycle()",
+          "monitoring.slow_request_threshold",
+          "it applies to network clients of a server",
           DEFAULT_POLICY,
           NO_CLIENTS,
           CLIENT_OVERRIDE,
@@ -31,6 +33,9 @@ final class UnsupportedSettings {
 
   private static final Map<String, String> REJECTED =
       Map.of(
+          "backup.directory",
+          "only a server takes scheduled backups; remove the setting, and use"
+              + " admin().saveSnapshot instead",
           "security.audit_file",
           "only a server writes this file; remove the setting, and configure the logger"
               + " dengine.audit instead",

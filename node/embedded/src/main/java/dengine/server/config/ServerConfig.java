@@ -126,21 +126,57 @@ public record ServerConfig(
   /// The setting `cluster.auto_upgrade`: whether this node lets the cluster version rise
   /// automatically.
   public boolean autoUpgrade() {
-    return isOn(Settings.AUTO_UPGRADE);
+    return value(Settings.AUTO_UPGRADE).orElseThrow();
   }
 
   /// The setting `cluster.auto_repair`: whether this node replaces a diverged or corrupt state
   /// instead of stopping.
   public boolean autoRepair() {
-    return isOn(Settings.AUTO_REPAIR);
+    return value(Settings.AUTO_REPAIR).orElseThrow();
   }
 
-  /// Reads a flag that is on by default from [#effective], because a released record cannot gain
-  /// components.
-  private boolean isOn(Setting<Boolean> flag) {
-    String off = flag.type().toml(false);
+  /// The setting `cluster.priority`.
+  public int priority() {
+    return value(Settings.PRIORITY).orElseThrow();
+  }
+
+  /// The setting `cluster.zone`.
+  public Optional<String> zone() {
+    return value(Settings.ZONE);
+  }
+
+  /// The setting `storage.rocksdb_memory`.
+  public Optional<Long> rocksDbMemory() {
+    return value(Settings.ROCKSDB_MEMORY);
+  }
+
+  /// The setting `monitoring.slow_request_threshold`.
+  public Duration slowRequestThreshold() {
+    return value(Settings.SLOW_REQUEST).orElseThrow();
+  }
+
+  /// The setting `backup.directory`.
+  public Optional<Path> backupDirectory() {
+    return value(Settings.BACKUP_DIRECTORY);
+  }
+
+  /// The setting `backup.interval`.
+  public Duration backupInterval() {
+    return value(Settings.BACKUP_INTERVAL).orElseThrow();
+  }
+
+  /// The setting `backup.retain`.
+  public int backupRetain() {
+    return value(Settings.BACKUP_RETAIN).orElseThrow();
+  }
+
+  /// Reads a setting from [#effective], because a released record cannot gain components.
+  private <T> Optional<T> value(Setting<T> setting) {
     return effective.stream()
-        .noneMatch(one -> one.key().equals(flag.key()) && one.toml().equals(off));
+        .filter(one -> one.key().equals(setting.key()) && !one.toml().isEmpty())
+        .findFirst()
+        .map(one -> setting.fromToml(one.toml()))
+        .or(setting::defaultValue);
   }
 
   /// The defaults: a cluster of one node, with its data in `./data`, listening on `127.0.0.1:9081`.

@@ -93,6 +93,18 @@ final class Settings {
           true,
           "whether this node rebuilds its state from a healthy member when the state is corrupt or"
               + " differs from the majority's; with false, the node stops instead");
+  static final Setting<Integer> PRIORITY =
+      setting(
+          "cluster.priority",
+          wholeNumber(0, 100),
+          1,
+          "the voter with the highest priority takes over as leader; one with 0 leads only until"
+              + " it can hand over");
+  static final Setting<String> ZONE =
+      optional(
+          "cluster.zone",
+          ValueTypes.ZONE,
+          "the failure domain of this node, such as a rack or an availability zone");
   static final Setting<Path> DB_ROOT_DIR =
       setting(
           "cluster.db_root_dir",
@@ -318,6 +330,11 @@ final class Settings {
           choice(Map.of(StateMachineKind.MEMORY, "memory", StateMachineKind.ROCKSDB, "rocksdb")),
           StateMachineKind.MEMORY,
           "where keys and values are stored; members of one cluster may differ");
+  static final Setting<Long> ROCKSDB_MEMORY =
+      optional(
+          "storage.rocksdb_memory",
+          byteSize(16L << 20, 1L << 40),
+          "the native memory for RocksDB's block cache and write buffers");
 
   static final Setting<Boolean> HISTORY =
       flag(
@@ -393,6 +410,26 @@ final class Settings {
           "monitoring.http_address",
           address(0),
           "the address for health and metrics over HTTP; without it there is no HTTP");
+  static final Setting<Duration> SLOW_REQUEST =
+      setting(
+          "monitoring.slow_request_threshold",
+          timeSpan(Duration.ZERO, Duration.ofHours(1)),
+          Duration.ofMillis(500),
+          "requests that take longer are logged; 0 turns this off");
+  static final Setting<Path> BACKUP_DIRECTORY =
+      optional(
+          "backup.directory",
+          ValueTypes.FOLDER,
+          "the directory for scheduled backups; without it, none are taken");
+  static final Setting<Duration> BACKUP_INTERVAL =
+      setting(
+          "backup.interval",
+          timeSpan(Duration.ofSeconds(1), Duration.ofDays(31)),
+          Duration.ofHours(1),
+          "the time between two scheduled backups");
+  static final Setting<Integer> BACKUP_RETAIN =
+      setting(
+          "backup.retain", wholeNumber(1, 10_000), 24, "the number of scheduled backups to keep");
 
   static final Setting<Path> ADMINISTRATOR_FILE =
       optional(

@@ -44,7 +44,9 @@ record ValueType<T>(String permitted, Parser<T> parser, Function<T, String> writ
 
   /// Writes a value's text as a TOML string.
   static String quoted(Object value) {
-    return '"' + value.toString().replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+    return '"'
+        + value.toString().replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")
+        + '"';
   }
 
   /// The raw value as text without surrounding blanks.

@@ -49,7 +49,22 @@ final class ValueTypes {
           ValueTypes::parseHexId,
           id -> ValueType.quoted(Long.toHexString(id)));
 
+  /// The name of a failure domain.
+  static final ValueType<String> ZONE =
+      new ValueType<>(
+          "1 to 63 letters, digits, dots, hyphens or underscores",
+          ValueTypes::parseZone,
+          ValueType::quoted);
+
   private ValueTypes() {}
+
+  private static String parseZone(Object raw) throws InvalidValue {
+    String zone = raw instanceof Long number ? number.toString() : ValueType.text(raw);
+    if (!zone.matches("[A-Za-z0-9._-]{1,63}")) {
+      throw new InvalidValue("");
+    }
+    return zone;
+  }
 
   /// A whole number of 32 bits.
   static ValueType<Integer> wholeNumber(int min, int max) {
