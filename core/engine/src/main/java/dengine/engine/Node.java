@@ -124,6 +124,9 @@ public final class Node implements AutoCloseable {
     if (stateMachine.neverWaits()) {
       loop.components().transport().sharedThread().ifPresent(loop::runOn);
     }
+    if (storage.meta().isDrained()) {
+      loop.replicas().placement().resumeDrain();
+    }
     loop.replicas().start(quarantine, stateMachine.digest().isPresent());
     loop.components().applier().postNextDeadline();
     stateMachine.onCorruption(loop.replicas()::corrupt);
@@ -485,9 +488,15 @@ public final class Node implements AutoCloseable {
     return loop.replicas().feed().present();
   }
 
-  /// Whether a peer is behind this node, and has applied nothing for about a second.
-  public boolean isStalled(int peer) {
-    return loop.replicas().isStalled(peer);
+  /// Makes this node hand its leadership to any voter that is not drained, or ends that. Takes
+  /// effect at once. The future completes once it is stored, or never if the node stops first.
+  public CompletableFuture<Void> drain(boolean drained) {
+    return loop.replicas().placement().drain(drained);
+  }
+
+  /// Whether this node is [drained][#drain].
+  public boolean isDrained() {
+    return loop.replicas().placement().isDrained();
   }
 
   /// Passes [#replicas] to the callback about once a second, one at a time, on tasks of their own.
@@ -606,7 +615,7 @@ public final class Node implements AutoCloseable {
 
   /// Hands leadership to another voter and waits until this node has stepped down.
   ///
-  /// @param to the voter, or 0 for the one with the most of the log
+  /// @param to the voter, or 0 for the healthy one with the highest priority and the longest log
   /// @throws NodeException.Refused if this node does not lead, or the target does not take over
   ///     within an election timeout
   public void transferLeadership(int to, Duration timeout) {
@@ -617,7 +626,7 @@ public final class Node implements AutoCloseable {
   /// Hands leadership to another voter; completes when this node has stepped down, or with why it
   /// did not, within about an election timeout.
   ///
-  /// @param to the voter, or 0 for the one with the most of the log
+  /// @param to the voter, or 0 for the healthy one with the highest priority and the longest log
   public CompletableFuture<Void> transferLeadership(int to) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     loop.post(new Event.TransferAsked(new LeadershipTransfer(done), to), true);

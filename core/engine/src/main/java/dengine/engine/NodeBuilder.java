@@ -6,6 +6,7 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
@@ -38,6 +39,7 @@ public final class NodeBuilder {
   private RandomGenerator random = new java.util.SplittableRandom();
 
   private @Nullable String address;
+  private Placement placement = Placement.DEFAULT;
   private boolean autoUpgrade = true;
   private boolean autoRepair = true;
 
@@ -117,6 +119,12 @@ public final class NodeBuilder {
     return this;
   }
 
+  /// This node's priority as the leader, and its zone. Default: [Placement#DEFAULT].
+  public NodeBuilder placement(Placement wanted) {
+    this.placement = Objects.requireNonNull(wanted, "placement");
+    return this;
+  }
+
   /// The source of time. Default: the clock of this machine.
   public NodeBuilder clock(Clock source) {
     this.clock = source;
@@ -172,7 +180,10 @@ public final class NodeBuilder {
                 address == null ? membership.member(identity.nodeId()).address() : address),
             memory,
             new ReplicaMonitor.Policy(
-                autoUpgrade, autoRepair, options.persistence() instanceof Persistence.DiskFirst));
+                autoUpgrade,
+                autoRepair,
+                options.persistence() instanceof Persistence.DiskFirst,
+                placement));
     node.start();
     return node;
   }

@@ -1,7 +1,9 @@
 package dengine.engine;
 
+import dengine.engine.spi.Placement;
 import dengine.raft.ClusterVersion;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// What one node knows about the versions of all members and about whether their states agree.
@@ -14,12 +16,16 @@ import java.util.Optional;
 /// @param divergences how often this node has found that the state of a member, including its own,
 ///     differs or is corrupt, since its start
 /// @param members this node and all members, ascending by id
+/// @param placements by id, of the members that have reported since this node started
+/// @param tolerance empty unless this node leads
 public record ReplicaStatus(
     ClusterVersion version,
     ClusterVersion supported,
     long agreedIndex,
     long divergences,
-    List<Member> members) {
+    List<Member> members,
+    Map<Integer, Placement> placements,
+    Optional<FaultTolerance> tolerance) {
 
   /// Whether a member's state can be trusted. Later releases may add cases.
   public enum State {
@@ -59,6 +65,17 @@ public record ReplicaStatus(
 
   public ReplicaStatus {
     members = List.copyOf(members);
+    placements = Map.copyOf(placements);
+  }
+
+  /// The status of a follower that knows no placements.
+  public ReplicaStatus(
+      ClusterVersion version,
+      ClusterVersion supported,
+      long agreedIndex,
+      long divergences,
+      List<Member> members) {
+    this(version, supported, agreedIndex, divergences, members, Map.of(), Optional.empty());
   }
 
   /// The member with this id, if there is one.

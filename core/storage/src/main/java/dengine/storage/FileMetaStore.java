@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /// The identity of a data directory, kept in its [IdentityFile].
 final class FileMetaStore implements MetaStore {
 
+  /// An empty file, so that even a full disk can store it. An operator may delete it.
+  private static final String DRAINED = "DRAINED";
+
   private final Disk disk;
   private final Path directory;
   private final Identity expected;
@@ -129,8 +132,22 @@ final class FileMetaStore implements MetaStore {
       setVersioned(true);
       QuarantineFile.write(disk, directory, quarantine.get());
     } else if (quarantine().isPresent()) {
-      QuarantineFile.delete(disk, directory);
+      SmallFiles.delete(disk, directory, QuarantineFile.NAME);
       setVersioned(hasVersion);
+    }
+  }
+
+  @Override
+  public boolean isDrained() {
+    return SmallFiles.exists(disk, directory, DRAINED);
+  }
+
+  @Override
+  public void setDrained(boolean drained) {
+    if (drained) {
+      SmallFiles.touch(disk, directory, DRAINED);
+    } else {
+      SmallFiles.delete(disk, directory, DRAINED);
     }
   }
 

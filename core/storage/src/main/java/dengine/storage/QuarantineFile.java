@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.StorageException;
-import dengine.storage.file.DiskErrors;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -26,7 +24,7 @@ final class QuarantineFile {
 
   static Optional<Quarantine> read(Disk disk, Path directory) {
     Path path = directory.resolve(NAME);
-    if (!exists(disk, directory)) {
+    if (!SmallFiles.exists(disk, directory, NAME)) {
       return Optional.empty();
     }
     Matcher form = FORM.matcher(new String(SmallFiles.read(disk, path, MAX_BYTES), UTF_8));
@@ -42,20 +40,5 @@ final class QuarantineFile {
     String action = quarantine.permanent() ? "stop" : "repair";
     String text = action + "\n" + quarantine.index() + "\n" + quarantine.reason() + "\n";
     SmallFiles.replace(disk, directory, NAME, TEMPORARY, text.getBytes(UTF_8));
-  }
-
-  static void delete(Disk disk, Path directory) {
-    try {
-      if (exists(disk, directory)) {
-        disk.delete(directory.resolve(NAME));
-        disk.forceDirectory(directory);
-      }
-    } catch (IOException e) {
-      throw DiskErrors.of("delete", directory.resolve(NAME), 0, e);
-    }
-  }
-
-  private static boolean exists(Disk disk, Path directory) {
-    return DiskErrors.listOrThrow(disk, directory).contains(directory.resolve(NAME));
   }
 }

@@ -39,4 +39,34 @@ final class SmallFiles {
       throw DiskErrors.of("write", path, bytes.length, e);
     }
   }
+
+  /// Durably creates an empty file, unless it exists.
+  static void touch(Disk disk, Path directory, String name) {
+    try {
+      if (!exists(disk, directory, name)) {
+        try (Disk.File file = disk.create(directory.resolve(name))) {
+          file.force(Disk.File.Extent.ALL);
+        }
+      }
+      disk.forceDirectory(directory);
+    } catch (IOException e) {
+      throw DiskErrors.of("write", directory.resolve(name), 0, e);
+    }
+  }
+
+  /// Durably deletes a file, if it exists.
+  static void delete(Disk disk, Path directory, String name) {
+    try {
+      if (exists(disk, directory, name)) {
+        disk.delete(directory.resolve(name));
+        disk.forceDirectory(directory);
+      }
+    } catch (IOException e) {
+      throw DiskErrors.of("delete", directory.resolve(name), 0, e);
+    }
+  }
+
+  static boolean exists(Disk disk, Path directory, String name) {
+    return DiskErrors.listOrThrow(disk, directory).contains(directory.resolve(name));
+  }
 }

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The members of the cluster, their addresses and the leader, as this node knows them: from the
@@ -108,13 +107,6 @@ final class ClusterView {
   /// The configuration for operators. On the leader it has the lag and the silence of each member.
   ClusterMembership view() {
     return view(node.membership(), node.isLeading() ? contacts(node.status()) : Map.of());
-  }
-
-  /// Like [#view()], without blocking.
-  CompletableFuture<ClusterMembership> viewSoon() {
-    return node.statusSoon()
-        .thenApply(
-            status -> view(node.membership(), node.isLeading() ? contacts(status) : Map.of()));
   }
 
   /// A configuration for listeners, without lags.

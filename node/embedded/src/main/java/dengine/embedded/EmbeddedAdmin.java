@@ -37,7 +37,6 @@ record EmbeddedAdmin(
     ClusterView cluster,
     NodeErrors errors,
     Duration deadline,
-    Drain drain,
     BiFunction<NodeErrors, Duration, Auth> users)
     implements Admin, ReadIndexSource {
 
@@ -47,8 +46,7 @@ record EmbeddedAdmin(
 
   static EmbeddedAdmin of(NodeHost host, BiFunction<NodeErrors, Duration, Auth> users) {
     NodeErrors errors = new NodeErrors(host.cluster());
-    return new EmbeddedAdmin(
-        host.node(), host.cluster(), errors, host.config().deadline(), host.drain(), users);
+    return new EmbeddedAdmin(host.node(), host.cluster(), errors, host.config().deadline(), users);
   }
 
   @Override
@@ -58,21 +56,29 @@ record EmbeddedAdmin(
 
   @Override
   public void drain(boolean out) {
-    if (out) {
-      drain.begin();
-    } else {
-      drain.end();
+    CompletableFuture<Void> stored = node.drain(out);
+    if (node.condition().isEnding()) {
+      return;
+    }
+    try {
+      stored.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException | ExecutionException | InterruptedException e) {
+      if (e instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      throw new OutcomeUnknownException(
+          "the change is in effect, but is not on disk yet and may not survive a restart", e);
     }
   }
 
   @Override
   public boolean isDraining() {
-    return drain.isOn();
+    return node.isDrained();
   }
 
   @Override
   public Admin withDeadline(Duration longest) {
-    return new EmbeddedAdmin(node, cluster, errors, longest, drain, users);
+    return new EmbeddedAdmin(node, cluster, errors, longest, users);
   }
 
   @Override

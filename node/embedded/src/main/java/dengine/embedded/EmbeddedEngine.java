@@ -8,6 +8,7 @@ import dengine.engine.Node;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
@@ -250,6 +251,12 @@ public final class EmbeddedEngine extends EmbeddedNode {
     /// [dengine.engine.NodeBuilder#autoRepair].
     public Builder autoRepair(boolean enabled) {
       setup.autoRepair = enabled;
+      return this;
+    }
+
+    /// This node's priority as the leader, and its zone. Default: [Placement#DEFAULT].
+    public Builder placement(Placement placement) {
+      setup.placement = Objects.requireNonNull(placement, "placement");
       return this;
     }
 

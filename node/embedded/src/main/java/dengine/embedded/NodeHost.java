@@ -14,7 +14,6 @@ record NodeHost(
     EngineConfig config,
     Node node,
     ClusterView cluster,
-    Drain drain,
     EngineShutdown shutdown,
     Optional<StorageOptions> files,
     Optional<NodeCertificates> certificates) {}

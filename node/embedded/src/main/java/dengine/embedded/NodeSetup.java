@@ -8,6 +8,7 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
@@ -58,6 +59,7 @@ final class NodeSetup {
   Clock clock = Clock.SYSTEM;
   Execution execution = Execution.THREADS;
   RandomGenerator random = new SplittableRandom();
+  Placement placement = Placement.DEFAULT;
   boolean asksToJoin = true;
   boolean autoUpgrade = true;
   boolean autoRepair = true;
@@ -71,6 +73,7 @@ final class NodeSetup {
     this.settings = settings;
     this.autoUpgrade = settings.autoUpgrade();
     this.autoRepair = settings.autoRepair();
+    this.placement = new Placement(settings.priority(), settings.zone().orElse(""));
   }
 
   /// Reports the settings of the file that neither this node nor a server around it honors.
@@ -168,7 +171,6 @@ final class NodeSetup {
         located,
         node,
         cluster,
-        new Drain(node, cluster, execution),
         new EngineShutdown(node),
         storage == null ? Optional.of(storageOptions) : Optional.empty(),
         network instanceof GrpcTransport grpc ? grpc.certificates() : Optional.empty());
@@ -188,6 +190,7 @@ final class NodeSetup {
             .memory(memory)
             .autoUpgrade(autoUpgrade)
             .autoRepair(autoRepair)
+            .placement(placement)
             .clock(clock)
             .execution(execution)
             .random(random)

@@ -14,6 +14,7 @@ import dengine.engine.NodeException;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
@@ -365,6 +366,12 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     /// See [dengine.engine.NodeBuilder#autoRepair]; true by default.
     public Builder<M, C, R> autoRepair(boolean enabled) {
       setup.autoRepair = enabled;
+      return this;
+    }
+
+    /// This node's priority as the leader, and its zone. Default: [Placement#DEFAULT].
+    public Builder<M, C, R> placement(Placement placement) {
+      setup.placement = Objects.requireNonNull(placement, "placement");
       return this;
     }
 

@@ -150,6 +150,8 @@ record DEngineProperties(
   ///     higher one. False on any member keeps a rollback possible until Admin.upgrade() is called.
   /// @param autoRepair Whether this node rebuilds its state from a healthy member when the state is
   ///     corrupt or differs from the majority's. If false, the node stops instead.
+  /// @param priority Preference for this node as the leader, from 0 to 100.
+  /// @param zone Failure domain of this node, such as a rack or an availability zone.
   record Embedded(
       @Nullable String directory,
       boolean temporary,
@@ -160,7 +162,9 @@ record DEngineProperties(
       @Nullable Long clusterId,
       @Nullable DataSize memory,
       @DefaultValue("true") boolean autoUpgrade,
-      @DefaultValue("true") boolean autoRepair) {
+      @DefaultValue("true") boolean autoRepair,
+      @DefaultValue("1") int priority,
+      @DefaultValue("") String zone) {
 
     Embedded {
       directory = present(directory);

@@ -10,6 +10,7 @@ import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
 import dengine.embedded.Replica;
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StorageException;
 import dengine.machine.SimpleStateMachine;
 import dengine.tls.NodeTls;
@@ -54,6 +55,7 @@ final class EngineProperties {
                 .memory(memory())
                 .autoUpgrade(embedded.autoUpgrade())
                 .autoRepair(embedded.autoRepair())
+                .placement(new Placement(embedded.priority(), embedded.zone()))
                 .start());
   }
 
@@ -64,6 +66,7 @@ final class EngineProperties {
                 .memory(memory())
                 .autoUpgrade(embedded.autoUpgrade())
                 .autoRepair(embedded.autoRepair())
+                .placement(new Placement(embedded.priority(), embedded.zone()))
                 .start());
   }
 

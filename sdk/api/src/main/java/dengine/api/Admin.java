@@ -101,7 +101,7 @@ public interface Admin {
 
   /// Takes the node of this engine out of service for maintenance, or back into it. While it is
   /// out, it hands leadership to other nodes, and reports that it is not ready; it keeps its vote
-  /// and its data, and answers all calls. A restart takes it back into service. For a server, use
+  /// and its data, and answers all calls. It stays drained across restarts. For a server, use
   /// `dengine drain`.
   ///
   /// @param out false for back into service

@@ -432,11 +432,18 @@ public final class EventLoop implements EventQueue {
       default -> {}
     }
     if (stopped == null && !replicas.intercept(event, now)) {
-      raft.on(now, event, this::record);
+      raft.on(now, withSuccessor(event), this::record);
       if (event instanceof Event.Received(int from, Message message)) {
         noteLeaderCommit(from, message);
       }
     }
+  }
+
+  /// The core knows neither the priorities nor the health of its peers.
+  private Event withSuccessor(Event event) {
+    return event instanceof Event.TransferAsked(Ticket ticket, int to) && to == 0
+        ? new Event.TransferAsked(ticket, replicas.successor())
+        : event;
   }
 
   private void noteLeaderCommit(int from, Message message) {
@@ -612,6 +619,7 @@ public final class EventLoop implements EventQueue {
       lifecycle.ended(phaseChange.phase(), phaseChange.cause());
     } else {
       lifecycle.stopping();
+      replicas.leave();
     }
   }
 

@@ -16,7 +16,6 @@ import dengine.raft.RoleChange;
 import dengine.raft.SnapshotPoint;
 import java.lang.System.Logger;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +49,7 @@ final class Repair {
   private final EventLoop loop;
   private final OwnHealth own;
   private final PeerReports reports;
+  private final Successors successors;
   private final boolean enabled;
 
   private long neededIndex;
@@ -74,6 +74,7 @@ final class Repair {
       EventLoop loop,
       OwnHealth own,
       PeerReports reports,
+      Successors successors,
       boolean enabled,
       long now) {
     this.self = self;
@@ -81,6 +82,7 @@ final class Repair {
     this.loop = loop;
     this.own = own;
     this.reports = reports;
+    this.successors = successors;
     this.enabled = enabled;
     this.snapshotAt = now - RETRY.toNanos();
   }
@@ -212,7 +214,7 @@ final class Repair {
   private void leaveService(String reason, long now) {
     own.quarantined(reason);
     raft.setQuarantined(true);
-    handOver(now);
+    handOver();
   }
 
   /// First, because the view keeps the old state in memory.
@@ -310,7 +312,7 @@ final class Repair {
     }
     boolean quarantined = own.health() == Health.QUARANTINED;
     if (quarantined || unsoundSeconds % HANDOVER_SECONDS == HANDOVER_SECONDS - 1) {
-      handOver(now);
+      handOver();
     }
     if (unsoundSeconds % WARNING_SECONDS == WARNING_SECONDS - 1) {
       LOG.log(
@@ -321,10 +323,10 @@ final class Repair {
 
   /// A leader that is not sound lets a sound voter lead, even if it cannot leave service. A
   /// quarantined one settles for a suspect, which at least serves.
-  private void handOver(long now) {
+  private void handOver() {
     boolean quarantined = own.health() == Health.QUARANTINED;
-    successor(Health::isSound, now)
-        .or(() -> successor(health -> quarantined && health == Health.SUSPECT, now))
+    successor(Health::isSound)
+        .or(() -> successor(health -> quarantined && health == Health.SUSPECT))
         .ifPresent(
             peer -> {
               LeadershipTransfer transfer = new LeadershipTransfer(new CompletableFuture<>());
@@ -332,13 +334,8 @@ final class Repair {
             });
   }
 
-  /// The reachable voter with the longest log among those with such a health.
-  private Optional<Raft.PeerProgress> successor(Predicate<Health> suitable, long now) {
-    return raft.peers().stream()
-        .filter(peer -> raft.membership().voters().contains(peer.id()))
-        .filter(peer -> now - peer.lastContact() < RETRY.toNanos())
-        .filter(peer -> suitable.test(healthOf(peer.id())))
-        .max(Comparator.comparingLong(Raft.PeerProgress::match));
+  private Optional<Raft.PeerProgress> successor(Predicate<Health> suitable) {
+    return successors.best(peer -> suitable.test(healthOf(peer.id())));
   }
 
   private Health healthOf(int peer) {

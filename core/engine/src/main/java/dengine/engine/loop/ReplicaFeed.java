@@ -1,13 +1,17 @@
 package dengine.engine.loop;
 
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.Member;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.Watching;
 import dengine.engine.replica.Health;
+import dengine.engine.spi.Placement;
 import dengine.raft.ClusterVersion;
 import java.lang.System.Logger;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -58,6 +62,8 @@ public final class ReplicaFeed {
       ClusterVersion supported,
       long agreedIndex,
       List<Member> members,
+      Map<Integer, Placement> placements,
+      Optional<FaultTolerance> tolerance,
       String ownReason) {
     long divergences = present.divergences();
     for (Member member : members) {
@@ -73,7 +79,9 @@ public final class ReplicaFeed {
                 .formatted(self, member.id(), detail));
       }
     }
-    present = new ReplicaStatus(version, supported, agreedIndex, divergences, members);
+    present =
+        new ReplicaStatus(
+            version, supported, agreedIndex, divergences, members, placements, tolerance);
   }
 
   private static boolean isWrong(Member member) {

@@ -1,6 +1,7 @@
 package dengine.engine.loop;
 
 import dengine.engine.Configuration;
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.apply.Applier;
@@ -12,6 +13,7 @@ import dengine.engine.replica.PeerReports;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.MetaStore.Quarantine;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
@@ -21,24 +23,30 @@ import dengine.raft.Raft;
 import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth] and
-/// [Repair], and publishes the result. Owned by the event loop, unless a method says otherwise.
+/// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
+/// [Repair] and [LeaderPlacement], and publishes the result. Owned by the event loop, unless a
+/// method says otherwise.
 public final class ReplicaMonitor {
 
   private static final long REPORT_NANOS = 1_000_000_000;
 
-  /// How a node treats upgrades and wrong data.
+  /// How a node treats upgrades, wrong data and leadership.
   ///
   /// @param autoUpgrade whether the cluster's version may rise without an operator's command
   /// @param autoRepair whether a wrong state is replaced, rather than stopping the node
   /// @param syncsBeforeAcknowledging whether no crash can take back what the node has acknowledged
-  public record Policy(boolean autoUpgrade, boolean autoRepair, boolean syncsBeforeAcknowledging) {
+  public record Policy(
+      boolean autoUpgrade,
+      boolean autoRepair,
+      boolean syncsBeforeAcknowledging,
+      Placement placement) {
 
     /// Refuses to start a node whose data is wrong and will not be repaired.
     public void requireRepairable(int node, Quarantine stored) {
@@ -60,11 +68,15 @@ public final class ReplicaMonitor {
   private final VersionNegotiation versions;
   private final OwnHealth own;
   private final Repair repair;
-  private final ApplyWatchdog watchdog;
+  private final Successors successors;
+  private final LeaderPlacement placement;
   private final ReplicaFeed feed;
 
   private boolean comparesDigests;
   private boolean stopping;
+  private boolean leaving;
+  private boolean announcedDrain;
+  private boolean leads;
   private long reportDue;
   private Health announced = Health.NOT_COMPARED;
   private long announcedNeed;
@@ -93,8 +105,10 @@ public final class ReplicaMonitor {
     this.digests = new DigestComparison(self);
     this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
     this.own = new OwnHealth(self, reports);
-    this.repair = new Repair(self, raft, loop, own, reports, policy.autoRepair, clock.nanoTime());
-    this.watchdog = new ApplyWatchdog(self, raft, loop, reports);
+    this.successors = new Successors(raft, reports);
+    this.repair =
+        new Repair(self, raft, loop, own, reports, successors, policy.autoRepair, clock.nanoTime());
+    this.placement = new LeaderPlacement(self, raft, loop, successors, policy.placement);
     this.feed = new ReplicaFeed(self, callbacks);
     this.reportDue = clock.nanoTime();
   }
@@ -159,9 +173,19 @@ public final class ReplicaMonitor {
     return feed;
   }
 
-  /// Whether a peer's state machine has stopped applying entries. Any thread.
-  public boolean isStalled(int peer) {
-    return watchdog.isStalled(peer);
+  /// Any thread.
+  public LeaderPlacement placement() {
+    return placement;
+  }
+
+  /// The preferred voter for a transfer that names none; 0 leaves the choice to the core.
+  int successor() {
+    return successors.best(successors::isHealthy).map(Raft.PeerProgress::id).orElse(0);
+  }
+
+  /// This node is about to stop, so its successor must not hand the leadership back.
+  void leave() {
+    leaving = true;
   }
 
   /// The state machine cannot read its state. Any thread.
@@ -226,6 +250,7 @@ public final class ReplicaMonitor {
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
         reports.expire(peer);
         updateVersions();
+        publish();
       }
       default -> {}
     }
@@ -282,7 +307,8 @@ public final class ReplicaMonitor {
       reports.expire(now, raft.membership());
       own.tick(now);
       repair.tick(now);
-      watchdog.tick();
+      placement.tick(now);
+      successors.tick();
       loop.components().applier().requestCheckpoint();
     }
     if (own.mustLeaveService(raft.membership())) {
@@ -290,10 +316,14 @@ public final class ReplicaMonitor {
       repair.begin(now);
     }
     repair.finishIfVerified();
-    boolean changed = own.health() != announced || repair.neededIndex() != announcedNeed;
+    placement.endTurn(now);
+    boolean changed =
+        own.health() != announced
+            || repair.neededIndex() != announcedNeed
+            || declinesToLead() != announcedDrain;
     boolean reconfigured =
         raft.membership() != membership || loop.components().membership().committed() != committed;
-    if (due || changed || reconfigured) {
+    if (due || changed || reconfigured || leads != raft.leadsAndHasCaughtUp()) {
       updateVersions();
       publish();
     }
@@ -311,7 +341,18 @@ public final class ReplicaMonitor {
     announce();
   }
 
+  private boolean declinesToLead() {
+    return leaving || placement.isDrained();
+  }
+
+  private boolean hearsQuorum() {
+    List<Integer> voters = raft.membership().voters();
+    return 2 * voters.stream().filter(id -> id == self || reports.current(id).isPresent()).count()
+        > voters.size();
+  }
+
   private void announce() {
+    announcedDrain = declinesToLead();
     announced = own.health();
     announcedNeed = repair.neededIndex();
     raft.membership().members().forEach(this::sendReport);
@@ -362,7 +403,8 @@ public final class ReplicaMonitor {
                 && its.map(PeerReport::acknowledged).filter(this::hasLost).isPresent(),
             digests.latest(),
             digests.at(its.map(PeerReport::latest).orElse(List.of())),
-            loop.components().applier().applied());
+            loop.components().applier().applied(),
+            new PeerReport.Candidacy(policy.placement, declinesToLead(), hearsQuorum()));
     loop.components().transport().send(to, report.toMessage());
   }
 
@@ -391,12 +433,29 @@ public final class ReplicaMonitor {
             !policy.autoUpgrade,
             ReplicaFeed.stateOf(own.health()),
             repair.repairs()));
+    Map<Integer, Placement> placements = new TreeMap<>(Map.of(self, policy.placement));
+    for (int id : members.keySet()) {
+      reports.last(id).ifPresent(report -> placements.put(id, report.candidacy().placement()));
+    }
+    leads = raft.leadsAndHasCaughtUp();
     feed.publish(
         versions.version(),
         versions.supported(),
         own.agreedIndex(),
         List.copyOf(members.values()),
+        placements,
+        leads ? Optional.of(tolerance(placements)) : Optional.empty(),
         own.reason());
+  }
+
+  private FaultTolerance tolerance(Map<Integer, Placement> placements) {
+    List<Integer> healthy =
+        successors.responsive().stream()
+            .filter(successors::isHealthy)
+            .map(Raft.PeerProgress::id)
+            .toList();
+    return FaultTolerance.of(
+        raft.membership(), id -> id == self || healthy.contains(id), placements);
   }
 
   private ReplicaStatus.Member statusOf(int peer) {

@@ -1,5 +1,6 @@
 package dengine.engine.replica;
 
+import dengine.engine.spi.Placement;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Message;
 import dengine.raft.Position;
@@ -50,7 +51,8 @@ public record PeerReport(
     boolean lostEntries,
     List<Checkpoint> latest,
     List<Checkpoint> answers,
-    long applied) {
+    long applied,
+    Candidacy candidacy) {
 
   /// The most checkpoints in each list.
   public static final int MAX_CHECKPOINTS = 8;
@@ -76,6 +78,12 @@ public record PeerReport(
     public static final Acknowledged NOTHING = new Acknowledged(0, 0, 0);
   }
 
+  /// How well the sender is suited to lead.
+  ///
+  /// @param drained whether it is drained or stopping
+  /// @param hearsQuorum whether it receives reports from enough voters to be elected
+  public record Candidacy(Placement placement, boolean drained, boolean hearsQuorum) {}
+
   /// Whether a message carries a report.
   public static boolean isCarriedBy(Message message) {
     return message instanceof Message.Transfer.Piece piece
@@ -85,9 +93,12 @@ public record PeerReport(
 
   public Message toMessage() {
     byte[] name = release.getBytes(StandardCharsets.US_ASCII);
-    ByteBuffer out = ByteBuffer.allocate(81 + name.length + 16 * (latest.size() + answers.size()));
+    byte[] zone = candidacy.placement.zone().getBytes(StandardCharsets.US_ASCII);
+    ByteBuffer out =
+        ByteBuffer.allocate(83 + zone.length + name.length + 16 * (latest.size() + answers.size()));
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
+    flags |= (candidacy.drained ? 16 : 0) | (candidacy.hearsQuorum ? 32 : 0);
     out.put((byte) (flags | (unconfirmedCopy ? 4 : 0) | (unreadable ? 8 : 0)));
     out.put((byte) HEALTH_CODES.indexOf(health)).putLong(agreedIndex).putInt(repairs);
     out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
@@ -98,6 +109,7 @@ public record PeerReport(
           checkpoint -> out.putLong(checkpoint.index()).putLong(checkpoint.digest()));
     }
     out.putLong(applied);
+    out.put((byte) candidacy.placement.priority()).put((byte) zone.length).put(zone);
     return new Message.Transfer.Piece(0, Position.ORIGIN, MAGIC, 0, out.array());
   }
 
@@ -114,9 +126,7 @@ public record PeerReport(
   }
 
   private static PeerReport read(ByteBuffer in) {
-    byte[] name = new byte[Byte.toUnsignedInt(in.get())];
-    in.get(name);
-    String release = new String(name, StandardCharsets.US_ASCII);
+    String release = text(in);
     ClusterVersion newest = new ClusterVersion(in.getInt(), in.getInt());
     int flags = in.get();
     int health = Byte.toUnsignedInt(in.get());
@@ -137,7 +147,17 @@ public record PeerReport(
         (flags & 2) != 0,
         checkpoints(in),
         checkpoints(in),
-        in.getLong());
+        in.getLong(),
+        new Candidacy(
+            Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
+            (flags & 16) != 0,
+            (flags & 32) != 0));
+  }
+
+  private static String text(ByteBuffer in) {
+    byte[] text = new byte[Byte.toUnsignedInt(in.get())];
+    in.get(text);
+    return new String(text, StandardCharsets.US_ASCII);
   }
 
   private static List<Checkpoint> checkpoints(ByteBuffer in) {

@@ -79,6 +79,17 @@ public interface MetaStore {
   /// @throws StorageException when the disk refuses
   default void recordVersion(ClusterVersion version) throws StorageException {}
 
+  /// Whether the node is drained. Called at the start.
+  default boolean isDrained() {
+    return false;
+  }
+
+  /// Durably stores whether the node is drained. Called by the node's log thread. With the default,
+  /// which stores nothing, a restart ends a drain.
+  ///
+  /// @throws StorageException when the disk refuses
+  default void setDrained(boolean drained) throws StorageException {}
+
   /// The stored quarantine, if there is one. Called at the start.
   default Optional<Quarantine> quarantine() {
     return Optional.empty();

@@ -17,6 +17,7 @@ import dengine.engine.log.LogWriter;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.snapshot.NodeSnapshots;
 import dengine.engine.spi.LogStore;
+import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
@@ -212,7 +213,7 @@ public class InterleavedEventLoopTest {
     Leader(int voters) {
       ModelledExecution threads = new ModelledExecution(tasks::add);
       Raft raft = ElectedCore.of(voters);
-      ReplicaMonitor.Policy policy = new ReplicaMonitor.Policy(true, true, true);
+      ReplicaMonitor.Policy policy = new ReplicaMonitor.Policy(true, true, true, Placement.DEFAULT);
       this.loop =
           new EventLoop(
               raft,

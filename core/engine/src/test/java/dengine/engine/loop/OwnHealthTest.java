@@ -7,6 +7,7 @@ import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.Health;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
+import dengine.engine.spi.Placement;
 import dengine.fixtures.TestSeed;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
@@ -344,7 +345,8 @@ final class OwnHealthTest {
         false,
         List.of(),
         List.of(),
-        0);
+        0,
+        new PeerReport.Candidacy(Placement.DEFAULT, false, true));
   }
 
   private static PeerReport report(Health health, long heard, Checkpoint... latest) {
@@ -369,6 +371,7 @@ final class OwnHealthTest {
         false,
         List.of(latest),
         List.of(),
-        5);
+        5,
+        new PeerReport.Candidacy(new Placement(7, "east"), true, false));
   }
 }

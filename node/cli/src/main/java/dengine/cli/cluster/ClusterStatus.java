@@ -6,7 +6,9 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.NodeReport;
 import dengine.cli.output.Json;
 import dengine.cli.output.Table;
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
+import dengine.engine.spi.Placement;
 import dengine.grpc.admin.ReplicaSummary;
 import dengine.grpc.peer.MachineKind;
 import java.util.ArrayList;
@@ -159,50 +161,69 @@ record ClusterStatus(
 
   Table table() {
     ReplicaSummary replicas = replicas();
-    Table table =
-        new Table(
-            "NODE", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "LAG", "HEARD", "FULL",
-            "RELEASE", "STATE");
+    List<String> columns =
+        new ArrayList<>(
+            List.of(
+                "NODE", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "LAG", "HEARD",
+                "FULL", "RELEASE", "STATE"));
+    if (replicas.hasPlacements()) {
+      columns.addAll(List.of("PRIORITY", "ZONE"));
+    }
+    Table table = new Table(columns.toArray(String[]::new));
     for (NodeReport report : reports) {
-      switch (report) {
-        case NodeReport.Answered node ->
-            table.row(
-                node.id(),
-                node.address(),
-                node.roleOrStanding(),
-                node.term(),
-                node.lastIndex(),
-                node.commitIndex(),
-                node.appliedIndex(),
-                lag(node.id()),
-                heard(node.id()),
-                node.details().map(NodeReport.Details::full).orElse("?"),
-                view(node).isEmpty() ? "<=0.2.0" : release(replicas, node.id()),
-                replicas.state(node.id()));
-        case NodeReport.Unreachable node -> {
-          Optional<Integer> id = Optional.ofNullable(ids.get(node.address()));
-          table.row(
-              id.map(String::valueOf).orElse("?"),
-              node.address(),
-              "unreachable (" + node.reason() + ")",
-              "-",
-              "-",
-              "-",
-              "-",
-              id.map(this::lag).orElse("?"),
-              id.map(this::heard).orElse("?"),
-              "-",
-              id.map(known -> release(replicas, known)).orElse("?"),
-              id.map(replicas::state).orElse("?"));
-        }
+      List<Object> cells = new ArrayList<>(cells(report, replicas));
+      if (replicas.hasPlacements()) {
+        Optional<Placement> placement =
+            replicas.placement(
+                report instanceof NodeReport.Answered node
+                    ? node.id()
+                    : ids.getOrDefault(report.address(), 0));
+        cells.add(placement.map(it -> String.valueOf(it.priority())).orElse("?"));
+        cells.add(placement.map(it -> it.zone().isEmpty() ? "-" : it.zone()).orElse("?"));
       }
+      table.row(cells.toArray());
     }
     return table;
   }
 
+  private List<Object> cells(NodeReport report, ReplicaSummary replicas) {
+    return switch (report) {
+      case NodeReport.Answered node ->
+          List.of(
+              node.id(),
+              node.address(),
+              node.roleOrStanding(),
+              node.term(),
+              node.lastIndex(),
+              node.commitIndex(),
+              node.appliedIndex(),
+              lag(node.id()),
+              heard(node.id()),
+              node.details().map(NodeReport.Details::full).orElse("?"),
+              view(node).isEmpty() ? "<=0.2.0" : release(replicas, node.id()),
+              replicas.state(node.id()));
+      case NodeReport.Unreachable node -> {
+        Optional<Integer> id = Optional.ofNullable(ids.get(node.address()));
+        yield List.of(
+            id.map(String::valueOf).orElse("?"),
+            node.address(),
+            "unreachable (" + node.reason() + ")",
+            "-",
+            "-",
+            "-",
+            "-",
+            id.map(this::lag).orElse("?"),
+            id.map(this::heard).orElse("?"),
+            "-",
+            id.map(known -> release(replicas, known)).orElse("?"),
+            id.map(replicas::state).orElse("?"));
+      }
+    };
+  }
+
   /// What operators should change, with the node that says so.
   List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+    List<String> warnings = new ArrayList<>(replicas().zoneWarnings());
     for (NodeReport.Answered node : answered().toList()) {
       node.details().stream()
           .flatMap(known -> known.warnings().stream())
@@ -233,6 +254,10 @@ record ClusterStatus(
     object.put("cluster_version", replicas.version().map(String::valueOf).orElse(null));
     object.put("supported_version", replicas.supported().map(String::valueOf).orElse(null));
     object.put("upgrade", replicas.upgrade().name().toLowerCase(Locale.ROOT));
+    object.put(
+        "tolerated_failures", replicas.tolerance().map(FaultTolerance::failures).orElse(null));
+    object.put(
+        "critical_zones", replicas.tolerance().map(FaultTolerance::criticalZones).orElse(null));
     object.put("agreed_index", replicas.agreedIndex());
     object.put("alarming", replicas.alarming().stream().map(ReplicaStatus.Member::id).toList());
     return object;
@@ -303,6 +328,10 @@ record ClusterStatus(
         });
     if (id != null) {
       describe(replicas().member(id), object);
+      replicas()
+          .placement(id)
+          .ifPresent(
+              it -> object.putAll(Json.object("priority", it.priority(), "zone", it.zone())));
     }
     return object;
   }

@@ -38,6 +38,7 @@ public final class StatusCommand extends ClusterCommand {
         status
             .stateMachine()
             .ifPresent(name -> context.out().println("State machine: " + name + "."));
+        replicas.toleranceLine().ifPresent(context.out()::println);
         replicas.lines().forEach(context.out()::println);
       }
       case JSON -> context.out().println(Json.of(status.json()));

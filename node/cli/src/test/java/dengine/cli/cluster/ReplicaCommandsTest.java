@@ -12,12 +12,15 @@ import dengine.api.InvalidRequestException;
 import dengine.cli.Shell;
 import dengine.cli.context.NodeReport;
 import dengine.cli.context.NodeReport.Standing;
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.Member;
 import dengine.engine.ReplicaStatus.State;
+import dengine.engine.spi.Placement;
 import dengine.raft.ClusterVersion;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +50,23 @@ final class ReplicaCommandsTest {
             "\"replica_state\":\"agrees\",\"repairs\":2}",
             "\"cluster_version\":\"2.2\",\"supported_version\":\"2.2\",\"upgrade\":\"none\",",
             "\"agreed_index\":82,\"alarming\":[]");
+  }
+
+  @Test
+  void statusShowsPlacementsAndWhichFailuresTheClusterSurvives() {
+    var placements = Map.of(1, new Placement(10, "east"), 2, new Placement(0, "west"));
+    var tolerance = Optional.of(new FaultTolerance(1, List.of("east")));
+    answers(1, new ReplicaStatus(NEW, NEW, 1, 0, List.of(), placements, tolerance));
+    answers(2, NEW, NEW);
+
+    assertThat(shell.run("status")).isZero();
+
+    assertThat(shell.out)
+        .containsPattern("PRIORITY +ZONE\n1 .* 10 +east\n2 .* 0 +west\n")
+        .contains("tolerates 1 more failure");
+    assertThat(shell.err).contains("zone east holds at least half of the voters");
+    shell.run("status", "-o", "json");
+    assertThat(shell.out).contains("\"priority\":10,\"zone\":\"east\"", "\"tolerated_failures\":1");
   }
 
   @Test
@@ -142,7 +162,10 @@ final class ReplicaCommandsTest {
   }
 
   private void answers(int id, ClusterVersion version, ClusterVersion supported, Member... seen) {
-    ReplicaStatus view = new ReplicaStatus(version, supported, 80 + id, 0, List.of(seen));
+    answers(id, new ReplicaStatus(version, supported, 80 + id, 0, List.of(seen)));
+  }
+
+  private void answers(int id, ReplicaStatus view) {
     shell.reports.add(report(id, Standing.MEMBER, view));
   }
 

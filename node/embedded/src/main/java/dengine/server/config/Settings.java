@@ -11,6 +11,7 @@ import static dengine.server.config.ValueTypes.wholeNumber;
 import dengine.api.ReadPolicy;
 import dengine.api.WatchOptions;
 import dengine.engine.SnapshotOptions;
+import dengine.engine.spi.Placement;
 import dengine.kv.Limits;
 import dengine.kv.VersionHistory;
 import dengine.kv.watch.WatchLimits;
@@ -96,8 +97,8 @@ final class Settings {
   static final Setting<Integer> PRIORITY =
       setting(
           "cluster.priority",
-          wholeNumber(0, 100),
-          1,
+          wholeNumber(0, Placement.MAX_PRIORITY),
+          Placement.DEFAULT.priority(),
           "the voter with the highest priority takes over as leader; one with 0 leads only until"
               + " it can hand over");
   static final Setting<String> ZONE =

@@ -1,5 +1,6 @@
 package dengine.server.config;
 
+import dengine.engine.spi.Placement;
 import dengine.server.config.ValueType.InvalidValue;
 import dengine.server.config.ValueType.Parser;
 import java.nio.file.Files;
@@ -52,7 +53,7 @@ final class ValueTypes {
   /// The name of a failure domain.
   static final ValueType<String> ZONE =
       new ValueType<>(
-          "1 to 63 letters, digits, dots, hyphens or underscores",
+          "up to 63 letters, digits, dots, hyphens or underscores",
           ValueTypes::parseZone,
           ValueType::quoted);
 
@@ -60,7 +61,7 @@ final class ValueTypes {
 
   private static String parseZone(Object raw) throws InvalidValue {
     String zone = raw instanceof Long number ? number.toString() : ValueType.text(raw);
-    if (!zone.matches("[A-Za-z0-9._-]{1,63}")) {
+    if (!Placement.isZone(zone)) {
       throw new InvalidValue("");
     }
     return zone;

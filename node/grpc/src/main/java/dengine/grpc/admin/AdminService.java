@@ -33,7 +33,6 @@ import dengine.raft.RoleChange;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// The service `dengine.v1.Admin`: reports how this node sees itself and its peers, and carries out
@@ -41,7 +40,7 @@ import java.util.function.Supplier;
 ///
 /// @param machine the name of the state machine; empty for the key-value store
 /// @param activity requests served so far
-/// @param drained learns whether the node was taken out of service, or back into it
+/// @param drained runs after the node was taken out of service, or back into it
 /// @param warnings what an operator should change
 public record AdminService(
     AdminCalls calls,
@@ -49,7 +48,7 @@ public record AdminService(
     Supplier<NodeStatus> status,
     Supplier<ReplicaStatus> replicas,
     Supplier<ServiceActivity> activity,
-    Consumer<Boolean> drained,
+    Runnable drained,
     Supplier<List<String>> warnings)
     implements AdminGrpc.AsyncService {
 
@@ -124,7 +123,7 @@ public record AdminService(
         caller,
         admin -> {
           admin.drain(!request.getEnd());
-          drained.accept(!request.getEnd());
+          drained.run();
           return DrainResponse.getDefaultInstance();
         });
   }

@@ -14,6 +14,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The service `dengine.v1.Lifecycle`: streams the states of this node until it stops. The last
@@ -56,8 +57,8 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   }
 
   /// Keeps the health service of the transport up to date.
-  public void publishHealth(GrpcTransport transport) {
-    HealthUpdater updater = new HealthUpdater(transport.server(), lifecycle);
+  public void publishHealth(GrpcTransport transport, BooleanSupplier isDrained) {
+    HealthUpdater updater = new HealthUpdater(transport.server(), lifecycle, isDrained);
     health = updater;
     Admin.Watching watching = lifecycle.watch(updater::show);
     // A node can fall behind, and catch up, without any change of its state.
@@ -75,10 +76,10 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   }
 
   /// The node was taken out of service, or back into it.
-  public void drained(boolean out) {
+  public void drainChanged() {
     HealthUpdater updater = health;
     if (updater != null) {
-      updater.drained(out);
+      updater.update();
     }
   }
 
@@ -87,14 +88,15 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   private static final class HealthUpdater {
     private final GrpcServer server;
     private final Lifecycle lifecycle;
+    private final BooleanSupplier isDrained;
 
     /// The last state that was delivered. Asking for it while holding this lock could deadlock.
     private @Nullable NodeState now;
 
     private boolean over;
-    private boolean drained;
 
-    HealthUpdater(GrpcServer server, Lifecycle lifecycle) {
+    HealthUpdater(GrpcServer server, Lifecycle lifecycle, BooleanSupplier isDrained) {
+      this.isDrained = isDrained;
       this.lifecycle = lifecycle;
       this.server = server;
     }
@@ -106,14 +108,10 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
 
     synchronized void update() {
       if (!over && now != null) {
-        boolean ready = now.isServing() && !drained && lifecycle.notReadyReason().isEmpty();
+        boolean ready =
+            now.isServing() && !isDrained.getAsBoolean() && lifecycle.notReadyReason().isEmpty();
         server.setHealth(!now.isEnding(), ready);
       }
-    }
-
-    synchronized void drained(boolean out) {
-      drained = out;
-      update();
     }
 
     synchronized void end() {

@@ -1,10 +1,15 @@
 package dengine.grpc.admin;
 
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
+import dengine.engine.spi.Placement;
 import dengine.proto.v1.Replicas;
 import dengine.proto.v1.StatusResponse;
 import dengine.raft.ClusterVersion;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -33,7 +38,23 @@ public final class ReplicaMessages {
               .setState(encode(member.state()))
               .setRepairs(member.repairs()));
     }
+    status.placements().forEach((id, it) -> message.putPlacements(id, encode(it)));
+    status
+        .tolerance()
+        .ifPresent(
+            it ->
+                message
+                    .getToleranceBuilder()
+                    .setFailures(it.failures())
+                    .addAllCriticalZones(it.criticalZones()));
     return message.build();
+  }
+
+  private static Replicas.Placement encode(Placement placement) {
+    return Replicas.Placement.newBuilder()
+        .setPriority(placement.priority())
+        .setZone(placement.zone())
+        .build();
   }
 
   private static Replicas.State encode(State state) {
@@ -57,7 +78,9 @@ public final class ReplicaMessages {
                     version(message.getSupportedVersion()).orElse(version),
                     message.getAgreedIndex(),
                     message.getDivergences(),
-                    message.getMembersList().stream().map(ReplicaMessages::decode).toList()));
+                    message.getMembersList().stream().map(ReplicaMessages::decode).toList(),
+                    placements(message),
+                    tolerance(message)));
   }
 
   private static ReplicaStatus.Member decode(Replicas.Member message) {
@@ -87,6 +110,22 @@ public final class ReplicaMessages {
     return parts.matches()
         ? Optional.of(
             new ClusterVersion(Integer.parseInt(parts.group(1)), Integer.parseInt(parts.group(2))))
+        : Optional.empty();
+  }
+
+  private static Map<Integer, Placement> placements(Replicas message) {
+    Map<Integer, Placement> all = new HashMap<>();
+    message
+        .getPlacementsMap()
+        .forEach((id, it) -> all.put(id, Placement.received(it.getPriority(), it.getZone())));
+    return all;
+  }
+
+  private static Optional<FaultTolerance> tolerance(Replicas message) {
+    Replicas.FaultTolerance sent = message.getTolerance();
+    List<String> zones = sent.getCriticalZonesList().stream().filter(Placement::isZone).toList();
+    return message.hasTolerance()
+        ? Optional.of(new FaultTolerance(sent.getFailures(), zones))
         : Optional.empty();
   }
 }

@@ -1,10 +1,13 @@
 package dengine.grpc.admin;
 
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.Member;
 import dengine.engine.ReplicaStatus.State;
+import dengine.engine.spi.Placement;
 import dengine.raft.ClusterVersion;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -36,6 +39,8 @@ public final class ReplicaSummary {
   private final Optional<ClusterVersion> version;
   private final ClusterVersion supported;
   private final long agreedIndex;
+  private final Map<Integer, Placement> placements = new TreeMap<>();
+  private final Optional<FaultTolerance> tolerance;
 
   /// @param views by the id of the node that reported each
   public ReplicaSummary(Map<Integer, ReplicaStatus> views) {
@@ -46,6 +51,12 @@ public final class ReplicaSummary {
     others.forEach(one -> members.merge(one.id(), one, ReplicaSummary::better));
     own.forEach(one -> members.merge(one.id(), one, (seen, self) -> withAlarmOf(seen, self)));
     this.version = views.values().stream().map(ReplicaStatus::version).reduce(ClusterVersion::max);
+    views.values().forEach(view -> placements.putAll(view.placements()));
+    views.forEach((id, view) -> placements.computeIfPresent(id, view.placements()::getOrDefault));
+    this.tolerance =
+        views.values().stream()
+            .flatMap(view -> view.tolerance().stream())
+            .min(Comparator.comparingInt(FaultTolerance::failures));
     this.supported =
         views.values().stream()
             .map(ReplicaStatus::supported)
@@ -94,6 +105,43 @@ public final class ReplicaSummary {
   public Member member(int id) {
     return members.getOrDefault(
         id, new Member(id, "", Optional.empty(), false, State.NOT_COMPARED, 0));
+  }
+
+  /// A member's priority and zone; empty if no node has heard from it.
+  public Optional<Placement> placement(int id) {
+    return Optional.ofNullable(placements.get(id));
+  }
+
+  /// Whether any member has a priority or zone other than the default.
+  public boolean hasPlacements() {
+    return !placements.values().stream().allMatch(Placement.DEFAULT::equals);
+  }
+
+  /// Empty if no leader has reported it.
+  public Optional<FaultTolerance> tolerance() {
+    return tolerance;
+  }
+
+  /// The [#tolerance] as a sentence.
+  public Optional<String> toleranceLine() {
+    return tolerance.map(
+        it ->
+            switch (it.failures()) {
+              case 0 -> "The cluster tolerates no further failure of a voter.";
+              case 1 -> "The cluster tolerates 1 more failure of a voter.";
+              default -> "The cluster tolerates " + it.failures() + " more failures of voters.";
+            });
+  }
+
+  /// A warning for each zone that the quorum depends on.
+  public List<String> zoneWarnings() {
+    String warning =
+        "zone %s holds at least half of the voters, so the cluster loses its quorum if that zone"
+            + " fails; spread the voters over three or more zones";
+    return tolerance.stream()
+        .flatMap(it -> it.criticalZones().stream())
+        .map(warning::formatted)
+        .toList();
   }
 
   /// A member's state in words, such as `not compared` or `agrees (1 repair)`.

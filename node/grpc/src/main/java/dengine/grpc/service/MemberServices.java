@@ -104,7 +104,7 @@ public final class MemberServices implements AutoCloseable {
             member.status(),
             member.replicas(),
             port.requests()::activity,
-            lifecycle::drained,
+            lifecycle::drainChanged,
             port.warnings());
     List<ServerServiceDefinition> all = new ArrayList<>();
     all.add(ClusterManagementServiceGrpc.bindService(cluster));
@@ -138,7 +138,7 @@ public final class MemberServices implements AutoCloseable {
             transport.server()::disconnect);
     MemberServices created = new MemberServices(port, member, options);
     created.services.forEach(service -> transport.server().register(service, false));
-    created.lifecycle.publishHealth(transport);
+    created.lifecycle.publishHealth(transport, member.admin()::isDraining);
     if (!port.machine().isEmpty()) {
       String why =
           "the cluster runs "

@@ -2,12 +2,15 @@ package dengine.grpc.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.Member;
 import dengine.engine.ReplicaStatus.State;
+import dengine.engine.spi.Placement;
 import dengine.proto.v1.StatusResponse;
 import dengine.raft.ClusterVersion;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +51,8 @@ final class ReplicaMessagesTest {
         6,
         List.of(
             new Member(1, release, Optional.of(new ClusterVersion(7, 18)), true, state, 9),
-            new Member(2, "", Optional.empty(), false, State.NOT_COMPARED, 0)));
+            new Member(2, "", Optional.empty(), false, State.NOT_COMPARED, 0)),
+        Map.of(1, new Placement(0, "east")),
+        Optional.of(new FaultTolerance(2, List.of("east"))));
   }
 }

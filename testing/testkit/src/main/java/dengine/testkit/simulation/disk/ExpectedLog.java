@@ -150,6 +150,16 @@ public final class ExpectedLog extends ForwardingStorage {
     }
 
     @Override
+    public boolean isDrained() {
+      return inner.isDrained();
+    }
+
+    @Override
+    public void setDrained(boolean drained) {
+      inner.setDrained(drained);
+    }
+
+    @Override
     public void setQuarantine(Optional<Quarantine> quarantine) {
       inner.setQuarantine(quarantine);
     }

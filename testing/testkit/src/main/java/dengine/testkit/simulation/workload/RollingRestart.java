@@ -34,6 +34,16 @@ final class RollingRestart {
     this.isServed = isServed;
   }
 
+  static void setDrained(SimulatedMachine machine, boolean drained) {
+    LeaderVisits.on(
+        machine,
+        engine -> {
+          if (engine.node().isDrained() != drained) {
+            var unused = engine.node().drain(drained);
+          }
+        });
+  }
+
   void run() {
     for (SimulatedMachine machine : cluster.machines().values()) {
       // A membership change may still complete meanwhile, so the voters are looked up each time.
@@ -60,6 +70,8 @@ final class RollingRestart {
   }
 
   private void restart(SimulatedMachine machine) {
+    // Drains survive restarts, and there must be a voter left to take over.
+    cluster.machines().values().forEach(other -> setDrained(other, false));
     drain(machine);
     machine.crash();
     await(isServed, FAILOVER_TIMEOUTS, "no quorum without node " + machine.id());
@@ -85,7 +97,7 @@ final class RollingRestart {
     await(
         () -> {
           // Repeated, because a drain from the time of the faults may end meanwhile.
-          LeaderVisits.on(machine, engine -> engine.admin().drain(true));
+          setDrained(machine, true);
           return !machine.leads();
         },
         FAILOVER_TIMEOUTS,

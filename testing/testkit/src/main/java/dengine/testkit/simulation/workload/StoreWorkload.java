@@ -141,8 +141,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
 
   @Override
   public void drain(SimulatedMachine machine, long duration) {
-    LeaderVisits.on(machine, engine -> engine.admin().drain(true));
-    scheduler.in(duration, () -> LeaderVisits.on(machine, engine -> engine.admin().drain(false)));
+    RollingRestart.setDrained(machine, true);
+    scheduler.in(duration, () -> RollingRestart.setDrained(machine, false));
   }
 
   @Override

@@ -1,0 +1,169 @@
+package dengine.engine.loop;
+
+import dengine.engine.event.LeadershipTransfer;
+import dengine.engine.spi.Placement;
+import dengine.raft.Event;
+import dengine.raft.Raft;
+import dengine.raft.Raft.PeerProgress;
+import java.lang.System.Logger;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/// Decides when a leader hands over by itself: to a voter with a higher rank, or because its own
+/// state machine hangs. Elections know nothing of this, so it affects neither safety nor failover.
+/// Owned by the event loop, unless a method says otherwise.
+///
+/// Transfers by rank only go upward, so they end. A preferred node that keeps losing the leadership
+/// gets it back less and less often.
+public final class LeaderPlacement {
+  private static final Logger LOG = System.getLogger(LeaderPlacement.class.getName());
+  private static final long SECOND = 1_000_000_000;
+
+  /// A peer must be ready for this many ticks in a row before it takes over from a willing leader.
+  private static final int STEADY_TICKS = 3;
+
+  private static final int STALLED_TICKS = 2;
+
+  /// Earlier offers are forgotten once the peer has led for this many ticks.
+  private static final int PROVEN_TICKS = 60;
+
+  private static final long MAX_BACKOFF = 300 * SECOND;
+  private static final long MAX_URGENT_BACKOFF = 60 * SECOND;
+  private static final long URGENT_RETRY = SECOND / 50;
+
+  /// The last time that a peer was offered the leadership, and the wait until the next offer.
+  private record Offer(long time, long backoff) {}
+
+  private final int self;
+  private final Raft raft;
+  private final EventLoop loop;
+  private final Successors successors;
+  private final Placement placement;
+  private final Map<Integer, Offer> offers = new HashMap<>();
+  private Map<Integer, Integer> readyTicks = Map.of();
+  private CompletableFuture<Void> transfer = CompletableFuture.allOf();
+  private long nextUrgentAttempt = Long.MIN_VALUE;
+  private long lastApplied;
+  private int stalledTicks;
+  private long term;
+  private long ticksInTerm;
+  private volatile boolean drained;
+
+  LeaderPlacement(int self, Raft raft, EventLoop loop, Successors successors, Placement placement) {
+    this.self = self;
+    this.raft = raft;
+    this.loop = loop;
+    this.successors = successors;
+    this.placement = placement;
+  }
+
+  /// Continues a drain from before a restart. Called before the first turn.
+  public void resumeDrain() {
+    drained = true;
+    LOG.log(
+        Logger.Level.WARNING,
+        "node=%d event=still-drained detail=\"not ready until you run 'dengine drain %d --end'\""
+            .formatted(self, self));
+  }
+
+  /// Any thread.
+  public boolean isDrained() {
+    return drained;
+  }
+
+  /// Starts or ends a drain. The future completes once that is stored. Any thread.
+  public CompletableFuture<Void> drain(boolean out) {
+    CompletableFuture<Void> stored = new CompletableFuture<>();
+    boolean changes = drained != out;
+    drained = out;
+    loop.run(
+        () -> {
+          if (changes) {
+            offers.clear();
+            LOG.log(Logger.Level.INFO, "node=%d event=drain drained=%b".formatted(self, out));
+          }
+          loop.components()
+              .writer()
+              .changeMeta(
+                  meta -> {
+                    meta.setDrained(drained); // the latest of concurrent requests
+                    stored.complete(null);
+                  });
+        });
+    return stored;
+  }
+
+  /// Called once a second, before [Successors#tick].
+  void tick(long now) {
+    ticksInTerm = raft.hardState().term() == term ? ticksInTerm + 1 : 0;
+    term = raft.hardState().term();
+    if (ticksInTerm >= PROVEN_TICKS) {
+      offers.remove(loop.leadership().role().leader());
+    }
+    offers.values().removeIf(offer -> now - offer.time > 3 * MAX_BACKOFF);
+    Map<Integer, Integer> ready = new HashMap<>();
+    for (PeerProgress peer : successors.responsive()) {
+      if (successors.isReady(peer)) {
+        ready.put(peer.id(), Math.min(STEADY_TICKS, readyTicks.getOrDefault(peer.id(), 0) + 1));
+      }
+    }
+    readyTicks = ready;
+    handOverIfStalled();
+    offer(peer -> ready.getOrDefault(peer.id(), 0) == STEADY_TICKS, MAX_BACKOFF, now);
+  }
+
+  /// A node that should not lead at all does not wait for a peer to prove itself.
+  void endTurn(long now) {
+    if (rank() <= 0 && now >= nextUrgentAttempt) {
+      nextUrgentAttempt = now + URGENT_RETRY;
+      offer(peer -> peer.match() > 0 && successors.isHealthy(peer), MAX_URGENT_BACKOFF, now);
+    }
+  }
+
+  private int rank() {
+    return drained ? Successors.DRAINED : placement.priority();
+  }
+
+  private void offer(Predicate<PeerProgress> suits, long maxBackoff, long now) {
+    if (!transfer.isDone() || !raft.leadsAndHasCaughtUp() || raft.membership().isJoint()) {
+      return;
+    }
+    Predicate<PeerProgress> isDue =
+        peer -> {
+          Offer last = offers.get(peer.id());
+          return last == null || now - last.time >= Math.min(last.backoff, maxBackoff);
+        };
+    successors
+        .best(suits.and(isDue).and(peer -> successors.rank(peer) > rank()))
+        .ifPresent(
+            peer -> {
+              Offer last = offers.get(peer.id());
+              long backoff = last == null ? 2 * SECOND : Math.min(MAX_BACKOFF, 3 * last.backoff);
+              offers.put(peer.id(), new Offer(now, backoff));
+              String reason = drained ? "drained" : "priority";
+              handOver(peer, Logger.Level.INFO, "leader-placement reason=" + reason);
+            });
+  }
+
+  /// The successor must have applied more than this node. So a command that is slow on every node
+  /// does not make leadership bounce between nodes.
+  private void handOverIfStalled() {
+    long applied = loop.components().applier().applied();
+    Optional<PeerProgress> ahead = successors.best(peer -> successors.applied(peer) > applied);
+    stalledTicks = applied == lastApplied && ahead.isPresent() ? stalledTicks + 1 : 0;
+    lastApplied = applied;
+    if (stalledTicks >= STALLED_TICKS) {
+      stalledTicks = 0;
+      handOver(ahead.orElseThrow(), Logger.Level.WARNING, "apply-stalled applied=" + applied);
+    }
+  }
+
+  private void handOver(PeerProgress to, Logger.Level level, String event) {
+    LOG.log(level, "node=%d event=%s successor=%d".formatted(self, event, to.id()));
+    transfer = new CompletableFuture<>();
+    loop.post(new Event.TransferAsked(new LeadershipTransfer(transfer), to.id()), false);
+  }
+}

@@ -1,0 +1,149 @@
+package dengine.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.fixtures.TestSeed;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// All times are simulated, and in milliseconds.
+final class PlacementSimulationTest {
+  static LongStream seeds() {
+    return LongStream.range(0, 4).map(i -> TestSeed.get() + i);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void theHighestPriorityTakesOverAndKeepsLeading(long seed) {
+    var cluster = new PlacedCluster(seed, 1, 9, 5);
+    cluster.await(6000, () -> cluster.leader() == 2);
+
+    cluster.machine(2).crash();
+    cluster.await(6000, () -> cluster.leader() == 3);
+    cluster.run(1000);
+    assertThat(cluster.node(3).replicas().tolerance().orElseThrow().failures()).isZero();
+    cluster.machine(2).start();
+
+    cluster.await(6000, () -> cluster.leader() == 2);
+    assertNoElection(cluster);
+    assertThat(cluster.node(2).replicas().tolerance().orElseThrow().failures()).isOne();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void priorityZeroLeadsOnlyIfNoOtherNodeCan(long seed) {
+    var cluster = new PlacedCluster(seed, 0, 0, 1);
+    cluster.await(500, () -> cluster.leader() == 3);
+
+    cluster.machine(3).crash();
+    cluster.await(1000, () -> cluster.leader() != 0);
+    assertNoElection(cluster);
+    cluster.machine(3).start();
+
+    cluster.await(1500, () -> cluster.leader() == 3);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aDrainOutranksThePriorityAndSurvivesAPowerCut(long seed) {
+    var cluster = new PlacedCluster(seed, 9, 0, 0);
+    cluster.await(500, () -> cluster.leader() == 1);
+
+    cluster.setDrained(1, true);
+    cluster.machine(1).losePower();
+    cluster.machine(1).start();
+    cluster.await(3000, () -> cluster.leader() > 1);
+    assertNoElection(cluster);
+
+    cluster.setDrained(1, false);
+    cluster.machine(1).losePower();
+    cluster.machine(1).start();
+    cluster.await(8000, () -> cluster.leader() == 1);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aLeaderThatStopsChoosesTheNextPriority(long seed) {
+    var cluster = new PlacedCluster(seed, 9, 1, 1, 5, 1);
+    cluster.await(6000, () -> cluster.leader() == 1);
+    cluster.run(100);
+
+    cluster.machine(1).stop();
+
+    cluster.await(90, () -> cluster.leader() == 4);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  @Tag("slow")
+  void aPreferredNodeThatReachesOnlyTheLeaderIsPassedOver(long seed) {
+    var cluster = new PlacedCluster(seed, 9, 5, 1, 1, 1);
+    cluster.setDrained(1, true);
+    for (int other : List.of(3, 4, 5)) {
+      cluster.simulated.network().cut(1, other);
+      cluster.simulated.network().cut(other, 1);
+    }
+    cluster.run(8000);
+
+    cluster.setDrained(1, false);
+
+    assertNoElection(cluster);
+    assertThat(cluster.leader()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  @Tag("slow")
+  void aPreferredNodeThatFreezesWheneverItLeadsIsTriedLessAndLessOften(long seed) {
+    var cluster = new PlacedCluster(seed, 9, 1, 1);
+    int[] timesLed = new int[2];
+
+    for (int second = 0; second < 240; second++) {
+      if (cluster.leader() == 1) {
+        timesLed[second / 120]++;
+        cluster.machine(1).pause(500_000_000);
+      }
+      cluster.run(1000);
+    }
+
+    assertThat(timesLed[0]).isBetween(2, 12);
+    assertThat(timesLed[1]).isLessThanOrEqualTo(4);
+  }
+
+  @Test
+  @Tag("slow")
+  void prioritiesDoNotSlowDownAFailover() {
+    double plain = meanFailover(1, 1, 1);
+    double ranked = meanFailover(9, 5, 1);
+    double withZero = meanFailover(9, 5, 0);
+    System.out.printf("failover: %.0f, ranked %.0f, with zero %.0f%n", plain, ranked, withZero);
+
+    assertThat(ranked / plain).isLessThan(1.15);
+    assertThat(withZero / plain).isLessThan(1.15);
+  }
+
+  /// From the leader's crash to the next acknowledged write.
+  private static double meanFailover(int... priorities) {
+    int runs = 100;
+    double total = 0;
+    for (int run = 0; run < runs; run++) {
+      var cluster = new PlacedCluster(TestSeed.get() + run, priorities);
+      cluster.run(5000);
+      cluster.machine(cluster.leader()).crash();
+      long before = cluster.answered();
+      total += cluster.await(3000, () -> cluster.answered() > before);
+    }
+    return total / runs;
+  }
+
+  private static void assertNoElection(PlacedCluster cluster) {
+    int leader = cluster.leader();
+    long term = cluster.node(leader).role().term();
+    cluster.run(10_000);
+    assertThat(cluster.node(leader).role().term()).isEqualTo(term);
+  }
+}
