@@ -183,7 +183,8 @@ public final class NodeBuilder {
                 autoUpgrade,
                 autoRepair,
                 options.persistence() instanceof Persistence.DiskFirst,
-                placement));
+                placement,
+                options.raft().electionTimeout()));
     node.start();
     return node;
   }

@@ -17,6 +17,7 @@ import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.raft.Event;
 import dengine.raft.Raft;
+import dengine.raft.Refusal;
 import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -227,6 +228,12 @@ final class NodeLifecycle {
       requested = new CompletableFuture<>();
       loop.post(new Event.TransferAsked(new LeadershipTransfer(requested), 0), true);
       transfer = requested;
+    }
+    if (requested.isCompletedExceptionally()
+        && requested.exceptionNow() instanceof NodeException.Refused refused
+        && refused.refusal() instanceof Refusal.Transferring) {
+      transfer = null; // another transfer is running, and may fail
+      return false;
     }
     return requested.isDone();
   }

@@ -56,12 +56,14 @@ record EmbeddedAdmin(
 
   @Override
   public void drain(boolean out) {
+    node.checkMayBlock();
     CompletableFuture<Void> stored = node.drain(out);
-    if (node.condition().isEnding()) {
-      return;
-    }
     try {
-      stored.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+      CompletableFuture.anyOf(stored, node.terminated().handle((result, failure) -> true))
+          .get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+      if (!stored.isDone()) {
+        throw new OutcomeUnknownException("the node stopped before it could store the change");
+      }
     } catch (TimeoutException | ExecutionException | InterruptedException e) {
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();

@@ -105,6 +105,7 @@ public interface Admin {
   /// `dengine drain`.
   ///
   /// @param out false for back into service
+  /// @throws OutcomeUnknownException if the node could not store the change before the deadline
   default void drain(boolean out) {
     throw new UnsupportedOperationException("use 'dengine drain' with the address of the node");
   }

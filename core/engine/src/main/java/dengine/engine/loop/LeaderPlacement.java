@@ -27,11 +27,12 @@ public final class LeaderPlacement {
 
   private static final int STALLED_TICKS = 2;
 
-  /// Earlier offers are forgotten once the peer has led for this many ticks.
+  /// Earlier offers are forgotten once the peer, or one of at least its rank, has led
+  /// for this many ticks.
   private static final int PROVEN_TICKS = 60;
 
   private static final long MAX_BACKOFF = 300 * SECOND;
-  private static final long MAX_URGENT_BACKOFF = 60 * SECOND;
+  private static final long MAX_URGENT_BACKOFF = 15 * SECOND;
   private static final long URGENT_RETRY = SECOND / 50;
 
   /// The last time that a peer was offered the leadership, and the wait until the next offer.
@@ -100,8 +101,9 @@ public final class LeaderPlacement {
   void tick(long now) {
     ticksInTerm = raft.hardState().term() == term ? ticksInTerm + 1 : 0;
     term = raft.hardState().term();
-    if (ticksInTerm >= PROVEN_TICKS) {
-      offers.remove(loop.leadership().role().leader());
+    int leader = loop.leadership().role().leader();
+    if (ticksInTerm >= PROVEN_TICKS && leader != 0 && leader != self) {
+      offers.keySet().removeIf(peer -> successors.rank(peer) <= successors.rank(leader));
     }
     offers.values().removeIf(offer -> now - offer.time > 3 * MAX_BACKOFF);
     Map<Integer, Integer> ready = new HashMap<>();
@@ -119,8 +121,13 @@ public final class LeaderPlacement {
   void endTurn(long now) {
     if (rank() <= 0 && now >= nextUrgentAttempt) {
       nextUrgentAttempt = now + URGENT_RETRY;
-      offer(peer -> peer.match() > 0 && successors.isHealthy(peer), MAX_URGENT_BACKOFF, now);
+      offer(successors::isReady, MAX_URGENT_BACKOFF, now);
     }
+  }
+
+  /// A peer is drained or stopping, so losing the leadership was not its fault.
+  void declined(int peer) {
+    offers.remove(peer);
   }
 
   private int rank() {
@@ -137,7 +144,7 @@ public final class LeaderPlacement {
           return last == null || now - last.time >= Math.min(last.backoff, maxBackoff);
         };
     successors
-        .best(suits.and(isDue).and(peer -> successors.rank(peer) > rank()))
+        .best(suits.and(isDue).and(peer -> successors.rank(peer.id()) > rank()))
         .ifPresent(
             peer -> {
               Offer last = offers.get(peer.id());

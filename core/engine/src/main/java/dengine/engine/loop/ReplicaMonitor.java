@@ -22,6 +22,7 @@ import dengine.raft.Message;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +47,8 @@ public final class ReplicaMonitor {
       boolean autoUpgrade,
       boolean autoRepair,
       boolean syncsBeforeAcknowledging,
-      Placement placement) {
+      Placement placement,
+      Duration electionTimeout) {
 
     /// Refuses to start a node whose data is wrong and will not be repaired.
     public void requireRepairable(int node, Quarantine stored) {
@@ -105,7 +107,7 @@ public final class ReplicaMonitor {
     this.digests = new DigestComparison(self);
     this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
     this.own = new OwnHealth(self, reports);
-    this.successors = new Successors(raft, reports);
+    this.successors = new Successors(raft, reports, policy.electionTimeout);
     this.repair =
         new Repair(self, raft, loop, own, reports, successors, policy.autoRepair, clock.nanoTime());
     this.placement = new LeaderPlacement(self, raft, loop, successors, policy.placement);
@@ -180,7 +182,7 @@ public final class ReplicaMonitor {
 
   /// The preferred voter for a transfer that names none; 0 leaves the choice to the core.
   int successor() {
-    return successors.best(successors::isHealthy).map(Raft.PeerProgress::id).orElse(0);
+    return successors.best(successors::isReady).map(Raft.PeerProgress::id).orElse(0);
   }
 
   /// This node is about to stop, so its successor must not hand the leadership back.
@@ -276,6 +278,9 @@ public final class ReplicaMonitor {
     if (report.neededIndex() > 0) {
       repair.help(from, report, now);
     }
+    if (report.candidacy().drained()) {
+      placement.declined(from);
+    }
     if (report.lostEntries()) {
       raft.restartReplication(from);
     }
@@ -316,6 +321,7 @@ public final class ReplicaMonitor {
       repair.begin(now);
     }
     repair.finishIfVerified();
+    successors.endTurn(now);
     placement.endTurn(now);
     boolean changed =
         own.health() != announced
@@ -455,7 +461,9 @@ public final class ReplicaMonitor {
             .map(Raft.PeerProgress::id)
             .toList();
     return FaultTolerance.of(
-        raft.membership(), id -> id == self || healthy.contains(id), placements);
+        raft.membership(),
+        id -> id == self ? own.health().isSound() : healthy.contains(id),
+        placements);
   }
 
   private ReplicaStatus.Member statusOf(int peer) {

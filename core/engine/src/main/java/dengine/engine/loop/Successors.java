@@ -5,6 +5,7 @@ import dengine.engine.replica.PeerReports;
 import dengine.engine.spi.Placement;
 import dengine.raft.Raft;
 import dengine.raft.Raft.PeerProgress;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -20,20 +21,37 @@ final class Successors {
   /// The rank of a node that is drained or stopping, which is below every priority.
   static final int DRAINED = -1;
 
-  private static final long SILENCE_NANOS = 1_000_000_000;
-
+  private final long electionNanos;
   private final Raft raft;
   private final PeerReports reports;
   private Map<Integer, Long> appliedAtLastTick = Map.of();
   private Set<Integer> stalled = Set.of();
   private long lastCommit;
+  private long lastApplied;
+  private long earlierApplied;
 
   /// The commit index one tick before [#lastCommit]. A report may be a whole tick old.
   private long earlierCommit;
 
-  Successors(Raft raft, PeerReports reports) {
+  /// The commit index of about half an election timeout ago. A transfer to a peer that is further
+  /// behind would time out.
+  private long recentCommit;
+
+  private long sampledCommit;
+  private long nextSample = Long.MIN_VALUE;
+
+  Successors(Raft raft, PeerReports reports, Duration electionTimeout) {
+    this.electionNanos = electionTimeout.toNanos();
     this.raft = raft;
     this.reports = reports;
+  }
+
+  void endTurn(long now) {
+    if (now >= nextSample) {
+      nextSample = now + electionNanos / 3;
+      recentCommit = sampledCommit;
+      sampledCommit = raft.commit();
+    }
   }
 
   /// Called once a second, also on followers, so that they are informed as soon as they lead.
@@ -44,28 +62,28 @@ final class Successors {
     }
     stalled =
         applied.entrySet().stream()
-            .filter(it -> it.getValue() < earlierCommit)
+            .filter(it -> it.getValue() < lastCommit)
             .filter(it -> it.getValue().equals(appliedAtLastTick.get(it.getKey())))
             .map(Map.Entry::getKey)
             .collect(Collectors.toSet());
     appliedAtLastTick = applied;
+    earlierApplied = lastApplied;
+    lastApplied = raft.applied();
     earlierCommit = lastCommit;
     lastCommit = raft.commit();
   }
 
-  /// The other voters that respond; none unless this node leads. Silence is measured against the
-  /// latest response of any peer, so that it works with every heartbeat interval.
+  /// The other voters that respond; none unless this node leads.
   List<PeerProgress> responsive() {
     List<PeerProgress> peers = raft.peers();
     long latest = peers.stream().mapToLong(PeerProgress::lastContact).max().orElse(0);
     return peers.stream()
         .filter(peer -> raft.membership().isVoter(peer.id()))
-        .filter(peer -> latest - peer.lastContact() < SILENCE_NANOS)
-        // Releases up to 0.2.0 never report.
+        .filter(peer -> latest - peer.lastContact() < electionNanos)
         .filter(
             peer ->
                 reports.current(peer.id()).isPresent()
-                    || (reports.last(peer.id()).isEmpty() && peer.match() > 0))
+                    || (reports.sendsNone(peer.id(), peer.lastContact()) && peer.match() > 0))
         .toList();
   }
 
@@ -75,8 +93,9 @@ final class Successors {
         .filter(peer -> raft.membership().voters().contains(peer.id()))
         .filter(suits)
         .max(
-            Comparator.comparing(this::isHealthy)
-                .thenComparingInt(this::rank)
+            Comparator.comparing(this::isReady)
+                .thenComparing(this::isHealthy)
+                .thenComparingInt(peer -> rank(peer.id()))
                 .thenComparingLong(PeerProgress::match)
                 .thenComparingLong(PeerProgress::lastContact));
   }
@@ -91,12 +110,15 @@ final class Successors {
   /// Whether a peer could be elected and would serve without first working off a backlog.
   boolean isReady(PeerProgress peer) {
     return isHealthy(peer)
-        && applied(peer) >= earlierCommit
-        && report(peer).filter(it -> it.candidacy().hearsQuorum()).isPresent();
+        && peer.match() >= Math.max(1, recentCommit)
+        && report(peer)
+            .map(it -> it.applied() >= earlierApplied && it.candidacy().hearsQuorum())
+            .orElse(true);
   }
 
-  int rank(PeerProgress peer) {
-    return report(peer)
+  int rank(int peer) {
+    return reports
+        .current(peer)
         .map(PeerReport::candidacy)
         .map(it -> it.drained() ? DRAINED : it.placement().priority())
         .orElse(Placement.DEFAULT.priority());

@@ -32,6 +32,7 @@ import dengine.raft.Raft;
 import dengine.raft.RaftOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -213,7 +214,8 @@ public class InterleavedEventLoopTest {
     Leader(int voters) {
       ModelledExecution threads = new ModelledExecution(tasks::add);
       Raft raft = ElectedCore.of(voters);
-      ReplicaMonitor.Policy policy = new ReplicaMonitor.Policy(true, true, true, Placement.DEFAULT);
+      ReplicaMonitor.Policy policy =
+          new ReplicaMonitor.Policy(true, true, true, Placement.DEFAULT, Duration.ofSeconds(1));
       this.loop =
           new EventLoop(
               raft,

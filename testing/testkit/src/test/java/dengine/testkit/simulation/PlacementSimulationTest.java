@@ -114,6 +114,34 @@ final class PlacementSimulationTest {
     assertThat(timesLed[1]).isLessThanOrEqualTo(4);
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  @Tag("slow")
+  void repeatedDrainsDoNotCountAgainstThePreferredNode(long seed) {
+    var cluster = new PlacedCluster(seed, 9, 5, 1);
+
+    for (int round = 0; round < 5; round++) {
+      cluster.await(6000, () -> cluster.leader() == 1);
+      cluster.run(100);
+      cluster.setDrained(1, true);
+      cluster.await(500, () -> cluster.leader() == 2);
+      cluster.setDrained(1, false);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aPreferredNodeThatLagsIsPassedOver(long seed) {
+    var cluster = new PlacedCluster(seed, 9, 5, 1);
+    cluster.await(6000, () -> cluster.leader() == 1);
+    cluster.machine(2).stallDisk(1_000_000_000);
+    cluster.run(300);
+
+    cluster.machine(1).stop();
+
+    cluster.await(90, () -> cluster.leader() == 3);
+  }
+
   @Test
   @Tag("slow")
   void prioritiesDoNotSlowDownAFailover() {
