@@ -1,33 +1,47 @@
 package dengine.tls;
 
 import io.netty.handler.ssl.SslContext;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.TrustManager;
 
 /// A client's side of TLS, from files that are read again when they change.
 public final class ClientTls implements AutoCloseable {
 
-  private final Reloaded<SslContext> context;
+  private final Reloaded<Loaded> context;
+
+  private record Loaded(SslContext context, Optional<CertificateCheck> check) {}
 
   /// Reads the files.
   ///
   /// @throws TlsFileException if one of them cannot be used
   public ClientTls(TlsFiles files) {
-    this.context = new Reloaded<>(files.all(), () -> make(files), Reloaded.PERIOD);
+    this.context = new Reloaded<>(files.all(), inUse -> make(files, inUse), Reloaded.PERIOD);
   }
 
-  private static SslContext make(TlsFiles files) {
-    Identity identity =
-        files.certificate().isPresent()
-            ? Identity.read(
-                files.certificate().get(), files.key().orElseThrow(), files.keyPassword())
-            : null;
-    return TlsContexts.client(
-        identity, files.authority().map(file -> Authorities.of(List.of(file))).orElse(null));
+  private static Loaded make(TlsFiles files, Optional<Loaded> inUse) {
+    List<Path> authorities = files.authority().stream().toList();
+    TrustManager trust = authorities.isEmpty() ? null : Authorities.of(authorities);
+    if (files.certificate().isEmpty()) {
+      return new Loaded(TlsContexts.client(null, trust), Optional.empty());
+    }
+    Path certificate = files.certificate().get();
+    Identity own = Identity.read(certificate, files.key().orElseThrow(), files.keyPassword());
+    CertificateCheck check = new CertificateCheck(certificate, own.chain(), authorities, null);
+    inUse.flatMap(Loaded::check).ifPresent(check::requireNoWorseThan);
+    check.logWarnings();
+    return new Loaded(TlsContexts.client(own, trust), Optional.of(check));
   }
 
   /// For the next connection.
   public SslContext context() {
-    return context.get();
+    return context.get().context();
+  }
+
+  /// Checks the files for changes now.
+  void reload() {
+    context.look();
   }
 
   @Override

@@ -8,7 +8,6 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,18 +18,20 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
   private static final byte[] PROBE = {1, 2, 3};
 
   static Identity read(Path certificate, Path key, Optional<Path> password) {
-    Identity found =
-        new Identity(PrivateKeys.read(key, password), PemFile.read(certificate).certificates());
-    if (!found.fits()) {
+    PrivateKey secret = PrivateKeys.read(key, password);
+    List<X509Certificate> bundle = PemFile.read(certificate).certificates();
+    Optional<X509Certificate> leaf = Chains.best(bundle.stream().filter(one -> fits(secret, one)));
+    if (leaf.isEmpty()) {
       throw new TlsFileException(
           certificate,
-          "its first certificate, of "
-              + found.chain.get(0).getSubjectX500Principal()
-              + ", does not belong to the key in "
-              + key);
+          "the certificate "
+              + bundle.get(0).getSubjectX500Principal()
+              + " does not belong to the key in "
+              + key
+              + (bundle.size() > 1 ? ", nor does any other in this file" : ""));
     }
     warnIfOthersMayRead(key);
-    return found;
+    return new Identity(secret, Chains.from(leaf.get(), bundle));
   }
 
   private static void warnIfOthersMayRead(Path key) {
@@ -49,7 +50,7 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
 
   /// Whether the certificate confirms what the key signs. Otherwise every handshake would fail, and
   /// only the other side would know why.
-  private boolean fits() {
+  private static boolean fits(PrivateKey key, X509Certificate certificate) {
     String algorithm =
         switch (key.getAlgorithm()) {
           case "RSA" -> "SHA256withRSA";
@@ -61,15 +62,11 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
       signature.initSign(key);
       signature.update(PROBE);
       byte[] signed = signature.sign();
-      signature.initVerify(chain.get(0).getPublicKey());
+      signature.initVerify(certificate.getPublicKey());
       signature.update(PROBE);
       return signature.verify(signed);
     } catch (GeneralSecurityException e) {
       return false;
     }
-  }
-
-  Instant expires() {
-    return chain.get(0).getNotAfter().toInstant();
   }
 }

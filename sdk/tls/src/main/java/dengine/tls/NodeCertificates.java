@@ -47,7 +47,7 @@ public final class NodeCertificates implements AutoCloseable {
       SslContext peers,
       PeerTrust trust,
       X509ExtendedTrustManager clients,
-      Instant expires) {}
+      CertificateCheck check) {}
 
   /// Reads the files.
   ///
@@ -62,7 +62,7 @@ public final class NodeCertificates implements AutoCloseable {
     this.contexts = new Reloaded<>(settings.allFiles(), this::make, period);
   }
 
-  private Contexts make() {
+  private Contexts make(Optional<Contexts> inUse) {
     TlsFiles files = settings.files();
     Identity own =
         Identity.read(
@@ -70,13 +70,24 @@ public final class NodeCertificates implements AutoCloseable {
     Path clients = files.authority().orElseThrow();
     Path peers = settings.peerAuthority().orElse(clients);
     PeerTrust trust = new PeerTrust(Authorities.of(List.of(peers)), settings.peerNames());
+    List<Path> authorities = Stream.of(clients, peers).distinct().toList();
+    CertificateCheck check =
+        new CertificateCheck(
+            files.certificate().orElseThrow(),
+            own.chain(),
+            authorities,
+            new CertificateCheck.Peers(trust, peers));
+    if (inUse.isPresent()) {
+      check.requireNoWorseThan(inUse.get().check());
+      check.logWarnings(); // at startup, the node logs them with its other warnings
+    }
     return new Contexts(
         // Peers and clients connect to one port. Whether a certificate is a peer's is decided when
         // somebody speaks as one.
         TlsContexts.build(
             GrpcSslContexts.configure(
                     TlsContexts.server(own)
-                        .trustManager(Authorities.of(Stream.of(clients, peers).distinct().toList()))
+                        .trustManager(Authorities.of(authorities))
                         .clientAuth(
                             settings.clientCertificates()
                                 ? ClientAuth.REQUIRE
@@ -86,7 +97,7 @@ public final class NodeCertificates implements AutoCloseable {
         TlsContexts.client(own, trust),
         trust,
         Authorities.of(List.of(clients)),
-        own.expires());
+        check);
   }
 
   /// What the node speaks.
@@ -109,9 +120,21 @@ public final class NodeCertificates implements AutoCloseable {
     return contexts.get().peers();
   }
 
-  /// When this node's certificate expires.
+  /// When the first certificate in this node's chain expires, including the CA's.
   public Instant expires() {
-    return contexts.get().expires();
+    return contexts.get().check().expires();
+  }
+
+  /// Problems with the certificates and upcoming expiries. Each names the file.
+  public List<String> warnings() {
+    Optional<String> rejected =
+        contexts.rejection().map(why -> "the changed TLS files are not in use: " + why);
+    return Stream.concat(contexts.get().check().warnings().stream(), rejected.stream()).toList();
+  }
+
+  /// Checks the files for changes now.
+  void reload() {
+    contexts.look();
   }
 
   /// Why the other end of this session is no peer; empty for a peer.

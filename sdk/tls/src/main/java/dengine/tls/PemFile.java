@@ -2,7 +2,12 @@ package dengine.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -39,18 +44,28 @@ record PemFile(Path file, List<Block> blocks) {
   }
 
   static PemFile read(Path file) {
-    byte[] bytes;
-    try {
-      if (Files.size(file) > LARGEST) {
+    String text = ascii(bytes(file));
+    if (text.isBlank()) {
+      throw new TlsFileException(file, "the file is empty; expected a PEM file");
+    }
+    // Concatenating files that lack a final newline puts END and BEGIN on one line.
+    return new PemFile(file, blocks(text.replace(DASHES + BEGIN, DASHES + "\n" + BEGIN)));
+  }
+
+  private static byte[] bytes(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(LARGEST + 1);
+      if (bytes.length > LARGEST) {
         throw new TlsFileException(file, "larger than 1 MiB, which no certificate or key is");
       }
-      bytes = Files.readAllBytes(file);
+      return bytes;
     } catch (NoSuchFileException e) {
       throw new TlsFileException(file, "no such file", e);
+    } catch (AccessDeniedException e) {
+      throw new TlsFileException(file, "permission denied; check its owner and mode", e);
     } catch (IOException e) {
-      throw new TlsFileException(file, "cannot be read (" + e + ")", e);
+      throw new TlsFileException(file, "cannot be read (" + e.getMessage() + ")", e);
     }
-    return new PemFile(file, blocks(ascii(bytes)));
   }
 
   /// PEM is plain ASCII. What other bytes an encoding adds, such as the zeros of UTF-16, are not
@@ -119,13 +134,20 @@ record PemFile(Path file, List<Block> blocks) {
 
   /// The first line of a file with a password.
   static char[] password(Path file) {
+    byte[] bytes = bytes(file);
+    // Windows PowerShell writes UTF-16. Its byte-order mark, FE FF or FF FE, is not valid UTF-8.
+    boolean utf16 = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
+    Charset charset = utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     try {
-      String text = Files.readString(file, StandardCharsets.UTF_8);
-      String first = text.lines().findFirst().orElse("");
-      return (first.startsWith("\uFEFF") ? first.substring(1) : first).toCharArray();
-    } catch (IOException e) {
-      throw new TlsFileException(file, "cannot be read (" + e + ")", e);
+      String text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return text.replaceFirst("^\uFEFF+", "").lines().findFirst().orElse("").toCharArray();
+    } catch (CharacterCodingException e) {
+      throw new TlsFileException(file, "not valid text; save it as UTF-8", e);
     }
+  }
+
+  static TlsFileException emptyPassword(Path file) {
+    return new TlsFileException(file, "the password is empty; write it on the first line");
   }
 
   /// The block with the private key; null if there is none.

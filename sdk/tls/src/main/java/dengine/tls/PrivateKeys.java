@@ -141,6 +141,9 @@ final class PrivateKeys {
           parameters);
       return decode(encrypted.getKeySpec(cipher).getEncoded());
     } catch (GeneralSecurityException e) {
+      if (PemFile.password(password.get()).length == 0) {
+        throw PemFile.emptyPassword(password.get());
+      }
       throw new TlsFileException(file, "the password in " + password.get() + " is not its own", e);
     }
   }

@@ -8,11 +8,12 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// What was made of some files, made again when they change. If the new files cannot be used, the
@@ -26,7 +27,7 @@ final class Reloaded<T> implements AutoCloseable {
   static final Duration PERIOD = Duration.ofSeconds(5);
 
   private final List<Path> files;
-  private final Supplier<T> make;
+  private final Function<Optional<T>, T> make;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(Reloaded::thread);
   private final ScheduledFuture<?> looks;
@@ -36,14 +37,15 @@ final class Reloaded<T> implements AutoCloseable {
   /// The contents that could not be used at the last look.
   private byte @Nullable [] refused;
 
-  private boolean reported;
+  private volatile @Nullable String rejection;
 
-  /// @param make reads the files; throws [TlsFileException] if they cannot be used
-  Reloaded(List<Path> files, Supplier<T> make, Duration period) {
+  /// @param make reads the files, given the result in use; throws [TlsFileException] if they
+  ///     cannot be used
+  Reloaded(List<Path> files, Function<Optional<T>, T> make, Duration period) {
     this.files = List.copyOf(files);
     this.make = make;
     this.seen = digest();
-    this.current = make.get();
+    this.current = make.apply(Optional.empty());
     this.looks =
         thread.scheduleWithFixedDelay(
             this::look, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
@@ -59,17 +61,24 @@ final class Reloaded<T> implements AutoCloseable {
     return current;
   }
 
+  /// Why the files on disk are not in use; empty if they are.
+  Optional<String> rejection() {
+    return Optional.ofNullable(rejection);
+  }
+
   /// Looks whether the files have changed.
   synchronized void look() {
     byte[] now = digest();
     if (Arrays.equals(now, seen)) {
       refused = null;
+      rejection = null;
       return;
     }
     try {
-      current = make.get();
+      current = make.apply(Optional.of(current));
       seen = now;
       refused = null;
+      rejection = null;
       LOGGER.log(System.Logger.Level.INFO, "event=certificates-renewed files=\"{0}\"", files);
     } catch (IllegalArgumentException | IllegalStateException unusable) {
       refuse(now, String.valueOf(unusable.getMessage()));
@@ -80,13 +89,13 @@ final class Reloaded<T> implements AutoCloseable {
   /// the second look is an error.
   private void refuse(byte[] contents, String why) {
     boolean again = Arrays.equals(contents, refused);
-    if (again && !reported) {
+    if (again && rejection == null) {
       LOGGER.log(
           System.Logger.Level.ERROR,
           "event=certificates-refused reason=\"{0}\" detail=\"the earlier ones stay in use\"",
-          why);
+          why.replace('"', '\''));
     }
-    reported = again;
+    rejection = again ? why : null;
     refused = contents;
   }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 ///
 /// @param authority certificates of the authorities that are trusted; empty for those of the Java
 ///     runtime
-/// @param certificate this program's certificate, followed by those that lead to its authority
+/// @param certificate this program's certificate and any intermediate certificates, in any order
 /// @param key its private key
 /// @param keyPassword a file whose first line is the password of an encrypted key
 public record TlsFiles(
@@ -60,9 +60,13 @@ public record TlsFiles(
 
   /// The password in a file: its first line, without the line end.
   ///
-  /// @throws TlsFileException if the file cannot be read
+  /// @throws TlsFileException if the file cannot be read, or the line is empty
   public static char[] firstLine(Path passwordFile) {
-    return PemFile.password(passwordFile);
+    char[] password = PemFile.password(passwordFile);
+    if (password.length == 0) {
+      throw PemFile.emptyPassword(passwordFile);
+    }
+    return password;
   }
 
   /// All files that are set.

@@ -188,7 +188,11 @@ final class NodeCertificatesTest {
     Reloaded<Instant> expires =
         new Reloaded<>(
             files.all(),
-            () -> Identity.read(file("node.crt"), file("node.key"), Optional.empty()).expires(),
+            unused ->
+                Chains.expiry(
+                    Identity.read(file("node.crt"), file("node.key"), Optional.empty())
+                        .chain()
+                        .get(0)),
             NEVER);
     Instant first = expires.get();
 
@@ -222,7 +226,7 @@ final class NodeCertificatesTest {
   /// Both sides of a handshake without a network.
   ///
   /// @return the server's session
-  private static SSLSession handshake(SslContext from, SslContext to) throws SSLException {
+  static SSLSession handshake(SslContext from, SslContext to) throws SSLException {
     UnpooledByteBufAllocator memory = UnpooledByteBufAllocator.DEFAULT;
     SSLEngine client = from.newEngine(memory, "localhost", 1);
     SSLEngine server = to.newEngine(memory);

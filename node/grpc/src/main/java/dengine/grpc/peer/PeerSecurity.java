@@ -8,8 +8,6 @@ import dengine.tls.TlsMode;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
 import java.net.UnknownHostException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,9 +19,6 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
 
   /// Plaintext only: every connection is trusted.
   public static final PeerSecurity OFF = new PeerSecurity(null);
-
-  /// Time enough to get a new certificate.
-  private static final Duration SOON = Duration.ofDays(30);
 
   private final @Nullable NodeCertificates certificates;
 
@@ -112,12 +107,7 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
               + " see security.tls");
     }
     if (certificates != null) {
-      Duration left = Duration.between(Instant.now(), certificates.expires());
-      if (left.isNegative()) {
-        warnings.add("the node's certificate has expired on " + certificates.expires());
-      } else if (left.compareTo(SOON) < 0) {
-        warnings.add("the node's certificate expires in " + left.toDays() + " days");
-      }
+      warnings.addAll(certificates.warnings());
     }
     return warnings;
   }
