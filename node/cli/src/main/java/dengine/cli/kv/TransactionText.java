@@ -9,17 +9,19 @@ import dengine.api.RangeQuery;
 import dengine.api.Transaction;
 import dengine.cli.context.CommandException;
 import dengine.cli.output.Encoding;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A transaction as people write it, in the form that etcd's users know: three parts with an empty
-/// line between them. First the conditions, then what to do if all are true, then what otherwise.
-/// The words `then` and `else` may stand before the last two. Lines that begin with # do not count.
+/// Parses a transaction in the format of `etcdctl txn`: conditions, operations on success, and
+/// operations on failure. Each empty line ends a part, unless `then` and `else` label the parts.
+/// Lines that start with # are comments.
 ///
 /// ```
 /// mod("leader") = "0"
@@ -34,18 +36,18 @@ final class TransactionText {
   /// May stand on a line before the second and the third part.
   private static final List<String> NAMES = List.of("then", "else");
 
-  /// A word in quotes, in which a backslash stands before a quote or a backslash; or any other
-  /// word.
-  private static final Pattern WORD =
-      Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"|'([^']*+)'|([^\\s\"']+)");
+  private static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'";
+
+  /// Quotes inside an unquoted word are literal, as in `{"a":1}`.
+  private static final Pattern WORD = Pattern.compile(QUOTED + "|[^\\s\"']\\S*+");
 
   private static final Pattern CONDITION =
       Pattern.compile(
-          "(?<what>[A-Za-z]+)\\s*\\(\\s*(?<key>"
-              + WORD.pattern().replace("[^\\s\"']+", "[^\\s\"'()]+")
-              + ")\\s*\\)\\s*(?<how>!=|=|<|>)\\s*(?<given>"
-              + WORD.pattern()
-              + ")");
+          "(?<what>[A-Za-z]+)\\s*\\(\\s*(?<key>`[^`]*+`|"
+              + QUOTED
+              + "|[^\\s\"'()]+)\\s*\\)\\s*(?<how>!=|=(?!=)|<(?![=>])|>(?!=))\\s*(?<given>`[^`]*+`|"
+              + QUOTED
+              + "|[^\\s\"']+)");
 
   private final Encoding encoding;
   private int line;
@@ -59,32 +61,32 @@ final class TransactionText {
   /// @param encoding of keys and values
   /// @throws CommandException naming the line that makes no sense
   static Transaction parse(String text, Encoding encoding) {
-    return new TransactionText(encoding).parse(text.lines().toList());
+    return new TransactionText(encoding).parse(text.lines().map(String::strip).toList());
   }
 
   private Transaction parse(List<String> lines) {
     List<Condition> conditions = new ArrayList<>();
     List<List<Operation>> operations = List.of(new ArrayList<>(), new ArrayList<>());
+    boolean hasElse = lines.contains("else");
+    boolean afterLabel = false;
     int part = 0;
-    int empty = 0;
-    for (String each : lines) {
+    List<String> gap = new ArrayList<>();
+    for (String content : lines) {
       line++;
-      String content = each.strip();
-      if (content.isEmpty()) {
-        empty++;
+      if (content.isEmpty() || content.startsWith("#")) {
+        gap.add(content);
         continue;
       }
       if (NAMES.contains(content)) {
         part = NAMES.indexOf(content) + 1;
-      } else if (!content.startsWith("#")) {
-        part += empty > 0 ? next(part, empty) : 0;
-        if (part == 0) {
-          conditions.add(condition(content));
-        } else {
-          operations.get(part - 1).add(operation(content));
-        }
+      } else if (part == 0 && (!gap.contains("") || isCondition(content))) {
+        conditions.add(condition(content));
+      } else {
+        part = hasElse || afterLabel ? Math.max(part, 1) : next(part, gap, !conditions.isEmpty());
+        operations.get(part - 1).add(operation(content));
       }
-      empty = 0;
+      afterLabel = NAMES.contains(content);
+      gap.clear();
     }
     if (operations.getFirst().isEmpty() && operations.getLast().isEmpty()) {
       throw CommandException.usage("the text says nothing to do: see --help");
@@ -92,15 +94,23 @@ final class TransactionText {
     return new Transaction(conditions, operations.getFirst(), operations.getLast());
   }
 
-  /// An empty line too many must not turn what is to be done into what is to be done otherwise.
-  private int next(int part, int empty) {
-    if (empty > 1 || part == NAMES.size()) {
-      throw wrong(
-          "it is unclear which part begins here, after "
-              + empty
-              + " empty lines: write 'then' or 'else' on a line before it");
+  private static boolean isCondition(String content) {
+    return !content.startsWith("put ") && CONDITION.matcher(content).matches();
+  }
+
+  /// Returns the part that follows these empty lines and comments.
+  ///
+  /// Two empty lines skip the success part. That is probably a mistake if there is no condition
+  /// that could fail, or if the empty lines only set off a comment.
+  private int next(int part, List<String> gap, boolean conditional) {
+    int empty = Collections.frequency(gap, "");
+    boolean aroundComment =
+        empty == 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty();
+    boolean unreachable = !conditional && empty > 0 && part + empty == 2 && gap.size() > 1;
+    if (part + empty > NAMES.size() || aroundComment || unreachable) {
+      throw wrong("it is unclear which part begins here: write 'then' or 'else' on the line above");
     }
-    return 1;
+    return part + empty;
   }
 
   private Condition condition(String content) {
@@ -108,7 +118,7 @@ final class TransactionText {
     if (!found.matches()) {
       throw wrong("conditions look like: value(\"key\") = \"text\", or: mod(\"key\") > \"0\"");
     }
-    Bytes key = encoding.decode(words(found.group("key")).getFirst());
+    Bytes key = bytes(operand(found.group("key")));
     Comparison how =
         switch (found.group("how")) {
           case "=" -> Comparison.EQUAL;
@@ -116,13 +126,13 @@ final class TransactionText {
           case ">" -> Comparison.GREATER;
           default -> Comparison.LESS;
         };
-    String given = words(found.group("given")).getFirst();
+    String given = operand(found.group("given"));
     return switch (found.group("what")) {
-      case "value", "val" -> Condition.value(key, how, encoding.decode(given));
+      case "value", "val" -> Condition.value(key, how, bytes(given));
       case "version", "ver" -> Condition.version(key, how, number(given));
       case "create", "c" -> Condition.createRevision(key, how, number(given));
       case "mod", "m" -> Condition.modRevision(key, how, number(given));
-      case "lease" -> Condition.lease(key, how, given.equals("0") ? 0 : lease(given));
+      case "lease" -> Condition.lease(key, how, text(given).matches("0+") ? 0 : lease(given));
       default ->
           throw wrong(
               "unknown: " + found.group("what") + "; known: value, version, create, mod, lease");
@@ -131,19 +141,19 @@ final class TransactionText {
 
   private long number(String given) {
     try {
-      return Long.parseUnsignedLong(given);
+      return Long.parseUnsignedLong(text(given));
     } catch (NumberFormatException none) {
-      throw wrong("\"" + given + "\" is no number");
+      throw wrong("\"" + text(given) + "\" is not a number");
     }
   }
 
   private long lease(String given) {
-    return orWithLine(() -> LeaseId.parse(given));
+    return orWithLine(() -> LeaseId.parse(text(given)));
   }
 
   private Operation operation(String content) {
-    List<String> words = words(content);
-    return switch (words.getFirst()) {
+    List<String> words = optionLast(words(content));
+    return switch (text(words.getFirst())) {
       case "put" -> put(words);
       case "touch" -> touch(words);
       case "get" -> get(words);
@@ -157,15 +167,15 @@ final class TransactionText {
       throw wrong(
           "write: put KEY VALUE, perhaps with --ttl 10s or --lease ID; text with spaces in quotes");
     }
-    Bytes key = encoding.decode(words.get(1));
-    return new Operation.Put(key, encoding.decode(words.get(2)), end(words, 3));
+    Bytes key = bytes(words.get(1));
+    return new Operation.Put(key, bytes(words.get(2)), end(words, 3));
   }
 
   private Operation touch(List<String> words) {
     if (words.size() != 2 && !hasEnd(words, 2)) {
       throw wrong("write: touch KEY, perhaps with --ttl 10s or --lease ID");
     }
-    return new Operation.Touch(encoding.decode(words.get(1)), end(words, 2));
+    return new Operation.Touch(bytes(words.get(1)), end(words, 2));
   }
 
   private Operation get(List<String> words) {
@@ -181,24 +191,25 @@ final class TransactionText {
   }
 
   private Bytes key(List<String> words) {
-    if (words.size() != 2 && !(words.size() == 3 && words.getLast().equals("--prefix"))) {
+    if (words.size() != 2 && !(words.size() == 3 && text(words.getLast()).equals("--prefix"))) {
       String what = words.getFirst();
       throw wrong(
           "write: " + what + " KEY, or: " + what + " KEY --prefix; a key with spaces in quotes");
     }
-    return encoding.decode(words.get(1));
+    return bytes(words.get(1));
   }
 
   /// Whether the words from this one on say when the key ends.
-  private static boolean hasEnd(List<String> words, int first) {
+  private boolean hasEnd(List<String> words, int first) {
     return words.size() == first + 2
-        && List.of(TtlOption.TTL, TtlOption.LEASE).contains(words.get(first));
+        && List.of(TtlOption.TTL, TtlOption.LEASE).contains(text(words.get(first)));
   }
 
   private Optional<Duration> end(List<String> words, int first) {
     return words.size() == first
         ? Optional.empty()
-        : Optional.of(orWithLine(() -> TtlOption.read(words.get(first), words.get(first + 1))));
+        : Optional.of(
+            orWithLine(() -> TtlOption.read(text(words.get(first)), text(words.get(first + 1)))));
   }
 
   private <T> T orWithLine(Supplier<T> reading) {
@@ -217,7 +228,7 @@ final class TransactionText {
       if (!word.region(at, content.length()).lookingAt()) {
         throw wrong("a quote is missing");
       }
-      words.add(unquoted(word));
+      words.add(word.group());
       int end = word.end();
       at = end;
       while (at < content.length() && Character.isWhitespace(content.charAt(at))) {
@@ -230,11 +241,42 @@ final class TransactionText {
     return words;
   }
 
-  private static String unquoted(Matcher word) {
-    if (word.group(1) != null) {
-      return word.group(1).replaceAll("\\\\(.)", "$1");
+  /// Rewrites `--lease=ID` as two words, and moves an option from before the key to the end.
+  private static List<String> optionLast(List<String> words) {
+    boolean hasOption = words.size() > (words.getFirst().equals("put") ? 3 : 2);
+    if (hasOption && words.get(1).matches("--prefix|--(ttl|lease)(=.*)?")) {
+      int length = words.get(1).matches("--ttl|--lease") ? 2 : 1;
+      Collections.rotate(words.subList(1, words.size()), -length);
     }
-    return word.group(2) != null ? word.group(2) : word.group(3);
+    if (hasOption && words.getLast().matches("--(ttl|lease)=[^\"']+")) {
+      words.addAll(List.of(words.removeLast().split("=", 2)));
+    }
+    return words;
+  }
+
+  /// In conditions only, etcdctl also accepts Go's raw strings in backquotes.
+  private static String operand(String word) {
+    return word.matches("`[^`]*+`") ? "'" + word.substring(1, word.length() - 1) + "'" : word;
+  }
+
+  private Bytes bytes(String word) {
+    if (encoding == Encoding.UTF8) {
+      return unquoted(word);
+    }
+    String encoded = text(word);
+    return orWithLine(() -> encoding.decode(encoded));
+  }
+
+  private String text(String word) {
+    return new String(unquoted(word).unsafeArray(), StandardCharsets.UTF_8);
+  }
+
+  private Bytes unquoted(String word) {
+    return switch (word.charAt(0)) {
+      case '"' -> orWithLine(() -> QuotedString.decode(word.substring(1, word.length() - 1)));
+      case '\'' -> Bytes.of(word.substring(1, word.length() - 1));
+      default -> Bytes.of(word);
+    };
   }
 
   private CommandException wrong(String why) {

@@ -18,8 +18,55 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class TransactionTextTest {
+
+  @Test
+  void escapesAndOptionsAreReadAsByEtcdctl() {
+    String text =
+        """
+        value(`a\\n`) = "\\t\\\\n"
+
+        put "caf\\u00e9\\U0001F600" "\\a\\b\\f\\n\\r\\v\\xff\\000"
+        put --lease=ff '\\n' {"a":"\\n"}
+        del --prefix /d/
+        """;
+
+    assertThat(TransactionText.parse(text, Encoding.UTF8))
+        .isEqualTo(
+            Transaction.when(Condition.value("a\\n", "\t\\n"))
+                .then(
+                    new Operation.Put(
+                        Bytes.of("café😀"),
+                        Bytes.wrap(new byte[] {7, 8, 12, 10, 13, 11, -1, 0}),
+                        Optional.empty()),
+                    Operation.put("\\n", "{\"a\":\"\\n\"}", TimeToLive.of(255)),
+                    Operation.delete(KeyRange.prefix("/d/"))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "# compares\nver(a) = 0\n\n# success\nget a\n\n# failure\nget b\n\n",
+        "# title\n\nver(a) = 0\n \nget a\n# note\n\nget b",
+        "\nver(a) = 0\n\nthen\n\nget a\n\nelse\n\nget b"
+      })
+  void commentsAndLabelsDoNotMoveOperationsToAnotherPart(String text) {
+    assertThat(TransactionText.parse(text, Encoding.UTF8))
+        .isEqualTo(
+            Transaction.when(Condition.absent("a"))
+                .then(Operation.get("a"))
+                .otherwise(Operation.get("b")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"ver(a) = 0\n\n\nget a\n\n", "ver(a) = 0\n\n# success\n\n# failure\nget a"})
+  void twoEmptyLinesSkipTheSuccessPart(String text) {
+    assertThat(TransactionText.parse(text, Encoding.UTF8))
+        .isEqualTo(Transaction.when(Condition.absent("a")).otherwise(Operation.get("a")));
+  }
 
   @Test
   void everyFormIsUnderstood() {
@@ -106,13 +153,13 @@ final class TransactionTextTest {
       value = {
         "put a 1 | line 1: conditions look like",
         "age(a) = 1 | line 1: unknown: age",
-        "mod(a) = x | line 1: \"x\" is no number",
-        "mod(a) = -1 | line 1: \"-1\" is no number",
+        "mod(a) = x | line 1: \"x\" is not a number",
+        "mod(a) = -1 | line 1: \"-1\" is not a number",
         "`\nput a` | line 2: write: put KEY VALUE",
         "`\nput a 1 2` | line 2: write: put KEY VALUE",
         "`\nget a b` | line 2: write: get KEY",
         "`\nget \"a` | line 2: a quote is missing",
-        "`\nget a\"b\"` | line 2: a quote in the middle",
+        "`\nget \"a\"b` | line 2: a quote in the middle",
         "`\nswap a b` | line 2: unknown: swap",
         "lease(a) = xy | line 1: lease xy: permitted: a hexadecimal number",
         "`\nput a 1 --lease 0` | line 2: lease 0: permitted",
@@ -121,7 +168,14 @@ final class TransactionTextTest {
         "`\ntouch a --ttl` | line 2: write: touch KEY",
         "`\nget a --from` | line 2: write: get KEY",
         "`\nput a 1 --ttl 5` | line 2: --ttl 5: the unit is missing",
-        "`ver(a) = 0\n\n\nput a 1` | line 4: it is unclear which part begins here",
+        "`ver(a) = 0\n\n# note\n\nput a 1` | line 5: it is unclear which part begins here",
+        "`\nput a 1\n\n# note\nput b 1` | line 5: it is unclear which part begins here",
+        "val(a)==1 | line 1: conditions look like",
+        "`\nput a \"C:\\dir\"` | line 2: invalid escape \\d",
+        "`\nput a \"\\x1\"` | line 2: invalid escape \\x",
+        "`\nput a \"\\400\"` | line 2: invalid escape \\4",
+        "`\nput a \"\\ud800\"` | line 2: invalid escape \\ud800",
+        "`\nput a \"\\U00110000\"` | line 2: invalid escape \\U00110000",
         "`\n\nput a 1` | line 3: it is unclear which part begins here",
         "`\nget a\n\nget b\n\nget c` | line 6: it is unclear which part begins here",
         "`` | says nothing to do",
