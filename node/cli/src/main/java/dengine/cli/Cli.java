@@ -3,6 +3,7 @@ package dengine.cli;
 import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.InputFiles;
 import dengine.cli.etcd.EtcdFlags;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,19 @@ final class Cli {
   /// Runs a command line and waits until the command ends.
   ///
   /// @return the exit code, see [ExitCode]
-  static int run(CommandContext context, String... arguments) {
+  static int run(CommandContext process, String... arguments) {
+    InputFiles files = new InputFiles(process.in(), process.environment());
+    try {
+      return execute(
+          new CommandContext(
+              files, process.out(), process.err(), process.environment(), process.connector()),
+          arguments);
+    } finally {
+      files.deleteCopies();
+    }
+  }
+
+  private static int execute(CommandContext context, String... arguments) {
     PrintWriter err = new PrintWriter(context.err(), true, StandardCharsets.UTF_8);
     PrintWriter out = new PrintWriter(context.out(), true, StandardCharsets.UTF_8);
     CommandLine line =
@@ -106,7 +119,7 @@ final class Cli {
       Exception thrown, CommandLine command, CommandContext context, PrintWriter err) {
     Failure failure = Failure.of(thrown);
     for (String line : failure.message().lines().toList()) {
-      err.println("dengine: " + line);
+      err.println("dengine: " + InputFiles.of(context).withOriginalNames(line));
     }
     Root root = command.getCommandSpec().root().userObject() instanceof Root r ? r : new Root();
     boolean debug = !context.environment().getOrDefault(DEBUG_VARIABLE, "").isBlank();
@@ -120,6 +133,9 @@ final class Cli {
   private record Commands(CommandContext context) implements IFactory {
     @Override
     public <K> K create(Class<K> type) throws Exception {
+      if (type == InputFiles.class) {
+        return type.cast(InputFiles.of(context));
+      }
       K created = CommandLine.defaultFactory().create(type);
       if (created instanceof CliCommand command) {
         command.setContext(context);

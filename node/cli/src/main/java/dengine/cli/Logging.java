@@ -6,12 +6,14 @@ import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
+import dengine.cli.context.InputFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -55,7 +57,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
   }
 
-  /// Writes the lines of the logger `dengine.audit` to a file of their own.
+  /// Writes the lines of the logger `dengine.audit` to a file, or to standard output for `-`.
   static void auditTo(Path file) {
     if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
       return; // another logging library, which has its own configuration
@@ -64,11 +66,24 @@ public final class Logging extends ContextAwareBase implements Configurator {
     encoder.setContext(context);
     encoder.setPattern(AUDIT_PATTERN);
     encoder.start();
-    RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+    OutputStreamAppender<ILoggingEvent> appender =
+        InputFiles.isDash(file) ? new ConsoleAppender<>() : rolling(context, file);
     appender.setContext(context);
     appender.setName("audit");
-    appender.setFile(file.toString());
     appender.setEncoder(encoder);
+    appender.start();
+    if (!appender.isStarted()) {
+      throw new UncheckedIOException(new IOException("cannot write the audit file " + file));
+    }
+    ch.qos.logback.classic.Logger audit = context.getLogger("dengine.audit");
+    audit.setLevel(Level.DEBUG);
+    audit.setAdditive(false);
+    audit.addAppender(appender);
+  }
+
+  private static RollingFileAppender<ILoggingEvent> rolling(LoggerContext context, Path file) {
+    RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+    appender.setFile(file.toString());
     FixedWindowRollingPolicy files = new FixedWindowRollingPolicy();
     files.setContext(context);
     files.setParent(appender);
@@ -83,14 +98,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     size.start();
     appender.setRollingPolicy(files);
     appender.setTriggeringPolicy(size);
-    appender.start();
-    if (!appender.isStarted()) {
-      throw new UncheckedIOException(new IOException("cannot write the audit file " + file));
-    }
-    ch.qos.logback.classic.Logger audit = context.getLogger("dengine.audit");
-    audit.setLevel(Level.DEBUG);
-    audit.setAdditive(false);
-    audit.addAppender(appender);
+    return appender;
   }
 
   @Override

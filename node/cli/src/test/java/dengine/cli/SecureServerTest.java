@@ -72,6 +72,18 @@ final class SecureServerTest {
   }
 
   @Test
+  void certificateAndKeyMayComeFromStandardInput() throws Exception {
+    String pem =
+        Files.readString(Path.of(file("alice.key"))) + Files.readString(Path.of(file("alice.crt")));
+    shell.input = pem.getBytes(StandardCharsets.UTF_8);
+    shell.environment.put("DENGINE_TLS_CA", file("ca.crt"));
+
+    assertThat(shell.run("status", "--cert", "-", "--key", "-", "-t", "60s"))
+        .as(shell.err)
+        .isZero();
+  }
+
+  @Test
   void commandsTakeCertificatesFromOptionsVariablesAndTheClientsFile() throws Exception {
     assertThat(
             shell.run(

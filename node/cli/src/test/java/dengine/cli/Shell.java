@@ -46,6 +46,10 @@ public final class Shell implements Connector {
   public final Map<String, String> environment =
       new HashMap<>(Map.of("XDG_STATE_HOME", "/nonexistent", "HOME", "/nonexistent"));
   public final List<NodeReport> reports = new ArrayList<>();
+
+  /// No node responds to a status call with a shorter timeout.
+  public Duration statusLatency = Duration.ZERO;
+
   public byte[] input = new byte[0];
   public List<String> endpoints = List.of();
   public Duration timeout = Duration.ZERO;
@@ -54,6 +58,7 @@ public final class Shell implements Connector {
 
   boolean unary;
   public Connector connector = this;
+  public byte[] outBytes = new byte[0];
   public String out = "";
   public String err = "";
 
@@ -85,6 +90,7 @@ public final class Shell implements Connector {
                 environment,
                 connector),
             arguments);
+    outBytes = stdout.toByteArray();
     out = stdout.toString(StandardCharsets.UTF_8);
     err = stderr.toString(StandardCharsets.UTF_8);
     return code;
@@ -155,7 +161,7 @@ public final class Shell implements Connector {
   public List<NodeReport> status(List<String> where, Duration longest) {
     endpoints = where;
     timeout = longest;
-    return reports;
+    return longest.compareTo(statusLatency) < 0 ? List.of() : reports;
   }
 
   @Override

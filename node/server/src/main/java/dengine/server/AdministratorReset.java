@@ -38,9 +38,10 @@ record AdministratorReset(EmbeddedEngine engine, Path file) implements Backgroun
       if (lines.size() < 2) {
         LOG.log(
             System.Logger.Level.ERROR,
-            "event=administrator-not-reset file=\"{0}\" detail=\"the first line must be a name, the"
-                + " second a password\"",
-            file);
+            "event=administrator-not-reset file=\"{0}\" detail=\"{1}the first line must be a name,"
+                + " the second a password\"",
+            file,
+            String.join("", lines).isBlank() ? "the file is empty; " : "");
         return true;
       }
       reset(engine.admin().auth(), lines.get(0).strip(), lines.get(1).toCharArray());

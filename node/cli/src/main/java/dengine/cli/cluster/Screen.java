@@ -1,6 +1,7 @@
 package dengine.cli.cluster;
 
 import dengine.cli.context.CommandContext;
+import dengine.cli.context.CommandException;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -111,7 +112,7 @@ final class Screen implements AutoCloseable {
         }
         key = keys.read();
       }
-    } catch (IOException e) {
+    } catch (IOException | CommandException e) {
       // No keys can be read any more. Ctrl-C and --count still end the command.
       System.getLogger(Screen.class.getName())
           .log(System.Logger.Level.DEBUG, "event=keyboard-gone", e);

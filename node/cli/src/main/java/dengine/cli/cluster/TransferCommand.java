@@ -6,6 +6,7 @@ import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.Connector;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.NodeReport;
 import dengine.cli.output.Json;
@@ -33,8 +34,8 @@ public final class TransferCommand extends ClusterCommand {
   private static final Duration PAUSE = Duration.ofMillis(50);
 
   /// A running node answers in milliseconds. Waiting longer for a dead one would use up the
-  /// timeout.
-  private static final Duration LONGEST_POLL = Duration.ofSeconds(1);
+  /// timeout. The wait doubles with each poll, in case it is the leader that is slow.
+  private static final Duration FIRST_POLL = Duration.ofSeconds(1);
 
   @Option(
       names = {"-o", "--output"},
@@ -50,11 +51,11 @@ public final class TransferCommand extends ClusterCommand {
 
   @Override
   public Integer call() {
-    long end = System.nanoTime() + cluster.timeout().toNanos();
     ConnectionOptions.Endpoints endpoints = cluster.endpoints(context);
     return cluster.withAdmin(
         context,
         admin -> {
+          long end = System.nanoTime() + cluster.timeout().toNanos();
           boolean transferred = transfer(admin);
           Optional<NodeReport.Answered> leader = awaitLeader(admin, endpoints, end);
           if (!transferred) {
@@ -87,11 +88,13 @@ public final class TransferCommand extends ClusterCommand {
   private Optional<NodeReport.Answered> awaitLeader(
       Admin admin, ConnectionOptions.Endpoints endpoints, long end) {
     Optional<NodeReport.Answered> leader = Optional.empty();
+    Connector connector = cluster.connector(context);
+    Duration poll = FIRST_POLL;
     while (leader.isEmpty() && System.nanoTime() - end < 0) {
       List<NodeReport> reports =
-          cluster
-              .connector(context)
-              .status(addresses(admin.withDeadline(left(end)), endpoints), left(end));
+          connector.status(
+              addresses(admin.withDeadline(left(end, poll)), endpoints), left(end, poll));
+      poll = left(end, poll).multipliedBy(2);
       leader = ClusterStatus.of(reports, Map.of()).leader();
       if (leader.isEmpty() && !pause()) {
         break;
@@ -115,9 +118,9 @@ public final class TransferCommand extends ClusterCommand {
     return List.copyOf(addresses);
   }
 
-  private static Duration left(long end) {
+  private static Duration left(long end, Duration poll) {
     long nanos = Math.max(TimeUnit.MILLISECONDS.toNanos(1), end - System.nanoTime());
-    return Duration.ofNanos(Math.min(nanos, LONGEST_POLL.toNanos()));
+    return Duration.ofNanos(Math.min(nanos, poll.toNanos()));
   }
 
   private static boolean pause() {

@@ -1,6 +1,5 @@
 package dengine.cli.context;
 
-import dengine.server.config.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,7 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.tomlj.Toml;
+import org.tomlj.TomlArray;
 import org.tomlj.TomlParseError;
 import org.tomlj.TomlParseResult;
 
@@ -16,8 +17,8 @@ import org.tomlj.TomlParseResult;
 /// variables override it.
 ///
 /// ```toml
-/// endpoints = "db1.example.com:9081,db2.example.com:9081"
-/// tls_ca = "ca.crt"
+/// endpoints = ["db1.example.com:9081", "db2.example.com:9081"]
+/// tls_ca = "~/certs/ca.crt"
 /// ```
 ///
 /// @param path the file
@@ -37,23 +38,27 @@ record ClientFile(Path path, Map<String, String> values) {
 
   private static final List<String> NAMES =
       List.of(ENDPOINTS, CA, CERTIFICATE, KEY, KEY_PASSWORD, SERVER_NAME, USER, PASSWORD);
-  private static final int LARGEST = 32 << 10;
+  private static final int MAX_KIBIBYTES = 32;
 
   /// Reads `$DENGINE_CLIENT_CONFIG`, else `dengine/client.toml` in `XDG_CONFIG_HOME`, by default
   /// `~/.config`; that one may be missing.
-  static ClientFile read(Map<String, String> environment) {
+  static ClientFile read(CommandContext context) {
+    Map<String, String> environment = context.environment();
+    InputFiles files = InputFiles.of(context);
     String given = environment.getOrDefault(VARIABLE, "");
-    Path file = given.isBlank() ? standard(environment) : Path.of(given);
+    Path file = given.isBlank() ? standard(environment) : files.expand(Path.of(given));
     if (given.isBlank() && !Files.exists(file)) {
       return new ClientFile(file, Map.of());
     }
     try {
-      if (Files.size(file) > LARGEST) {
-        throw unusable(file, "larger than 32 KiB: not a client's configuration");
+      String text = files.text(file, MAX_KIBIBYTES);
+      // /dev/null is the usual way to turn the file off.
+      if (text.isBlank() && (Files.isRegularFile(file) || InputFiles.isDash(file))) {
+        context.report("warning: " + InputFiles.name(file) + ": the configuration file is empty");
       }
-      return new ClientFile(file, values(file, TextFile.read(file)));
+      return new ClientFile(file, values(file, text));
     } catch (IOException e) {
-      throw unusable(file, "cannot be read (" + e + ")");
+      throw unusable(file, PathCheck.reason(e));
     }
   }
 
@@ -68,7 +73,11 @@ record ClientFile(Path path, Map<String, String> values) {
     TomlParseResult parsed = Toml.parse(text);
     if (parsed.hasErrors()) {
       TomlParseError first = parsed.errors().getFirst();
-      throw unusable(file, "line " + first.position().line() + ": " + first.getMessage());
+      String hint =
+          String.valueOf(first.getMessage()).contains("escape sequence")
+              ? "; put a Windows path in single quotes"
+              : "";
+      throw unusable(file, "line " + first.position().line() + ": " + first.getMessage() + hint);
     }
     Map<String, String> values = new LinkedHashMap<>();
     for (Map.Entry<String, Object> entry : parsed.entrySet()) {
@@ -76,24 +85,42 @@ record ClientFile(Path path, Map<String, String> values) {
         throw unusable(
             file, "unknown name " + entry.getKey() + ", permitted: " + String.join(", ", NAMES));
       }
-      if (!(entry.getValue() instanceof String value)) {
-        throw unusable(file, entry.getKey() + " is not a text in quotes");
-      }
-      values.put(entry.getKey(), value.strip());
+      values.put(entry.getKey(), string(file, entry.getKey(), entry.getValue()));
     }
     return values;
   }
 
+  private static String string(Path file, String name, Object value) {
+    if (value instanceof String text) {
+      return text.strip();
+    }
+    if (!name.equals(ENDPOINTS)) {
+      throw unusable(file, name + " must be a string in quotes");
+    }
+    if (value instanceof TomlArray list && !list.isEmpty()) {
+      return list.toList().stream()
+          .map(one -> string(file, name, one))
+          .collect(Collectors.joining(","));
+    }
+    throw unusable(file, name + " must be \"host:port\" or [\"host:port\", ...]");
+  }
+
   private static CommandException unusable(Path file, String why) {
-    return CommandException.usage(file + ": " + why);
+    return CommandException.usage(InputFiles.name(file) + ": " + why);
   }
 
   Optional<String> value(String name) {
     return Optional.ofNullable(values.get(name)).filter(value -> !value.isEmpty());
   }
 
-  /// The path of a file, which is relative to this one.
+  /// The path of a file, which is relative to this one unless it is `-` or starts with `~/`.
   Optional<Path> file(String name) {
-    return value(name).map(value -> path.toAbsolutePath().resolveSibling(value));
+    return value(name)
+        .map(Path::of)
+        .map(
+            file ->
+                InputFiles.isDash(file) || file.startsWith("~")
+                    ? file
+                    : path.toAbsolutePath().resolveSibling(file));
   }
 }

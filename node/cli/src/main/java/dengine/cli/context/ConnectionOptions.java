@@ -45,7 +45,8 @@ public final class ConnectionOptions {
       paramLabel = "TIME",
       description =
           "Longest time for the command, such as 500ms or 10s; a number without a unit means"
-              + " milliseconds. Default: 5s; no limit for 'snapshot create' and 'save'.")
+              + " milliseconds. Default: 5s, or 20s with a password; no limit for"
+              + " 'snapshot create' and 'save'.")
   @Nullable String timeout;
 
   @ArgGroup(exclusive = false, heading = SecurityOptions.HEADING)
@@ -67,7 +68,7 @@ public final class ConnectionOptions {
     if (!variable.isBlank()) {
       return new Endpoints(split(variable), VARIABLE);
     }
-    ClientFile file = ClientFile.read(context.environment());
+    ClientFile file = security.clientFile(context);
     if (file.value(ClientFile.ENDPOINTS).isPresent()) {
       return new Endpoints(split(file.value(ClientFile.ENDPOINTS).get()), file.path().toString());
     }
@@ -81,13 +82,9 @@ public final class ConnectionOptions {
     return security.connector(context, endpoints(context).endpoints());
   }
 
-  private Duration patience(CommandContext context) {
-    return explicitTimeout()
-        .orElse(security.signsIn(context) ? PASSWORD_TIMEOUT : STANDARD_TIMEOUT);
-  }
-
+  /// The timeout, whose default is longer once the command has connected with a password.
   public Duration timeout() {
-    return explicitTimeout().orElse(STANDARD_TIMEOUT);
+    return explicitTimeout().orElse(security.hasPassword() ? PASSWORD_TIMEOUT : STANDARD_TIMEOUT);
   }
 
   /// The timeout given on the command line, if any.
@@ -108,7 +105,7 @@ public final class ConnectionOptions {
   ///     where they come from
   public <T> T withClient(CommandContext context, Function<Client, T> action) {
     Endpoints found = endpoints(context);
-    return run(connector(context).connect(found.endpoints(), patience(context)), found, action);
+    return run(connector(context).connect(found.endpoints(), timeout()), found, action);
   }
 
   /// Runs an action that administers the cluster.
@@ -122,7 +119,7 @@ public final class ConnectionOptions {
   public int changeAuth(CommandContext context, Consumer<Auth> change, String done) {
     return withConnection(
         context,
-        explicitTimeout().orElse(PASSWORD_TIMEOUT),
+        () -> explicitTimeout().orElse(PASSWORD_TIMEOUT),
         connection -> {
           change.accept(connection.admin().auth());
           context.out().println(done);
@@ -132,13 +129,13 @@ public final class ConnectionOptions {
 
   /// Runs an action that administers the cluster and also reads keys or follows its states.
   public <T> T withConnection(CommandContext context, Function<AdminConnection, T> action) {
-    return withConnection(context, patience(context), action);
+    return withConnection(context, this::timeout, action);
   }
 
   private <T> T withConnection(
-      CommandContext context, Duration patience, Function<AdminConnection, T> action) {
+      CommandContext context, Supplier<Duration> patience, Function<AdminConnection, T> action) {
     Endpoints found = endpoints(context);
-    AdminConnection connection = connector(context).admin(found.endpoints(), patience);
+    AdminConnection connection = connector(context).admin(found.endpoints(), patience.get());
     try (connection) {
       return orSayWhere(found, () -> action.apply(connection));
     }

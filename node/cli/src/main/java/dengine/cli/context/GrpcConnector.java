@@ -18,12 +18,14 @@ import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
 import dengine.server.config.HostPort;
 import dengine.tls.ClientTls;
+import dengine.tls.TlsFiles;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -35,6 +37,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Connects to clusters over gRPC. gRPC classes are loaded on the first call only, so that other
 /// commands start fast.
@@ -44,6 +47,8 @@ public final class GrpcConnector implements Connector {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   private final SecurityOptions.Security security;
+  private volatile @Nullable SslContext tls;
+  private volatile long tlsLoadedAt;
 
   /// Connects in the clear.
   public GrpcConnector() {
@@ -70,14 +75,26 @@ public final class GrpcConnector implements Connector {
     return security.files().map(client::tls).orElse(client);
   }
 
+  /// Shared by all channels, so that a warning about a file is not repeated for each. Reloaded
+  /// every minute, because `top` may outlive a certificate.
+  private SslContext tls(TlsFiles files) {
+    SslContext loaded = tls;
+    if (loaded == null || System.nanoTime() - tlsLoadedAt > TimeUnit.MINUTES.toNanos(1)) {
+      try (ClientTls fresh = new ClientTls(files)) {
+        loaded = fresh.context();
+      }
+      tlsLoadedAt = System.nanoTime();
+      tls = loaded;
+    }
+    return loaded;
+  }
+
   private ManagedChannel channel(InetSocketAddress target) {
     NettyChannelBuilder channel = NettyChannelBuilder.forAddress(target);
     if (security.files().isEmpty()) {
       return channel.usePlaintext().build();
     }
-    try (ClientTls tls = new ClientTls(security.files().get())) {
-      channel.sslContext(tls.context());
-    }
+    channel.sslContext(tls(security.files().get()));
     return security.serverName().isEmpty()
         ? channel.build()
         : channel.overrideAuthority(security.serverName()).build();
@@ -136,7 +153,7 @@ public final class GrpcConnector implements Connector {
   @Override
   public List<NodeReport> status(List<String> endpoints, Duration timeout) {
     // What is wrong with a file must not end one of the threads below.
-    security.files().ifPresent(files -> new ClientTls(files).close());
+    security.files().ifPresent(this::tls);
     List<Future<NodeReport>> answers;
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       answers =

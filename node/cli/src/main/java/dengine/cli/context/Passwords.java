@@ -1,12 +1,38 @@
 package dengine.cli.context;
 
 import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 
-/// Asks for passwords at the terminal, which does not show them.
+/// Reads passwords from a file, standard input or the terminal.
 public final class Passwords {
 
+  private static final int MAX_KIBIBYTES = 1024;
+
   private Passwords() {}
+
+  /// Reads the first line of a file, or of standard input for `-`.
+  ///
+  /// @throws CommandException with this exit code if the file is unreadable or the line is empty
+  public static char[] read(CommandContext context, Path file, int exitCode) {
+    Optional<char[]> typed = InputFiles.isDash(file) ? ask("Password: ") : Optional.empty();
+    if (typed.isPresent()) {
+      return typed.get();
+    }
+    InputFiles files = InputFiles.of(context);
+    String name = InputFiles.name(files.expand(file));
+    try {
+      String line = files.firstLine(file, MAX_KIBIBYTES);
+      if (line.isEmpty()) {
+        throw new CommandException(
+            exitCode, name + ": the password is empty; write it on the first line");
+      }
+      return line.toCharArray();
+    } catch (IOException e) {
+      throw new CommandException(exitCode, name + ": " + PathCheck.reason(e));
+    }
+  }
 
   /// Asks for one.
   ///

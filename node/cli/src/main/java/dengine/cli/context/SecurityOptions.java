@@ -67,9 +67,13 @@ public final class SecurityOptions {
       names = "--password-file",
       paramLabel = "FILE",
       description =
-          "The user's password, in the file's first line. Default: $DENGINE_PASSWORD_FILE, or the"
-              + " password itself in $DENGINE_PASSWORD, or ask for it.")
+          "The user's password, in the first line of this file or of standard input (-). Default:"
+              + " $DENGINE_PASSWORD_FILE, the password itself in $DENGINE_PASSWORD, or a prompt.")
   @Nullable Path password;
+
+  // Read once: a command may connect several times, but cannot reread a pipe or a prompt.
+  private @Nullable ClientFile clientFile;
+  private char @Nullable [] secret;
 
   /// How a command connects.
   ///
@@ -103,33 +107,43 @@ public final class SecurityOptions {
   /// variables, then the client's file, and then what a running `dengine dev --tls` has made.
   public Connector connector(CommandContext context, List<String> endpoints) {
     Map<String, String> environment = context.environment();
-    ClientFile file = ClientFile.read(environment);
-    Security tls = resolve(environment, file, endpoints);
+    ClientFile file = clientFile(context);
+    Security tls = resolve(context, file, endpoints);
     Optional<String> name = user(environment, file);
-    return context
-        .connector()
-        .secured(
-            name.isEmpty() ? tls : tls.as(name.get(), password(name.get(), environment, file)));
+    if (name.isEmpty()) {
+      return context.connector().secured(tls);
+    }
+    if (secret == null) {
+      secret = password(name.get(), context, file);
+    }
+    return context.connector().secured(tls.as(name.get(), secret));
+  }
+
+  ClientFile clientFile(CommandContext context) {
+    if (clientFile == null) {
+      clientFile = ClientFile.read(context);
+    }
+    return clientFile;
   }
 
   private Optional<String> user(Map<String, String> environment, ClientFile file) {
     return text(user, ClientFile.USER, environment, file);
   }
 
-  /// Whether a user signs in with a password.
-  boolean signsIn(CommandContext context) {
-    Map<String, String> environment = context.environment();
-    return user(environment, ClientFile.read(environment)).isPresent();
+  /// Whether [#connector] has read a password.
+  boolean hasPassword() {
+    return secret != null;
   }
 
-  private char[] password(String name, Map<String, String> environment, ClientFile file) {
+  private char[] password(String name, CommandContext context, ClientFile file) {
+    Map<String, String> environment = context.environment();
     Optional<Path> from = path(password, ClientFile.PASSWORD, environment, file);
     Optional<String> itself = variable(environment, "password");
     if (password == null && itself.isPresent()) {
       return itself.get().toCharArray();
     }
     if (from.isPresent()) {
-      return TlsFiles.firstLine(from.get());
+      return Passwords.read(context, from.get(), ExitCode.CONFIGURATION);
     }
     return Passwords.ask("Password of " + name + ": ")
         .orElseThrow(
@@ -137,10 +151,12 @@ public final class SecurityOptions {
                 CommandException.usage("user " + name + " needs a password: use --password-file"));
   }
 
-  private Security resolve(
-      Map<String, String> environment, ClientFile file, List<String> endpoints) {
-    Optional<Path> trusted = path(authority, ClientFile.CA, environment, file);
-    Optional<Path> own = path(certificate, ClientFile.CERTIFICATE, environment, file);
+  private Security resolve(CommandContext context, ClientFile file, List<String> endpoints) {
+    Map<String, String> environment = context.environment();
+    InputFiles files = InputFiles.of(context);
+    Optional<Path> trusted = path(authority, ClientFile.CA, environment, file).map(files::seekable);
+    Optional<Path> own =
+        path(certificate, ClientFile.CERTIFICATE, environment, file).map(files::seekable);
     boolean asked = tls || key != null || keyPassword != null || serverName != null;
     if (!asked && trusted.isEmpty() && own.isEmpty()) {
       return DevEndpoints.running(environment)
@@ -154,8 +170,9 @@ public final class SecurityOptions {
               new TlsFiles(
                   trusted,
                   own,
-                  path(key, ClientFile.KEY, environment, file),
-                  path(keyPassword, ClientFile.KEY_PASSWORD, environment, file))),
+                  path(key, ClientFile.KEY, environment, file).map(files::seekable),
+                  path(keyPassword, ClientFile.KEY_PASSWORD, environment, file)
+                      .map(files::seekable))),
           text(serverName, ClientFile.SERVER_NAME, environment, file).orElse(""));
     } catch (IllegalArgumentException e) {
       throw CommandException.usage(e.getMessage() + " (--cert, --key)");

@@ -79,6 +79,7 @@ public final class SignalHandling {
   private void finish(int code, Runnable action) {
     if (state.compareAndSet(State.RUNNING, State.SIGNALED)) {
       action.run();
+      TemporaryFile.deleteAll();
       // Otherwise the exit code would be 128 + the signal's number, which supervisors treat as a
       // failure.
       Runtime.getRuntime().halt(code);

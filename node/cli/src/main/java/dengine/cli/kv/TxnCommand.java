@@ -7,10 +7,11 @@ import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.InputFiles;
+import dengine.cli.context.PathCheck;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
-import dengine.server.config.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,11 +40,13 @@ import picocli.CommandLine.Parameters;
           + " true.",
       "",
       "What to do: put KEY VALUE, touch KEY (which leaves the value), both perhaps with --ttl TIME"
-          + " or --lease ID; get KEY, delete KEY, both perhaps with --prefix."
+          + " or --lease ID; get KEY, delete KEY, both perhaps with --prefix.",
+      "",
+      "Double quotes take Go's escapes, such as \\n and \\xff. Lines starting with # are comments."
     })
 public final class TxnCommand extends ClusterCommand {
 
-  private static final int LONGEST_TEXT = 64 << 20;
+  private static final int MAX_KIBIBYTES = 64 << 10;
 
   @Mixin FormatOptions format = new FormatOptions();
 
@@ -51,7 +54,7 @@ public final class TxnCommand extends ClusterCommand {
       arity = "0..1",
       paramLabel = "FILE",
       description = "The text; - or nothing for standard input.")
-  String file = "-";
+  Path file = Path.of("-");
 
   @Override
   public Integer call() throws IOException {
@@ -106,8 +109,9 @@ public final class TxnCommand extends ClusterCommand {
   }
 
   private String read() throws IOException {
-    return file.equals("-")
-        ? TextFile.decode(context.in().readNBytes(LONGEST_TEXT))
-        : TextFile.read(Path.of(file));
+    if (!InputFiles.isDash(file)) {
+      PathCheck.file(file, "transaction");
+    }
+    return InputFiles.of(context).text(file, MAX_KIBIBYTES);
   }
 }

@@ -10,12 +10,6 @@ import dengine.cli.context.Passwords;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
-import dengine.tls.TlsFileException;
-import dengine.tls.TlsFiles;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -54,8 +48,7 @@ public final class UserCommand extends CliCommand {
   int add(
       @Parameters(paramLabel = "NAME", description = "1 to 230 printable characters.") String name,
       @Mixin NewPassword password,
-      @Mixin ConnectionOptions cluster)
-      throws IOException {
+      @Mixin ConnectionOptions cluster) {
     Optional<char[]> secret = password.read(context);
     return cluster.changeAuth(
         context, auth -> auth.addUser(name, secret), "user " + name + " added, without roles");
@@ -67,8 +60,7 @@ public final class UserCommand extends CliCommand {
   int password(
       @Parameters(paramLabel = "NAME", description = "The user.") String name,
       @Mixin NewPassword password,
-      @Mixin ConnectionOptions cluster)
-      throws IOException {
+      @Mixin ConnectionOptions cluster) {
     Optional<char[]> secret = password.read(context);
     return cluster.changeAuth(
         context,
@@ -130,28 +122,18 @@ public final class UserCommand extends CliCommand {
                           + " --no-password"));
     }
 
-    Optional<char[]> read(CommandContext context) throws IOException {
+    Optional<char[]> read(CommandContext context) {
       if (none) {
         return Optional.empty();
       }
-      if (file != null && !file.toString().equals("-")) {
-        try {
-          return Optional.of(TlsFiles.firstLine(file));
-        } catch (TlsFileException e) {
-          throw CommandException.usage(String.valueOf(e.getMessage()));
-        }
+      if (file != null) {
+        return Optional.of(Passwords.read(context, file, ExitCode.USAGE));
       }
-      if (file == null) {
-        char[] first = ask("New password: ");
-        if (!Arrays.equals(first, ask("Again: "))) {
-          throw CommandException.usage("the two are different; nothing was changed");
-        }
-        return Optional.of(first);
+      char[] first = ask("New password: ");
+      if (!Arrays.equals(first, ask("Again: "))) {
+        throw CommandException.usage("the two are different; nothing was changed");
       }
-      String line =
-          new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8))
-              .readLine();
-      return Optional.of(line == null ? new char[0] : line.toCharArray());
+      return Optional.of(first);
     }
   }
 }

@@ -6,7 +6,9 @@ import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
+import dengine.cli.context.TemporaryFile;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.engine.spi.SnapshotStore;
@@ -15,13 +17,12 @@ import dengine.storage.Disk;
 import dengine.storage.NewDirectory;
 import dengine.storage.SnapshotFile;
 import dengine.storage.StorageOptions;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -63,8 +64,7 @@ public final class SnapshotCommand {
           cluster.withConnection(
               context,
               connection ->
-                  new SnapshotSaver(connection, context.err(), cluster.explicitTimeout(), anyNode)
-                      .create());
+                  new SnapshotSaver(connection, context.err(), cluster, anyNode).create());
       print(taken, output, context);
       return ExitCode.OK;
     }
@@ -81,7 +81,7 @@ public final class SnapshotCommand {
   static final class Save extends ClusterCommand {
     @Mixin OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "FILE", description = "The new file; must not exist.")
+    @Parameters(paramLabel = "FILE", description = "A new file, or - for standard output.")
     Path file = Path.of("");
 
     @Option(
@@ -93,28 +93,51 @@ public final class SnapshotCommand {
     boolean anyNode;
 
     @Override
-    public Integer call() {
-      if (Files.exists(file)) {
-        throw CommandException.usage(file + " exists; nothing was done: choose another name");
+    public Integer call() throws IOException {
+      if (InputFiles.isDash(file)) {
+        saveToStandardOutput();
+      } else {
+        print(save(file), output, context);
       }
-      Optional<Duration> timeout = cluster.explicitTimeout();
-      for (Path part : BackupFile.abandoned(file)) {
+      return ExitCode.OK;
+    }
+
+    /// Goes through a file, because a pipe cannot take back an interrupted or corrupt transfer.
+    @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
+    private void saveToStandardOutput() throws IOException {
+      if (System.console() != null) {
+        throw CommandException.usage("a backup is binary: redirect the output, or name a file");
+      }
+      try (TemporaryFile copy = TemporaryFile.create(context.environment(), "backup")) {
+        Snapshot saved = save(copy.path());
+        Files.copy(copy.path(), context.out());
+        if (context.out().checkError()) {
+          throw new IOException("cannot write to standard output: the backup is incomplete");
+        }
+        context.report("saved " + saved.bytes() + " bytes at index " + saved.index());
+      }
+    }
+
+    private Snapshot save(Path target) {
+      if (Files.exists(target)) {
+        throw CommandException.usage(target + " exists; nothing was done: choose another name");
+      }
+      for (Path part : BackupFile.abandoned(target)) {
         context.report(
             "warning: "
                 + part
                 + " was left by a save that was killed: delete it, unless that save still runs");
       }
-      try (BackupFile backup = BackupFile.create(file)) {
+      try (BackupFile backup = BackupFile.create(target)) {
         Snapshot saved =
             cluster.withConnection(
                 context,
                 connection ->
-                    new SnapshotSaver(connection, context.err(), timeout, anyNode)
+                    new SnapshotSaver(connection, context.err(), cluster, anyNode)
                         .save(backup, existing));
         backup.finish();
-        print(saved, output, context);
+        return saved;
       }
-      return ExitCode.OK;
     }
   }
 
@@ -122,11 +145,12 @@ public final class SnapshotCommand {
   static final class Verify extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "FILE", description = "The file.")
+    @Parameters(paramLabel = "FILE", description = "The file, or - for standard input.")
     Path file = Path.of("");
 
     @Override
     public Integer call() {
+      file = InputFiles.of(context).seekable(file);
       PathCheck.file(file, "backup");
       try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
         snapshot.verify();
@@ -160,7 +184,7 @@ public final class SnapshotCommand {
   static final class Restore extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "FILE", description = "The backup.")
+    @Parameters(paramLabel = "FILE", description = "The backup, or - for standard input.")
     Path file = Path.of("");
 
     @Mixin NewMemberOptions member = new NewMemberOptions();
@@ -172,6 +196,7 @@ public final class SnapshotCommand {
       NewDirectory.Founding founding = member.founding();
       Path directory = member.directory;
       Map<String, @Nullable Object> facts = member.describe(founding);
+      file = InputFiles.of(context).seekable(file);
       PathCheck.file(file, "backup");
       try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
         NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(backup));

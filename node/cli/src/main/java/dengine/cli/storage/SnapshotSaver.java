@@ -8,6 +8,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.Snapshot;
 import dengine.api.SnapshotFailedException;
 import dengine.cli.context.CommandException;
+import dengine.cli.context.ConnectionOptions;
 import dengine.cli.context.Connector.AdminConnection;
 import dengine.cli.context.ExitCode;
 import java.io.FilterOutputStream;
@@ -25,10 +26,7 @@ import java.util.concurrent.TimeUnit;
 /// this check, a node that was cut off long ago could deliver an old snapshot as the present one.
 final class SnapshotSaver {
 
-  /// Longest time to find a leader at first.
-  private static final Duration SEARCH = Duration.ofSeconds(5);
-
-  /// Longest time to find a leader after a failure: an election or a restart takes a while.
+  /// Default time to find a leader after a failure: an election or a restart takes a while.
   private static final Duration SEARCH_AGAIN = Duration.ofSeconds(30);
 
   /// Longest time without receiving any part of a snapshot.
@@ -46,20 +44,20 @@ final class SnapshotSaver {
   private final boolean anyNode;
   private final long start = System.nanoTime();
 
-  private Duration search = SEARCH;
+  private Duration search;
   private int leader;
   private boolean found;
 
   /// The index that a saved snapshot must reach; 0 if this command has not taken one.
   private long taken;
 
-  /// @param timeout longest time for the whole command, if it has a limit
   /// @param anyNode whether any node may deliver the snapshot, which can then be old
   SnapshotSaver(
-      AdminConnection connection, PrintStream err, Optional<Duration> timeout, boolean anyNode) {
+      AdminConnection connection, PrintStream err, ConnectionOptions options, boolean anyNode) {
     this.connection = connection;
     this.err = err;
-    this.timeout = timeout;
+    this.timeout = options.explicitTimeout();
+    this.search = timeout.isPresent() ? LONGEST : options.timeout();
     this.anyNode = anyNode;
   }
 
@@ -90,7 +88,9 @@ final class SnapshotSaver {
     for (int attempt = 1; ; attempt++) {
       String why;
       try {
-        Optional<Snapshot> saved = attempt(file, existing);
+        // With no attempt left, giving up before --timeout would gain nothing.
+        Duration idle = attempt == MAX_ATTEMPTS && timeout.isPresent() ? LONGEST : IDLE;
+        Optional<Snapshot> saved = attempt(file, existing, idle);
         if (saved.isPresent()) {
           return saved.get();
         }
@@ -120,7 +120,7 @@ final class SnapshotSaver {
       }
       err.println(
           "dengine: " + why + "; starting again (" + (attempt + 1) + " of " + MAX_ATTEMPTS + ")");
-      search = SEARCH_AGAIN;
+      search = timeout.isPresent() ? LONGEST : SEARCH_AGAIN;
     }
   }
 
@@ -129,7 +129,7 @@ final class SnapshotSaver {
   }
 
   /// @return empty if the received snapshot is older than the one taken
-  private Optional<Snapshot> attempt(BackupFile file, boolean existing) {
+  private Optional<Snapshot> attempt(BackupFile file, boolean existing, Duration idle) {
     file.restart();
     if (existing || taken > 0) {
       findLeader();
@@ -138,7 +138,7 @@ final class SnapshotSaver {
     }
     Snapshot saved;
     try (OutputStream out = new TransferStream(file.stream())) {
-      saved = withDeadline(IDLE).saveSnapshot(out);
+      saved = withDeadline(idle).saveSnapshot(out);
     } catch (IOException e) {
       throw file.cannotWrite(e);
     }

@@ -107,6 +107,9 @@ final class MemberCommandTest {
     assertThat(shell.endpoints).containsExactly("h:1", "h:3", "h:4", "127.0.0.1:9081");
     assertThat(shell.run("transfer", "3", "-o", "json")).isZero();
     assertThat(shell.out).isEqualTo("{\"leader\":3,\"address\":\"h:3\",\"term\":7}\n");
+
+    shell.statusLatency = Duration.ofSeconds(3);
+    assertThat(shell.run("transfer", "3", "--timeout", "60s")).as("a slow leader").isZero();
   }
 
   @Test

@@ -67,6 +67,34 @@ final class SnapshotSaveTest {
   }
 
   @Test
+  void backupsCanBePiped(@TempDir Path temporary) {
+    shell.environment.put("TMPDIR", temporary.toString());
+    interruptSaves(1);
+
+    assertThat(shell.run("snapshot", "save", "-")).as(shell.err).isZero();
+    assertThat(shell.outBytes).isEqualTo(shell.admin.file);
+    shell.input = shell.outBytes;
+    assertThat(shell.run("snapshot", "verify", "-")).as(shell.err).isZero();
+    assertThat(
+            shell.run(
+                "snapshot",
+                "restore",
+                "-",
+                "--dir",
+                file.toString(),
+                "--members",
+                "1=127.0.0.1:9081"))
+        .as(shell.err)
+        .isZero();
+    assertThat(file).isNotEmptyDirectory();
+
+    shell.input[shell.input.length / 2] ^= 1;
+    assertThat(shell.run("snapshot", "verify", "-")).isEqualTo(74);
+    assertThat(shell.err).contains("standard input").doesNotContain(temporary.toString());
+    assertThat(temporary).isEmptyDirectory();
+  }
+
+  @Test
   void takingASnapshotHasNoTimeLimitWithoutATimeout() {
     assertThat(shell.run("snapshot", "create")).isZero();
     assertThat(shell.admin.deadlines).contains(Duration.ofDays(1));
@@ -75,8 +103,9 @@ final class SnapshotSaveTest {
     assertThat(shell.run("snapshot", "create", "--timeout", "1h")).isZero();
 
     assertThat(shell.admin.deadlines)
-        .last()
-        .satisfies(left -> assertThat(left).isBetween(Duration.ofMinutes(50), Duration.ofHours(1)));
+        .hasSize(2)
+        .allSatisfy(
+            left -> assertThat(left).isBetween(Duration.ofMinutes(50), Duration.ofHours(1)));
   }
 
   @Test
