@@ -1,5 +1,6 @@
 package dengine.cli;
 
+import dengine.cli.context.InputFiles;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ final class ConfigOptions {
   @Option(
       names = {"-c", "--config"},
       paramLabel = "FILE",
+      converter = InputFiles.class,
       description =
           "A configuration file in TOML. Default: $DENGINE_CONFIG or $CONFIG_PATH, if one is set.")
   @Nullable Path config;

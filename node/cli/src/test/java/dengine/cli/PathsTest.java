@@ -28,6 +28,17 @@ final class PathsTest {
   }
 
   @Test
+  void configurationMayComeFromStandardInputAndAnEmptyOneIsNamed() throws IOException {
+    shell.input = "limits.max_key_size = 77".getBytes(StandardCharsets.UTF_8);
+    assertThat(shell.run("config", "--config", "-")).as(shell.err).isZero();
+    assertThat(shell.out).contains("77B");
+
+    Files.writeString(Path.of(file), "\n");
+    assertThat(shell.run("config", "--config", file)).isZero();
+    assertThat(shell.err).contains(file + ": the configuration file is empty");
+  }
+
+  @Test
   void aFileThatIsNotThereIsNamed() {
     refused("backup " + none + " does not exist: check the path", "snapshot", "verify", none);
     refused(

@@ -33,13 +33,17 @@ public final class ServerConfigBuilder {
   private Map<String, RawValue> file = new HashMap<>();
   private Map<String, RawValue> environment = new HashMap<>();
   private final Map<String, RawValue> program = new HashMap<>();
+  private List<String> fileWarnings = List.of();
   private boolean storesKeys = true;
 
   ServerConfigBuilder() {}
 
   /// Reads settings from a TOML file.
   public ServerConfigBuilder file(Path path) {
+    int known = problems.size();
     file = ConfigFile.read(path, problems);
+    boolean empty = file.isEmpty() && problems.size() == known;
+    fileWarnings = empty ? List.of(path + ": the configuration file is empty") : List.of();
     return this;
   }
 
@@ -100,7 +104,7 @@ public final class ServerConfigBuilder {
     List<ClusterMember> members = members(values);
     checkCombinations(values, members);
     if (!problems.isEmpty()) {
-      throw new ConfigException(problems);
+      throw new ConfigException(Stream.concat(fileWarnings.stream(), problems.stream()).toList());
     }
     return new ServerConfig(
         values.get(Settings.NODE_ID),
@@ -121,7 +125,7 @@ public final class ServerConfigBuilder {
         values.get(Settings.STATE_MACHINE),
         values.optional(Settings.HTTP_ADDRESS),
         values.effective(),
-        warnings(values),
+        Stream.concat(fileWarnings.stream(), warnings(values).stream()).toList(),
         tls(values),
         values.optional(Settings.ADMINISTRATOR_FILE),
         values.optional(Settings.AUDIT_FILE),
