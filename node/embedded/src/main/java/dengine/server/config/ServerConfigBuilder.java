@@ -138,14 +138,23 @@ public final class ServerConfigBuilder {
                 values.get(Settings.HISTORY_AGE).toMillis()));
   }
 
+  /// A joining node takes only its own address from the initial members, so that it can share a
+  /// file with the nodes that bootstrapped the cluster.
   private static List<ClusterMember> members(ResolvedSettings values) {
-    return values
-        .optional(Settings.INITIAL_CLUSTER)
-        .orElseGet(
-            () ->
-                List.of(
-                    new ClusterMember(
-                        values.get(Settings.NODE_ID), values.get(Settings.LISTEN_ADDRESS), false)));
+    int self = values.get(Settings.NODE_ID);
+    List<ClusterMember> all =
+        values
+            .optional(Settings.INITIAL_CLUSTER)
+            .orElseGet(
+                () -> List.of(new ClusterMember(self, values.get(Settings.LISTEN_ADDRESS), false)));
+    if (values.optional(Settings.JOIN).isEmpty() || all.size() == 1) {
+      return all;
+    }
+    return all.stream()
+        .filter(member -> member.id() == self)
+        .findFirst()
+        .map(own -> List.of(new ClusterMember(self, own.address(), false)))
+        .orElse(all);
   }
 
   private void checkCombinations(ResolvedSettings values, List<ClusterMember> members) {
@@ -192,7 +201,8 @@ public final class ServerConfigBuilder {
         + ids
         + ", or add the member "
         + self
-        + "=host:port there, on every node";
+        + "=host:port there, on "
+        + (values.optional(Settings.JOIN).isPresent() ? "this node only" : "every node");
   }
 
   private static void checkHttp(ResolvedSettings values) {
@@ -242,11 +252,7 @@ public final class ServerConfigBuilder {
     if (values.optional(Settings.JOIN).isEmpty()) {
       return;
     }
-    if (members.size() > 1) {
-      values.rejectValue(
-          Settings.JOIN,
-          "a joining node has no other initial members; remove them from initial_cluster");
-    } else if (WILDCARDS.contains(members.getFirst().address().host())) {
+    if (members.size() == 1 && WILDCARDS.contains(members.getFirst().address().host())) {
       values.rejectValue(
           Settings.JOIN,
           "other nodes cannot reach this node at "

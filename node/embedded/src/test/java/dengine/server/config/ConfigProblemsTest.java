@@ -246,14 +246,14 @@ final class ConfigProblemsTest {
   }
 
   @Test
-  void aJoiningNodeNeedsAReachableAddressAndNoOtherMembers() {
+  void aJoiningNodeNeedsAReachableAddressOfItsOwn() {
     assertThat(
             problems(
-                "cluster.join = [\"a:1\"]\ncluster.node_id = 1\n"
+                "cluster.join = [\"a:1\"]\ncluster.node_id = 3\n"
                     + "cluster.initial_cluster = \"1=a:1,2=b:1\""))
         .singleElement()
         .asString()
-        .contains("cluster.join", "has no other initial members");
+        .contains("cluster.node_id", "add the member 3=host:port there, on this node only");
     assertThat(problems("cluster.join = \"a:1\"\ncluster.listen_address = \"0.0.0.0:9081\""))
         .singleElement()
         .asString()
