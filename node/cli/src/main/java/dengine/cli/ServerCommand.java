@@ -1,7 +1,6 @@
 package dengine.cli;
 
 import dengine.cli.context.CliCommand;
-import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
 import dengine.cli.etcd.EtcdFlags;
@@ -9,9 +8,6 @@ import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.UnknownHostException;
 import java.security.Security;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -28,7 +24,8 @@ import picocli.CommandLine.Option;
           + " on 127.0.0.1:9081.",
       "SIGTERM or Ctrl-C stops it gracefully, with exit code 0.",
       "Exit code 74: the node could not start, or stopped because of an error. Exit code 75: the"
-          + " address to listen on is taken. Exit code 78: the configuration is invalid."
+          + " address to listen on is taken. Exit code 78: the configuration is invalid, or"
+          + " the cluster rejects the node. Exit code 3: out of memory."
     })
 final class ServerCommand extends CliCommand implements Callable<Integer> {
 
@@ -78,8 +75,8 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
       } finally {
         signals.completed(); // a signal while it closes must not hide why the node stopped
       }
-    } catch (UncheckedIOException e) {
-      throw new CommandException(exitCode(e), "the node cannot start: " + e.getMessage());
+    } catch (RuntimeException | Error e) {
+      throw ServerExit.classify(e);
     } finally {
       signals.completed(); // if it did not start
     }
@@ -99,13 +96,6 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
               context.report("stopped before the node had started");
               context.err().flush();
             });
-  }
-
-  private static int exitCode(UncheckedIOException failure) {
-    return failure.getCause() instanceof BindException
-            || failure.getCause() instanceof UnknownHostException
-        ? ExitCode.ADDRESS_TAKEN
-        : ExitCode.NODE_STOPPED;
   }
 
   // The parent never writes to this pipe. It ends when the parent closes it or dies, even by

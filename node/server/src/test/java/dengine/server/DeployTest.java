@@ -113,6 +113,21 @@ final class DeployTest {
   }
 
   @Test
+  void aNodeCanJoinWithTheSampleConfiguration() {
+    ServerConfig config =
+        ServerConfig.builder()
+            .file(DEPLOY.resolve("dengine.toml"))
+            .set("cluster.node_id", "3")
+            .set("cluster.join", "n1.example:9081")
+            .build();
+
+    var engine = StandaloneEngine.engineConfig(config);
+
+    assertThat(engine.self().address()).isEqualTo("n3.example:9081");
+    assertThat(engine.membership().members()).isEmpty();
+  }
+
+  @Test
   void theUnitStartsTheServerWithThatConfigurationAndLeavesANodeInTroubleStopped()
       throws IOException {
     List<String> unit = Files.readAllLines(DEPLOY.resolve("dengine.service"));
@@ -123,7 +138,7 @@ final class DeployTest {
             "ExecStart=/opt/dengine/bin/dengine server --config /etc/dengine/dengine.toml",
             "EnvironmentFile=/etc/dengine/node.env",
             "StateDirectory=dengine",
-            "RestartPreventExitStatus=3 69 74 78")
+            "RestartPreventExitStatus=2 69 74 78")
         .allSatisfy(line -> assertThat(line).matches("|#.*|\\[[A-Z][a-z]+]|[A-Z][A-Za-z]+=.*"));
   }
 
