@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
     })
 final class DoctorCommand extends CliCommand implements Callable<Integer> {
 
-  /// For the answer of a node on this machine.
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  /// Long enough for a TLS handshake and a password check on a busy machine.
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   @Option(
       names = {"-d", "--dir"},
@@ -68,7 +68,7 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
       throw CommandException.usage("--listen " + listen + ": " + e.getMessage());
     }
     List<Finding> findings = new ArrayList<>(new Doctor(folder, address).examine());
-    findings.addAll(ofNode(address));
+    askNode(address, findings);
     if (output == OutputFormat.JSON) {
       context.out().println(Json.of(findings.stream().map(DoctorCommand::json).toList()));
     } else {
@@ -81,11 +81,23 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
         : ExitCode.OK;
   }
 
-  /// How full the node is that runs at this address, if one does, and what it warns of.
-  private List<Finding> ofNode(HostPort address) {
+  /// Adds the state of the node at this address, or the reason why it could not be asked.
+  private void askNode(HostPort address, List<Finding> findings) {
     List<String> asked = List.of(address.toString());
-    List<Finding> findings = new ArrayList<>();
+    boolean portFree =
+        findings.stream().anyMatch(f -> isPort(f) && f.verdict() == Finding.Verdict.OK);
     for (NodeReport report : security.connector(context, asked).status(asked, PATIENCE)) {
+      if (report instanceof NodeReport.Unreachable(_, String reason, String remedy) && !portFree) {
+        String why = reason + (remedy.isEmpty() ? "" : "; " + remedy);
+        findings.add(
+            new Finding(
+                "data",
+                Finding.Verdict.WARNING,
+                "not checked, because " + address + " could not be asked: " + why));
+      } else if (report instanceof NodeReport.Answered node) {
+        String found = "node " + node.id() + " is running at " + address;
+        findings.replaceAll(f -> isPort(f) ? new Finding("port", Finding.Verdict.OK, found) : f);
+      }
       if (report instanceof NodeReport.Answered answered && answered.details().isPresent()) {
         NodeReport.Details known = answered.details().get();
         findings.add(
@@ -103,7 +115,10 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
         known.replicas().ifPresent(view -> findings.addAll(ofReplicas(answered.id(), view)));
       }
     }
-    return findings;
+  }
+
+  private static boolean isPort(Finding finding) {
+    return finding.subject().equals("port");
   }
 
   /// An alarm about this node is a failure, and one about another member is a warning.

@@ -189,6 +189,19 @@ final class ConfigAndDoctorTest {
     shell.run("doctor", "--dir", folder.toString());
 
     assertThat(shell.out).containsPattern("data +warning +85%! of the limit used: delete keys");
+    assertThat(shell.out).containsPattern("port +ok +node 1 is running at ");
+  }
+
+  @Test
+  void doctorSaysWhyItCouldNotAskARunningNode() throws IOException {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + taken.getLocalPort();
+      shell.reports.add(new NodeReport.Unreachable(address, "TLS only", "use --tls-ca"));
+
+      shell.run("doctor", "--dir", folder.toString(), "--listen", address);
+
+      assertThat(shell.out).containsPattern("data +warning +not checked.*TLS only; use --tls-ca");
+    }
   }
 
   @Test
