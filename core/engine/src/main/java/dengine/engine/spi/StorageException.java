@@ -156,7 +156,12 @@ public sealed class StorageException extends RuntimeException {
               + found
               + ", but this is "
               + wanted
-              + ": check the configured data directory, node id and cluster");
+              + ": check the configured data directory, node id and cluster"
+              + (found.nodeId() == wanted.nodeId()
+                  ? "; if you restored or recovered this directory, set cluster.cluster_id = \""
+                      + Long.toHexString(found.clusterId())
+                      + "\""
+                  : ""));
     }
   }
 

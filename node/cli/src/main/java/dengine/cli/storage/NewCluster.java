@@ -1,13 +1,10 @@
 package dengine.cli.storage;
 
-import dengine.cli.context.CommandContext;
 import dengine.cli.output.Json;
 import dengine.raft.Membership;
 import dengine.storage.NewDirectory.Founding;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.stream.Collectors;
 
 /// What `snapshot restore` and `recover` share: both write the data directory of a node that starts
@@ -25,31 +22,6 @@ final class NewCluster {
       id = RANDOM.nextLong();
     }
     return id;
-  }
-
-  /// The command line that starts a server on its new data directory. The user can paste it into a
-  /// shell in the same working directory.
-  ///
-  /// @param settings additional settings, each as `name=value`
-  static String startCommand(
-      CommandContext context, Path directory, Founding founding, List<String> settings) {
-    int nodeId = founding.owner().nodeId();
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "server",
-                "--dir",
-                directory.toString(),
-                "--node-id",
-                Integer.toString(nodeId),
-                "--listen",
-                founding.members().member(nodeId).address(),
-                "--initial-cluster",
-                LogCommand.text(founding.members()),
-                "--set",
-                "cluster.cluster_id=" + Long.toHexString(founding.owner().clusterId())));
-    settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
-    return context.commandLine(arguments);
   }
 
   /// The Java expression that configures an application's node for its new data directory.

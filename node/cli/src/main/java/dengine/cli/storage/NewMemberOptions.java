@@ -45,6 +45,12 @@ public final class NewMemberOptions {
           "The new cluster's id, never used before. Default for a single member: a random id.")
   @Nullable String clusterId;
 
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description = StartInstructions.CONFIG_HELP)
+  @Nullable Path config;
+
   /// Checks the options, and has `writer` create the directory.
   ///
   /// @param settings what the node needs beyond the defaults, each as `name=value`
@@ -54,9 +60,10 @@ public final class NewMemberOptions {
       List<String> settings,
       BiConsumer<Path, NewDirectory.Founding> writer) {
     NewDirectory.Founding founding = founding();
+    var start = new StartInstructions(context, config, directory, founding, settings);
     writer.accept(directory, founding);
     Map<String, @Nullable Object> facts = describe(founding);
-    facts.put("start_with", NewCluster.startCommand(context, directory, founding, settings));
+    facts.put("start_with", start.report());
     return facts;
   }
 

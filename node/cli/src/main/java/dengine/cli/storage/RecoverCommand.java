@@ -66,6 +66,12 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
           "Recover. Data that only the lost nodes had is lost, and these nodes can never return.")
   boolean accepted;
 
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description = StartInstructions.CONFIG_HELP)
+  @Nullable Path config;
+
   @Mixin RevisionGap gap = new RevisionGap();
 
   @Override
@@ -97,12 +103,14 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
       return ExitCode.NEGATIVE;
     }
     NewDirectory.Founding founding = founding(nodeId, where);
+    Optional<StartInstructions> start =
+        store.map(_ -> new StartInstructions(context, config, target, founding, List.of()));
     Optional<StorageException> unfenced = recover(applied, founding);
     facts.put("new_dir", target.toString());
     facts.put("new_cluster_id", Long.toHexString(founding.owner().clusterId()));
     // A directory without data gets both, because it does not show which program it belongs to.
-    if (store.isPresent()) {
-      facts.put("start_with", NewCluster.startCommand(context, target, founding, List.of()));
+    if (start.isPresent()) {
+      facts.put("start_with", start.get().report());
     }
     if (applied.isEmpty()) {
       facts.put("engine_config", NewCluster.engineConfig(target, founding));

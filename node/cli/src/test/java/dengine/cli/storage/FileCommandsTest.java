@@ -146,6 +146,35 @@ final class FileCommandsTest {
         .containsPattern("cluster.cluster_id +\"c0ffee\"");
   }
 
+  @Test
+  void theStartCommandKeepsTheConfigurationFile() throws IOException {
+    Path file = folder.resolve("my node.toml");
+    Files.writeString(file, "cluster.listen_address = '0.0.0.0:7000'");
+    shell.environment.put("DENGINE_CONFIG", file.toString());
+
+    assertThat(restore(folder.resolve("new"))).isZero();
+
+    assertThat(shell.out).contains("server --config '" + file + "'").doesNotContain("--listen");
+    assertThat(shell.err).contains("cluster.cluster_id=c0ffee").doesNotContain("warning");
+  }
+
+  @Test
+  void aStartCommandWithoutAConfigurationFileComesWithAWarning() {
+    assertThat(restore(folder.resolve("new"))).isZero();
+
+    assertThat(shell.err).contains("does not enable TLS", "--config");
+  }
+
+  @Test
+  void anInvalidConfigurationIsRejectedBeforeAnythingIsRestored() {
+    shell.environment.put("DENGINE_CONFIG", folder.resolve("missing.toml").toString());
+
+    assertThat(restore(folder.resolve("new"))).isEqualTo(78);
+
+    assertThat(shell.err).contains("missing.toml");
+    assertThat(folder.resolve("new")).doesNotExist();
+  }
+
   private int restore(Path directory) {
     return shell.run(
         "snapshot",

@@ -1,0 +1,93 @@
+package dengine.cli.storage;
+
+import dengine.cli.context.CommandContext;
+import dengine.server.config.Origin;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
+import dengine.storage.NewDirectory.Founding;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Tells the user how to start a server on a new data directory without losing the rest of its
+/// configuration, such as TLS.
+final class StartInstructions {
+  static final String CONFIG_HELP =
+      "The node's configuration file, for the start command that is printed. Default:"
+          + " $DENGINE_CONFIG or $CONFIG_PATH, if one is set.";
+
+  private static final String LISTEN = "cluster.listen_address";
+
+  private final CommandContext context;
+  private final Optional<Path> file;
+  private final List<String> arguments = new ArrayList<>(List.of("server"));
+  private final Map<String, String> required = new LinkedHashMap<>();
+
+  /// Reads the configuration. Call this first, so that an invalid file leaves the disk unchanged.
+  ///
+  /// @param settings additional settings, each as `name=value`
+  StartInstructions(
+      CommandContext context,
+      @Nullable Path config,
+      Path directory,
+      Founding founding,
+      List<String> settings) {
+    this.context = context;
+    this.file = Optional.ofNullable(config).or(() -> fileNamedIn(context.environment()));
+    int nodeId = founding.owner().nodeId();
+    file.ifPresent(path -> arguments.addAll(List.of("--config", path.toString())));
+    require("--dir", "cluster.db_root_dir", directory.toString());
+    require("--node-id", "cluster.node_id", Integer.toString(nodeId));
+    require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
+    require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
+    for (String setting : settings) {
+      String[] parts = setting.split("=", 2);
+      require("--set", parts[0], parts[1]);
+    }
+    if (file.isEmpty() || !setsListenAddress(file.get())) {
+      require("--listen", LISTEN, founding.members().member(nodeId).address());
+    }
+  }
+
+  /// Reports what the configuration needs, and returns a command line that the user can paste into
+  /// a shell in the same working directory.
+  String report() {
+    if (file.isEmpty()) {
+      context.report(
+          "warning: start_with has no configuration file, so it does not enable TLS; if the node"
+              + " has one, add --config FILE");
+    }
+    context.report(
+        "if a service such as systemd starts the node, its user must own the new directory, and"
+            + " its configuration must match: "
+            + required.entrySet().stream().map(Object::toString).collect(Collectors.joining(" ")));
+    return context.commandLine(arguments);
+  }
+
+  private void require(String option, String key, String value) {
+    required.put(key, value);
+    arguments.addAll(List.of(option, option.equals("--set") ? key + "=" + value : value));
+  }
+
+  private boolean setsListenAddress(Path path) {
+    ServerConfigBuilder builder =
+        ServerConfig.builder().file(path).environment(context.environment());
+    required.forEach(builder::set);
+    return builder.build().effective().stream()
+        .anyMatch(it -> it.key().equals(LISTEN) && !(it.origin() instanceof Origin.BuiltIn));
+  }
+
+  private static Optional<Path> fileNamedIn(Map<String, String> environment) {
+    return Stream.of("DENGINE_CONFIG", "CONFIG_PATH")
+        .map(name -> environment.getOrDefault(name, ""))
+        .filter(path -> !path.isBlank())
+        .findFirst()
+        .map(Path::of);
+  }
+}
