@@ -199,9 +199,13 @@ public final class SnapshotCommand {
       file = InputFiles.of(context).seekable(file);
       PathCheck.file(file, "backup");
       try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
+        StartInstructions start =
+            RevisionGap.isOfStore(backup)
+                ? new StartInstructions(context, member.config, directory, founding, List.of())
+                : null;
         NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(backup));
-        if (RevisionGap.isOfStore(backup)) {
-          facts.put("start_with", NewCluster.startCommand(context, directory, founding, List.of()));
+        if (start != null) {
+          facts.put("start_with", start.report());
         } else {
           facts.put("engine_config", NewCluster.engineConfig(directory, founding));
           if (!gap.isExplicit()) {
