@@ -11,7 +11,7 @@ import java.time.Duration;
 ///     that was unreachable for a while needs no snapshot; at least 0
 /// @param retainedLogBytes about how many bytes of such entries the log keeps at most; at least 0
 /// @param writeBytesPerSecond how fast a snapshot is written as long as the next one is not due;
-///     after that it is written as fast as the disk allows. At least 64 KiB
+///     after that, or on request, it is written as fast as the disk allows. At least 64 KiB
 /// @param transferBytesPerSecond how fast this node sends snapshots, to all peers together; at
 ///     least 64 KiB, or 0 for no limit
 /// @param pieceBytes bytes per piece that a receiver requests and a sender sends; 1 to 1 MiB

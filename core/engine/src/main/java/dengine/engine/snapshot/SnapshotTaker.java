@@ -49,6 +49,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private final ConcurrentLinkedQueue<CompletableFuture<Snapshot>> requests =
       new ConcurrentLinkedQueue<>();
   private final AtomicInteger waitingRequests = new AtomicInteger();
+  private final AtomicInteger urgentRequests = new AtomicInteger();
   private final ConcurrentLinkedQueue<Applier.ViewResult> answers = new ConcurrentLinkedQueue<>();
 
   /// The applier wakes the worker when it reaches this index or this number of bytes.
@@ -96,8 +97,17 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   /// Takes a snapshot, unless the newest one already covers everything applied. One snapshot may
-  /// answer several requests.
+  /// answer several requests. Until it is done nothing is throttled, not even an earlier snapshot
+  /// that the request has to wait for.
   public CompletableFuture<Snapshot> request() {
+    urgentRequests.incrementAndGet();
+    CompletableFuture<Snapshot> answer = requestThrottled();
+    var unused = answer.whenComplete((taken, failure) -> urgentRequests.decrementAndGet());
+    return answer;
+  }
+
+  /// Like [#request], but at the configured write rate.
+  public CompletableFuture<Snapshot> requestThrottled() {
     CompletableFuture<Snapshot> answer = new CompletableFuture<>();
     if (waitingRequests.incrementAndGet() > MAX_REQUESTS) {
       waitingRequests.decrementAndGet();
@@ -450,7 +460,7 @@ public final class SnapshotTaker implements Applier.Progress {
     if (closing) {
       return Pace.ABORTED;
     }
-    return policy.isDue(appliedIndex - index, appliedBytes - bytes, 0)
+    return urgentRequests.get() > 0 || policy.isDue(appliedIndex - index, appliedBytes - bytes, 0)
         ? Pace.FULL_SPEED
         : Pace.THROTTLED;
   }

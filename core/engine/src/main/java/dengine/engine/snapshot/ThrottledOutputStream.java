@@ -19,7 +19,7 @@ final class ThrottledOutputStream extends FilterOutputStream {
   enum Pace {
     /// At the configured rate.
     THROTTLED,
-    /// As fast as possible: the next snapshot is due already.
+    /// As fast as possible: a caller is waiting, or the next snapshot is already due.
     FULL_SPEED,
     /// Not at all: the node is closing.
     ABORTED

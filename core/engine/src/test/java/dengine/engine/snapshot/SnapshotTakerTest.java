@@ -372,6 +372,45 @@ final class SnapshotTakerTest {
     assertThat(indexes()).containsExactly(10L, 20L);
   }
 
+  /// The clock stands still, so a throttled snapshot would never finish.
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void neitherARequestedSnapshotNorTheOneAheadOfItIsThrottled() {
+    SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
+    taker.applied(10, 0);
+    threads.settle();
+
+    CompletableFuture<Snapshot> requested = taker.request();
+    for (long index = 10; index <= 11; index++) {
+      asked.remove().accept(taken(index, SnapshotTakerTest::muchInTwoSteps));
+      threads.settle();
+    }
+
+    assertThat(requested.join().point()).isEqualTo(point(11));
+  }
+
+  @Test
+  void throttlingResumesAfterARequestedSnapshot() throws InterruptedException {
+    SnapshotTaker taker = start(SnapshotPolicy.onDemand());
+    CompletableFuture<Snapshot> requested = taker.request();
+    threads.settle();
+    answer(1);
+    assertThat(requested).isCompleted();
+
+    CompletableFuture<Snapshot> throttled = taker.requestThrottled();
+    threads.settle();
+    asked.remove().accept(taken(2, SnapshotTakerTest::muchInTwoSteps));
+    Thread writer = Thread.ofPlatform().daemon().start(threads::settle);
+    while (writer.isAlive() && writer.getState() != Thread.State.TIMED_WAITING) {
+      Thread.onSpinWait();
+    }
+
+    assertThat(throttled).isNotDone();
+    var unused = taker.request();
+    assertThat(writer.join(Duration.ofMinutes(1))).isTrue();
+    assertThat(throttled).isCompleted();
+  }
+
   private SnapshotTaker start(SnapshotPolicy policy) {
     SnapshotOptions options =
         SnapshotOptions.DEFAULT.withPolicy(policy).withRetention(2, 0, 0).withWriting(64 << 10);
