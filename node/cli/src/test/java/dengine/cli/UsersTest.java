@@ -117,7 +117,7 @@ final class UsersTest {
       refuses(() -> ada.watch("/other"), "user ada may not read /other");
       refuses(
           () -> ada.admin().createSnapshot(),
-          "user ada may not administer the cluster: that takes the role admin");
+          "user ada may not take a snapshot: that requires the role backup or admin");
       refuses(
           () -> ada.admin().auth().grant("ada", Role.ADMIN),
           "user ada may not administer the cluster");

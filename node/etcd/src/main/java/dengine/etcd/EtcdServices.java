@@ -74,7 +74,6 @@ public final class EtcdServices implements AutoCloseable {
           "MemberUpdate",
           "MemberPromote",
           "MoveLeader",
-          "Snapshot",
           "Hash",
           "HashKV",
           "Defragment",
@@ -98,6 +97,9 @@ public final class EtcdServices implements AutoCloseable {
     }
     if (name.equals("UserGet") || name.equals("RoleGet")) {
       return Level.USER; // their own, which the service checks
+    }
+    if (name.equals("Snapshot")) {
+      return Level.BACKUP;
     }
     return ADMINISTRATION.contains(name) || service.equals(AuthGrpc.getServiceDescriptor())
         ? Level.ADMINISTRATOR

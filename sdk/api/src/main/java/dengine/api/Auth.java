@@ -31,7 +31,7 @@ public interface Auth {
   /// All users, by name.
   List<User> users();
 
-  /// All roles that were made, by name, without [Role#ADMIN] and [Role#MONITOR].
+  /// All user-defined roles, sorted by name. Built-in roles such as [Role#ADMIN] are not listed.
   List<Role> roles();
 
   /// Adds a user without roles.

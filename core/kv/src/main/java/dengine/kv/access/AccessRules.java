@@ -186,6 +186,21 @@ public final class AccessRules {
     return isAdministrator(caller) || has(caller, Role.MONITOR);
   }
 
+  /// Whether the caller may take and download snapshots.
+  public boolean mayBackUp(Caller caller) {
+    return isAdministrator(caller) || (hasBuiltInBackupRole() && has(caller, Role.BACKUP));
+  }
+
+  /// False if a user-defined role has that name. It may predate the built-in role, and an upgrade
+  /// must not give its holders access to all data.
+  public boolean hasBuiltInBackupRole() {
+    return !roles.containsKey(Role.BACKUP);
+  }
+
+  private boolean isGranted(String role) {
+    return accounts.values().stream().anyMatch(one -> one.roles().contains(role));
+  }
+
   private boolean may(Caller caller, Predicate<Permission> permits) {
     if (isAdministrator(caller)) {
       return true;
@@ -235,7 +250,7 @@ public final class AccessRules {
 
   /// The same with users asked, or not asked, to sign in.
   public AccessRules withEnabled(boolean now) {
-    if (now && accounts.values().stream().noneMatch(one -> one.roles().contains(Role.ADMIN))) {
+    if (now && !isGranted(Role.ADMIN)) {
       throw new InvalidRequestException(
           "no user has the role " + Role.ADMIN + ": nobody could change anything afterwards");
     }
@@ -259,6 +274,11 @@ public final class AccessRules {
     existing(account.name());
     checkCount("roles of " + account.name(), account.roles().size(), MOST_PARTS);
     return with(tokenKey, put(accounts, account.name(), account)).orRefuseLockout();
+  }
+
+  /// The same with another secret for tokens.
+  AccessRules withTokenKey(byte[] key) {
+    return with(key, accounts);
   }
 
   /// The same without a user.
@@ -297,6 +317,10 @@ public final class AccessRules {
     checkName("role", role.name());
     if (isBuiltIn(role.name())) {
       throw new InvalidRequestException("the role " + role.name() + " is always the same");
+    }
+    if (role.name().equals(Role.BACKUP) && hasBuiltInBackupRole() && isGranted(Role.BACKUP)) {
+      throw new InvalidRequestException(
+          "the built-in role backup is in use and cannot be redefined; choose another name");
     }
     checkCount("roles", roles.size() + 1, MOST_NAMES);
     checkCount("permissions of " + role.name(), role.permissions().size(), MOST_PARTS);
@@ -348,7 +372,7 @@ public final class AccessRules {
   }
 
   private void checkRole(String name) {
-    if (!isBuiltIn(name) && !roles.containsKey(name)) {
+    if (!isBuiltIn(name) && !name.equals(Role.BACKUP) && !roles.containsKey(name)) {
       throw new InvalidRequestException("there is no role " + name);
     }
   }

@@ -7,6 +7,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,6 +22,17 @@ public final class StateCopy {
   /// Copies a key-value state at its own revision. Another state machine's state is copied as it
   /// is.
   public static void withoutHistory(InputStream from, OutputStream to) throws IOException {
+    copy(from, to, false);
+  }
+
+  /// Like [#withoutHistory], but also replaces the secret that signs tokens. Otherwise anyone with
+  /// a backup could impersonate an administrator of the running cluster.
+  public static void forBackup(InputStream from, OutputStream to) throws IOException {
+    copy(from, to, true);
+  }
+
+  private static void copy(InputStream from, OutputStream to, boolean replaceSecret)
+      throws IOException {
     InputStream buffered = new BufferedInputStream(from);
     Optional<StateHeader> found = peek(buffered);
     if (found.isEmpty()) {
@@ -31,7 +43,13 @@ public final class StateCopy {
     StateInput in = new StateInput(buffered, header.revision(), header.time());
     var out = new StateOutput(to, header.revision(), header.time(), List.copyOf(in.leases()));
     while (in.next()) {
-      record(in, out);
+      if (replaceSecret && in.keyLength() == AccessRules.KEY.length()) {
+        AccessRules rules = RulesCodec.decode(Arrays.copyOf(in.content(), in.valueLength()));
+        byte[] value = RulesCodec.encode(Token.withDerivedKey(rules));
+        out.add(value, 0, 0, value.length, in.create(), in.mod(), in.version(), in.deadline());
+      } else {
+        record(in, out);
+      }
     }
     out.finish();
   }

@@ -64,6 +64,12 @@ public final class Token {
     }
   }
 
+  /// Replaces the signing secret with one that does not reveal it. The result is deterministic, so
+  /// two backups of one snapshot are identical. No valid token has empty content.
+  static AccessRules withDerivedKey(AccessRules rules) {
+    return rules.tokenKey().length == 0 ? rules : rules.withTokenKey(sign(rules, new byte[0]));
+  }
+
   private static byte[] sign(AccessRules rules, byte[] content) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
     name = "role",
     description = {
       "Show and change what roles permit.",
-      "The roles admin (everything) and monitor (status and metrics) always exist."
+      "Built-in roles: admin (everything), monitor (status and metrics) and backup (snapshots)."
     })
 public final class RoleCommand extends CliCommand {
 

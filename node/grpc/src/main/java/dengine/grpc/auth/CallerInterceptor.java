@@ -143,7 +143,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             .filter(one -> one.permits(now, caller) || (one.peers() && trust.isPeer(session)))
             .isPresent();
     if (!permitted) {
-      String purpose = right.map(MethodPermission::purpose).orElse("call " + method);
+      String purpose = right.map(one -> one.purpose(now)).orElse("call " + method);
       return end(call, now.refusal(caller, purpose));
     }
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);

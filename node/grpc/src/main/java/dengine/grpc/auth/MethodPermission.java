@@ -26,6 +26,7 @@ public record MethodPermission(Level level, boolean peers) {
   public enum Level {
     ANYBODY,
     USER,
+    BACKUP,
     ADMINISTRATOR
   }
 
@@ -53,6 +54,12 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getStatusMethod(),
         ClusterManagementServiceGrpc.getGetClusterMetadataMethod(),
         ClusterManagementServiceGrpc.getDiscoverLeaderMethod());
+    put(
+        Level.BACKUP,
+        false,
+        AdminGrpc.getReadIndexMethod(),
+        AdminGrpc.getCreateSnapshotMethod(),
+        AdminGrpc.getSaveSnapshotMethod());
     put(Level.ADMINISTRATOR, true, ClusterManagementServiceGrpc.getJoinClusterMethod());
     put(
         Level.ADMINISTRATOR,
@@ -62,9 +69,6 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getTransferLeadershipMethod(),
         AdminGrpc.getDrainMethod(),
         AdminGrpc.getUpgradeMethod(),
-        AdminGrpc.getReadIndexMethod(),
-        AdminGrpc.getCreateSnapshotMethod(),
-        AdminGrpc.getSaveSnapshotMethod(),
         AuthGrpc.getListUsersMethod(),
         AuthGrpc.getChangeUsersMethod());
   }
@@ -86,20 +90,27 @@ public record MethodPermission(Level level, boolean peers) {
   }
 
   /// What its callers want, for the message to those who may not.
-  String purpose() {
+  String purpose(AccessRules rules) {
+    if (level == Level.BACKUP) {
+      return rules.hasBuiltInBackupRole()
+          ? "take a snapshot: that requires the role backup or admin"
+          : "take a snapshot: that requires the role admin, because a user-defined role named"
+              + " backup hides the built-in one";
+    }
     return isForAdministrators()
         ? "administer the cluster: that takes the role " + Role.ADMIN
         : "use the cluster";
   }
 
   boolean isForAdministrators() {
-    return level == Level.ADMINISTRATOR;
+    return level == Level.ADMINISTRATOR || level == Level.BACKUP;
   }
 
   boolean permits(AccessRules rules, Caller caller) {
     return switch (level) {
       case ANYBODY -> true;
       case USER -> rules.knows(caller);
+      case BACKUP -> rules.mayBackUp(caller);
       case ADMINISTRATOR -> rules.isAdministrator(caller);
     };
   }

@@ -101,6 +101,21 @@ final class MethodPermissionTest {
   }
 
   @Test
+  void theBackupRoleAddsOnlyTheMethodsThatABackupNeeds() {
+    AccessRules granted = RULES.withGrant("ada", Role.BACKUP);
+
+    assertThat(services().flatMap(service -> service.getMethods().stream()))
+        .filteredOn(
+            method -> {
+              MethodPermission needed =
+                  MethodPermission.of(method.getFullMethodName()).orElseThrow();
+              return needed.permits(granted, ADA) && !needed.permits(RULES, ADA);
+            })
+        .extracting(MethodDescriptor::getBareMethodName)
+        .containsExactlyInAnyOrder("ReadIndex", "CreateSnapshot", "SaveSnapshot");
+  }
+
+  @Test
   void accountThatWasMadeAnewIsNoUser() {
     assertThat(new MethodPermission(Level.USER, false).permits(RULES, new Caller("ada", 7)))
         .isFalse();
