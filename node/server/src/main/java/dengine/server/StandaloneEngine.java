@@ -16,6 +16,7 @@ import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
 import dengine.raft.Membership;
+import dengine.server.backup.ScheduledBackups;
 import dengine.server.config.ServerConfig;
 import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
@@ -53,6 +54,7 @@ public final class StandaloneEngine implements AutoCloseable {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final EngineMetrics metrics;
   private final ClusterReporter reporter;
+  private final ScheduledBackups backups;
   private final BackgroundTasks background = new BackgroundTasks();
   private final @Nullable HttpEndpoints http;
   private final MemberStatuses statuses;
@@ -83,6 +85,8 @@ public final class StandaloneEngine implements AutoCloseable {
     new ServerMetrics(node, services).bindTo(registry);
     this.reporter = new ClusterReporter(engine);
     this.http = http;
+    this.backups = new ScheduledBackups(engine, config);
+    backups.bindTo(registry, node);
     this.statuses = new MemberStatuses(transport::dial);
     this.address = transport.address();
     this.loss = LossReport.of("server", engine.nodeId(), StandaloneEngine.class);
@@ -179,6 +183,7 @@ public final class StandaloneEngine implements AutoCloseable {
   /// unreachable, and [LossReport] could not notice that the application lost it.
   private void startReporting(GrpcTransport transport) {
     reporter.start(background);
+    backups.start();
     background.start(
         "dengine-fullness", new FullnessReporter(engine.nodeId(), engine.node()::capacity));
     MemberMoves moves = new MemberMoves(engine, transport, config.members());
@@ -278,6 +283,7 @@ public final class StandaloneEngine implements AutoCloseable {
     if (graceful) {
       log("event=stopping");
     }
+    backups.close();
     engine.node().announceStop();
     background.close();
     reporter.close();

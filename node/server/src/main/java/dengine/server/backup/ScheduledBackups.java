@@ -1,0 +1,216 @@
+package dengine.server.backup;
+
+import dengine.embedded.EmbeddedEngine;
+import dengine.engine.NodeException;
+import dengine.engine.ReplicaStatus;
+import dengine.server.config.ServerConfig;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Backs up this node's state every `backup.interval`, whether or not it is the leader. A failure
+/// is logged, counted and retried, and never stops the node.
+///
+/// The thread `dengine-backup` does all the work; any thread may read the metrics.
+public final class ScheduledBackups implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(ScheduledBackups.class.getName());
+  private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
+  private static final Duration MAX_QUORUM_WAIT = Duration.ofMinutes(1);
+  private static final Duration QUORUM_POLL = Duration.ofMillis(200);
+
+  /// A hung network mount must not keep the server from stopping.
+  private static final Duration MAX_CLOSE_WAIT = Duration.ofSeconds(5);
+
+  private final EmbeddedEngine engine;
+  private final ServerConfig config;
+  private final Duration interval;
+  private final Optional<Thread> thread;
+  private final AtomicLong failures = new AtomicLong();
+
+  /// When the last good backup began, on the monotonic clock.
+  private volatile long lastGoodNanos = System.nanoTime();
+
+  private volatile boolean closed;
+
+  /// Does nothing until [#start] is called.
+  public ScheduledBackups(EmbeddedEngine engine, ServerConfig config) {
+    this.engine = engine;
+    this.config = config;
+    this.interval = config.backupDirectory().isPresent() ? config.backupInterval() : Duration.ZERO;
+    Thread.Builder builder = Thread.ofPlatform().daemon().name("dengine-backup");
+    this.thread = config.backupDirectory().map(path -> builder.unstarted(() -> run(path)));
+  }
+
+  /// Registers the metrics, which exist even if backups are off.
+  public void bindTo(MeterRegistry registry, Tags node) {
+    Gauge.builder("dengine.backup.age", this, backups -> backups.age().toMillis() / 1e3)
+        .tags(node)
+        .baseUnit("seconds")
+        .description("age of the last good scheduled backup, or the uptime if there is none")
+        .register(registry);
+    Gauge.builder("dengine.backup.interval", this, backups -> backups.interval.toMillis() / 1e3)
+        .tags(node)
+        .baseUnit("seconds")
+        .description("time between scheduled backups; 0 if they are off")
+        .register(registry);
+    FunctionCounter.builder("dengine.backup.failures", failures, AtomicLong::doubleValue)
+        .tags(node)
+        .description("failed attempts to take a scheduled backup or to delete old ones")
+        .register(registry);
+  }
+
+  /// Starts the schedule if `backup.directory` is set.
+  public void start() {
+    thread.ifPresent(Thread::start);
+  }
+
+  private Duration age() {
+    return Duration.ofNanos(System.nanoTime() - lastGoodNanos);
+  }
+
+  private void run(Path path) {
+    // Ids alone do not identify the owner: an empty cluster that is started by mistake has the same
+    // ones, and would rotate out the backups of the lost data.
+    String owner = "node%s-%016x".formatted(engine.nodeId(), engine.node().incarnation());
+    BackupDirectory directory = new BackupDirectory(path.toAbsolutePath(), owner);
+    try {
+      Thread.sleep(resume(directory));
+      Duration retry = FIRST_RETRY;
+      while (isRunning()) {
+        if (attempt(directory)) {
+          retry = FIRST_RETRY;
+          Thread.sleep(interval.minus(age()));
+        } else if (isRunning()) {
+          Thread.sleep(atMostInterval(retry));
+          retry = atMostInterval(retry.multipliedBy(2));
+        }
+      }
+    } catch (InterruptedException stopping) {
+      // The server is closing.
+    }
+  }
+
+  /// Continues the schedule from before a restart, and returns the time until the next backup.
+  private Duration resume(BackupDirectory directory) {
+    try {
+      Optional<Instant> newest = directory.newestVerified(Instant.now());
+      if (newest.isPresent()) {
+        lastGoodNanos = System.nanoTime() - Duration.between(newest.get(), Instant.now()).toNanos();
+        return interval.minus(age());
+      }
+    } catch (IOException | RuntimeException e) {
+      failed("backup-failed", directory, e);
+    }
+    return Duration.ZERO;
+  }
+
+  private boolean attempt(BackupDirectory directory) throws InterruptedException {
+    Instant time;
+    try {
+      time = backUp(directory);
+    } catch (IOException | ExecutionException | RuntimeException e) {
+      failed("backup-failed", directory, e);
+      return false;
+    }
+    try {
+      directory.retain(config.backupRetain(), time);
+    } catch (IOException | RuntimeException e) {
+      failed("backup-cleanup-failed", directory, e);
+    }
+    return true;
+  }
+
+  private Instant backUp(BackupDirectory directory)
+      throws IOException, ExecutionException, InterruptedException {
+    catchUp();
+    long start = System.nanoTime();
+    Instant time = Instant.now();
+    long bytes = engine.node().throttledSnapshot().get().bytes();
+    long rate = config.snapshots().writeBytesPerSecond();
+    directory.add(
+        time,
+        bytes,
+        file -> {
+          var _ = engine.admin().saveSnapshot(new PacedFileStream(file, rate));
+          // Checked last, because divergence is detected with a delay.
+          requireTrusted(engine.node().replicas(), engine.nodeId());
+        });
+    lastGoodNanos = start;
+    LOG.log(
+        Level.INFO,
+        "event=backup-saved node={0} file=\"{1}\" millis={2}",
+        String.valueOf(engine.nodeId()),
+        directory.file(time),
+        String.valueOf(age().toMillis()));
+    return time;
+  }
+
+  /// Waits until this node has applied every committed write. Otherwise a partitioned node would
+  /// keep saving its stale state and report success.
+  private void catchUp() throws IOException, InterruptedException {
+    Duration timeout = atMostInterval(MAX_QUORUM_WAIT);
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (true) {
+      try {
+        var _ = engine.node().read(true, engine.node()::appliedIndex, timeout);
+        return;
+      } catch (NodeException e) {
+        if (!isRunning() || System.nanoTime() - deadline > 0) {
+          throw new IOException(
+              "cannot confirm that this node is up to date: " + e.getMessage(), e);
+        }
+        Thread.sleep(QUORUM_POLL);
+      }
+    }
+  }
+
+  static void requireTrusted(ReplicaStatus replicas, int nodeId) throws IOException {
+    if (replicas.member(nodeId).filter(self -> self.state().isAlarming()).isPresent()) {
+      throw new IOException("this node's state differs from other replicas; see 'dengine status'");
+    }
+  }
+
+  private void failed(String event, BackupDirectory directory, Exception cause) {
+    if (isRunning()) {
+      failures.incrementAndGet();
+      LOG.log(
+          Level.WARNING,
+          "event={0} node={1} directory=\"{2}\" cause=\"{3}\"",
+          event,
+          String.valueOf(engine.nodeId()),
+          directory.path(),
+          cause);
+    }
+  }
+
+  private Duration atMostInterval(Duration time) {
+    return time.compareTo(interval) < 0 ? time : interval;
+  }
+
+  private boolean isRunning() {
+    return !closed && !engine.terminated().isDone();
+  }
+
+  /// Aborts a backup in progress and deletes its partial file.
+  @Override
+  public void close() {
+    closed = true;
+    if (thread.isPresent()) {
+      thread.get().interrupt();
+      try {
+        thread.get().join(MAX_CLOSE_WAIT.toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/// Scheduled backups.
+@NullMarked
+package dengine.server.backup;
+
+import org.jspecify.annotations.NullMarked;
