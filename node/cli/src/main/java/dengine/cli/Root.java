@@ -8,6 +8,7 @@ import dengine.cli.cluster.TopCommand;
 import dengine.cli.cluster.TransferCommand;
 import dengine.cli.cluster.UpgradeCommand;
 import dengine.cli.etcd.ImportCommand;
+import dengine.cli.export.ExportCommand;
 import dengine.cli.kv.CasCommand;
 import dengine.cli.kv.CompactCommand;
 import dengine.cli.kv.DeleteCommand;
@@ -70,6 +71,7 @@ final class Root {
           DrainCommand.class,
           UpgradeCommand.class,
           SnapshotCommand.class,
+          ExportCommand.class,
           ImportCommand.class,
           LogCommand.class,
           RecoverCommand.class,

@@ -158,6 +158,15 @@ final class ImportCommandTest {
   }
 
   @Test
+  void aSnapshotCanComeFromStandardInput() {
+    shell.input = content;
+
+    assertThat(runImport(Path.of("-"))).as(shell.err).isZero();
+
+    assertThat(count()).isEqualTo(KEYS);
+  }
+
+  @Test
   void aRunningClusterCannotSkipRevisions() {
     assertThat(runImport(snapshot, "--bump-revision=5")).isEqualTo(2);
 

@@ -1,0 +1,122 @@
+package dengine.cli.export;
+
+import dengine.api.KeyRange;
+import dengine.api.OutcomeUnknownException;
+import dengine.cli.context.ClusterCommand;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.context.PathCheck;
+import dengine.cli.output.Encoding;
+import dengine.engine.file.PortableFiles;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "export",
+    description = {
+      "Write keys with their values and TTLs as JSON Lines, which 'dengine import' reads.",
+      "An export has no users, roles or history. For a full backup, use 'dengine snapshot save'."
+    })
+public final class ExportCommand extends ClusterCommand {
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "FILE",
+      description = "The new file, or - for standard output. Default: -.")
+  Path file = Path.of("-");
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Export only keys with this prefix.")
+  String prefix = "";
+
+  @Option(
+      names = "--no-ttl",
+      description =
+          "Export all keys as permanent. This is faster, because looking up a TTL costs as much"
+              + " as a write.")
+  boolean noTtl;
+
+  @Override
+  public Integer call() {
+    long keys = file.toString().equals("-") ? export(context.out()) : exportToFile();
+    context.report("exported " + keys + (keys == 1 ? " key" : " keys"));
+    return ExitCode.OK;
+  }
+
+  /// The file appears only when it is complete, because a partial export looks like a valid one.
+  private long exportToFile() {
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw CommandException.usage(file + " already exists; choose another name");
+    }
+    PathCheck.toBeWritten(file);
+    Path part = file.resolveSibling(".dengine-" + UUID.randomUUID() + ".part");
+    part.toFile().deleteOnExit(); // for Ctrl-C
+    try {
+      long keys;
+      try (FileChannel channel = PortableFiles.create(part)) {
+        keys = export(Channels.newOutputStream(channel));
+        channel.force(true);
+        Files.move(part, file);
+      } finally {
+        Files.deleteIfExists(part);
+      }
+      PortableFiles.syncDirectory(file.toAbsolutePath().resolveSibling(""));
+      return keys;
+    } catch (IOException e) {
+      throw cannotWrite(e);
+    }
+  }
+
+  private long export(OutputStream out) {
+    KeyRange keys = KeyRange.prefix(Encoding.UTF8.decode(prefix));
+    OutputStream buffered = new BufferedOutputStream(out);
+    Consumer<List<KeyRecord>> sink =
+        records -> {
+          write(records, buffered);
+          if (out instanceof PrintStream stream && stream.checkError()) {
+            throw new CommandException(
+                ExitCode.NODE_STOPPED, "cannot write to standard output; the export is incomplete");
+          }
+        };
+    Consumer<String> warnings = warning -> context.report("warning: " + warning);
+    try {
+      return cluster.withClient(
+          context, client -> new KeyExport(client, warnings).run(keys, !noTtl, sink));
+    } catch (OutcomeUnknownException e) {
+      // A TTL lookup fails like a write, but changes nothing.
+      throw new CommandException(ExitCode.UNAVAILABLE, e.getMessage() + "; run the export again");
+    }
+  }
+
+  private void write(List<KeyRecord> records, OutputStream out) {
+    try {
+      for (KeyRecord record : records) {
+        out.write(JsonLine.format(record).getBytes(StandardCharsets.UTF_8));
+        out.write('\n');
+      }
+      out.flush();
+    } catch (IOException e) {
+      throw cannotWrite(e);
+    }
+  }
+
+  private UncheckedIOException cannotWrite(IOException e) {
+    return new UncheckedIOException("cannot write " + file + ": " + PathCheck.reason(e), e);
+  }
+}

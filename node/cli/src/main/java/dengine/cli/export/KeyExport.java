@@ -1,0 +1,146 @@
+package dengine.cli.export;
+
+import dengine.api.Bytes;
+import dengine.api.Client;
+import dengine.api.CompactedException;
+import dengine.api.DEngineException;
+import dengine.api.Entry;
+import dengine.api.KeyRange;
+import dengine.api.KeyValue;
+import dengine.api.LeaseStatus;
+import dengine.api.RangeQuery;
+import dengine.api.RangeResult;
+import dengine.cli.output.Encoding;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.stream.Gatherers;
+
+/// Reads a range of keys page by page at one revision, and looks up their TTLs. Not thread-safe.
+final class KeyExport {
+  private static final int PAGE_KEYS = 10_000;
+  private static final int MAX_LOOKUPS_IN_FLIGHT = 500;
+  private static final int MAX_ATTEMPTS = 3;
+
+  private final Client client;
+  private final Consumer<String> warnings;
+  private final Map<Long, Optional<Duration>> leaseTtls = new HashMap<>();
+
+  KeyExport(Client client, Consumer<String> warnings) {
+    this.client = client;
+    this.warnings = warnings;
+  }
+
+  /// Passes the keys to `sink` in ascending order, and returns their number.
+  long run(KeyRange keys, boolean withTtl, Consumer<List<KeyRecord>> sink) {
+    long count = 0;
+    boolean consistent = true;
+    Optional<RangeQuery> next = Optional.of(RangeQuery.of(keys).limit(PAGE_KEYS));
+    while (next.isPresent()) {
+      RangeResult page;
+      try {
+        page = client.query(consistent ? next.get() : next.get().at(0));
+      } catch (CompactedException e) {
+        warnings.accept(
+            "the history no longer has revision "
+                + next.get().revision()
+                + ", so the remaining keys are read at later revisions");
+        consistent = false;
+        page = client.query(next.get().at(0));
+      }
+      for (List<Entry> batch :
+          page.entries().stream().gather(Gatherers.windowFixed(MAX_LOOKUPS_IN_FLIGHT)).toList()) {
+        List<KeyRecord> records =
+            withTtl ? withTtls(batch) : batch.stream().map(KeyExport::permanent).toList();
+        sink.accept(records);
+        count += records.size();
+      }
+      next = next.get().after(page);
+    }
+    return count;
+  }
+
+  private static KeyRecord permanent(Entry entry) {
+    return new KeyRecord(entry.key(), entry.value(), Duration.ZERO, 0, 0);
+  }
+
+  private List<KeyRecord> withTtls(List<Entry> batch) {
+    Map<Bytes, Duration> own = ownTtls(batch.stream().filter(one -> one.lease() == 0).toList());
+    List<KeyRecord> records = new ArrayList<>();
+    for (Entry entry : batch) {
+      Duration ttl =
+          entry.lease() == 0
+              ? own.get(entry.key())
+              : leaseTtls.computeIfAbsent(entry.lease(), this::leaseTtl).orElse(null);
+      if (ttl == null) {
+        warnings.accept(
+            "skipped "
+                + Encoding.UTF8.cell(entry.key())
+                + ", which expired or was deleted during the export");
+      } else {
+        long created = entry.keyValue().createRevision();
+        records.add(new KeyRecord(entry.key(), entry.value(), ttl, entry.lease(), created));
+      }
+    }
+    return records;
+  }
+
+  private Optional<Duration> leaseTtl(long id) {
+    return client.leases().status(id).map(LeaseStatus::timeToLive);
+  }
+
+  /// Returns the time that each key has left: zero if it is permanent, nothing if it is gone.
+  ///
+  /// The cluster gives the same response in both cases. A key therefore only counts as permanent if
+  /// it existed before and after the lookup; otherwise an expired lock would be imported for good.
+  private Map<Bytes, Duration> ownTtls(List<Entry> entries) {
+    Map<Bytes, Duration> ttls = new HashMap<>();
+    List<Entry> pending = entries;
+    for (int attempt = 0; attempt < MAX_ATTEMPTS && !pending.isEmpty(); attempt++) {
+      List<Optional<Duration>> left = timesLeft(pending);
+      Map<Bytes, Entry> current = reread(pending);
+      List<Entry> recreated = new ArrayList<>();
+      for (int i = 0; i < pending.size(); i++) {
+        KeyValue before = pending.get(i).keyValue();
+        Entry after = current.get(before.key());
+        if (left.get(i).isPresent()) {
+          ttls.put(before.key(), Duration.ofMillis(Math.max(1, left.get(i).get().toMillis())));
+        } else if (after != null && after.keyValue().createRevision() == before.createRevision()) {
+          ttls.put(before.key(), Duration.ZERO);
+        } else if (after != null) {
+          recreated.add(after);
+        }
+      }
+      pending = recreated;
+    }
+    return ttls;
+  }
+
+  private List<Optional<Duration>> timesLeft(List<Entry> entries) {
+    var lookups = entries.stream().map(entry -> client.async().timeLeft(entry.key())).toList();
+    try {
+      return lookups.stream().map(CompletableFuture::join).toList();
+    } catch (CompletionException failure) {
+      throw failure.getCause() instanceof DEngineException known ? known : failure;
+    }
+  }
+
+  private Map<Bytes, Entry> reread(List<Entry> sorted) {
+    KeyRange range =
+        new KeyRange(sorted.getFirst().key(), KeyRange.only(sorted.getLast().key()).to());
+    Map<Bytes, Entry> current = new HashMap<>();
+    Optional<RangeQuery> next = Optional.of(RangeQuery.of(range).keysOnly().limit(PAGE_KEYS));
+    while (next.isPresent()) {
+      RangeResult page = client.query(next.get().at(0));
+      page.entries().forEach(entry -> current.put(entry.key(), entry));
+      next = next.get().after(page);
+    }
+    return current;
+  }
+}

@@ -1,0 +1,201 @@
+package dengine.cli.export;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Bytes;
+import dengine.api.Client;
+import dengine.api.KeyRange;
+import dengine.api.TimeToLive;
+import dengine.cli.Shell;
+import dengine.cli.context.GrpcConnector;
+import dengine.server.StandaloneEngine;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ExportImportTest {
+  private static final String GOOD = "{'key':'a','value':'1'}";
+  private static final Duration LONG = Duration.ofSeconds(60);
+
+  @TempDir Path root;
+  private final Shell shell = new Shell();
+  private StandaloneEngine server;
+  private Client client;
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private void serve(String directory, ServerConfigBuilder config) {
+    server =
+        StandaloneEngine.start(
+            config
+                .set("cluster.db_root_dir", root.resolve(directory).toString())
+                .set("cluster.listen_address", "127.0.0.1:0")
+                .build());
+    server.engine().waitReady(LONG);
+    client = server.engine().client().withDeadline(LONG);
+    shell.connector = new GrpcConnector();
+    shell.environment.put("DENGINE_ENDPOINTS", server.address());
+  }
+
+  @BeforeEach
+  void start() {
+    serve("source", ServerConfig.builder());
+  }
+
+  @Test
+  void binaryDataTtlsAndLeasesSurviveTheTripToAnotherCluster() {
+    Bytes binary = Bytes.of((byte) 'a', (byte) 0xff, (byte) 0);
+    client.put(binary, binary);
+    client.put("a/text", "größe\r\n\"\0");
+    client.put("a/ttl", "", Duration.ofHours(1));
+    long lease = client.leases().grant(Duration.ofHours(2)).id();
+    client.put("a/z", "holder", TimeToLive.of(lease));
+    client.put("a/y", "waiter", TimeToLive.of(lease));
+    client.put("other", "1");
+    String file = root.resolve("keys.jsonl").toString();
+
+    assertThat(shell.run("export", file, "--prefix=a", "-t1m")).as(shell.err).isZero();
+    server.close();
+    serve("target", ServerConfig.builder());
+    var _ = client.leases().grant(lease, Duration.ofHours(9));
+    assertThat(shell.run("import", file, "-ojson", "-t1m")).as(shell.err).isZero();
+    client.leases().revoke(lease); // an unrelated lease with the same id
+
+    assertThat(shell.out).contains("{\"keys\":5,\"leases\":1}");
+    assertThat(client.get(binary).orElseThrow().value()).isEqualTo(binary);
+    assertThat(client.get("a/text").orElseThrow().text()).isEqualTo("größe\r\n\"\0");
+    assertThat(client.timeLeft("a/text")).isEmpty();
+    assertThat(client.timeLeft("a/ttl").orElseThrow().toMinutes()).isBetween(30L, 60L);
+    assertThat(client.timeLeft("a/z").orElseThrow().toMinutes()).isBetween(90L, 120L);
+    assertThat(client.get("a/z").orElseThrow().createRevision())
+        .isLessThan(client.get("a/y").orElseThrow().createRevision());
+    assertThat(shell.run("export", file)).as("the file exists").isEqualTo(2);
+  }
+
+  @Test
+  void standardStreamsWorkAndInputMayHaveABomCrlfAndBlankLines() {
+    client.put("a", "mine");
+    String input = "\uFEFF\r\n" + GOOD + "\r\n\r\n{'key':'b','value':'2'}";
+
+    assertThat(importText(input)).isOne();
+    assertThat(client.get("a").orElseThrow().text()).isEqualTo("mine");
+    assertThat(shell.run("import", "-", "--replace", "--prefix=a", "-t1m")).as(shell.err).isZero();
+
+    assertThat(shell.run("export", "-", "-t1m")).as(shell.err).isZero();
+    assertThat(shell.out).isEqualTo(GOOD.replace('\'', '"') + "\n");
+  }
+
+  @Test
+  void aBadLineIsNamedAndNothingIsImported() {
+    rejects("{'key':'b','val", "expected one valid JSON object");
+    rejects("{'key':'b','value':''} {}", "expected one valid JSON object");
+    rejects("[]", "expected one valid JSON object");
+    rejects("{'key':'b'}", "expected either value or value_base64");
+    rejects("{'key':'b','key':'c'}", "key appears twice");
+    rejects("{'key':'','value':''}", "the key is empty");
+    rejects("{'key':'b','value':{}}", "value must be a string");
+    rejects("{'key':'b','value':'\\ud800'}", "expected one valid JSON object");
+    rejects("{'key_base64':'!','value':''}", "key_base64 is not valid Base64");
+    rejects("{'key':'b','value':'','ttl':5}", "unknown field \"ttl\"");
+    rejects("{'key':'b','value':'','ttl_ms':0}", "ttl_ms must be an integer from 1 to");
+    rejects("{'key':'b','value':'','lease':'f'}", "lease requires ttl_ms");
+    rejects(GOOD, "duplicate key a");
+    assertThat(importText("")).isEqualTo(74);
+    assertThat(shell.err).contains("standard input is empty");
+
+    assertThat(client.get("a")).isEmpty();
+  }
+
+  @Test
+  void aKeyThatDisappearsDuringTheExportDoesNotBecomePermanent() {
+    fill(500);
+    client.put("lock", "", Duration.ofHours(1));
+    client.put("rewritten", "");
+    List<String> warnings = new ArrayList<>();
+
+    List<KeyRecord> records =
+        export(
+            true,
+            warnings,
+            () -> {
+              client.delete("lock");
+              client.delete("rewritten");
+              client.put("rewritten", "");
+            });
+
+    assertThat(records).hasSize(501);
+    assertThat(warnings).singleElement().asString().contains("skipped lock");
+  }
+
+  @Test
+  @Tag("slow")
+  void allPagesAreReadAtOneRevision() {
+    fill(10_000);
+    client.put("last", "old");
+    List<String> warnings = new ArrayList<>();
+
+    List<KeyRecord> records = export(false, warnings, () -> client.put("last", "new"));
+
+    assertThat(records).hasSize(10_001);
+    assertThat(records.getLast().value().text()).isEqualTo("old");
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void withoutHistoryTheExportContinuesWithAWarning() {
+    server.close();
+    serve("plain", ServerConfig.builder().set("storage.history.enable", "false"));
+    fill(10_000);
+    client.put("last", "old");
+    List<String> warnings = new ArrayList<>();
+
+    assertThat(export(false, warnings, () -> client.put("last", "new"))).hasSize(10_001);
+
+    assertThat(warnings).singleElement().asString().contains("read at later revisions");
+  }
+
+  private List<KeyRecord> export(boolean withTtl, List<String> warnings, Runnable afterEachBatch) {
+    List<KeyRecord> records = new ArrayList<>();
+    var _ =
+        new KeyExport(client, warnings::add)
+            .run(
+                KeyRange.all(),
+                withTtl,
+                batch -> {
+                  records.addAll(batch);
+                  afterEachBatch.run();
+                });
+    return records;
+  }
+
+  private void fill(int keys) {
+    StringBuilder lines = new StringBuilder();
+    for (int i = 0; i < keys; i++) {
+      lines.append("{'value':'','key':'k").append(i).append("'}\n");
+    }
+    assertThat(importText(lines.toString())).as(shell.err).isZero();
+  }
+
+  private void rejects(String line, String problem) {
+    assertThat(importText(GOOD + "\n" + line)).as(line).isEqualTo(74);
+    assertThat(shell.err).contains("standard input, line 2: " + problem);
+  }
+
+  private int importText(String text) {
+    shell.input = text.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    return shell.run("import", "-", "-t1m");
+  }
+}
