@@ -198,6 +198,11 @@ public final class Node implements AutoCloseable {
     return identity;
   }
 
+  /// The random number that identifies this node's disk.
+  public long incarnation() {
+    return storage.meta().incarnation();
+  }
+
   /// Replicates a command and waits for its result.
   ///
   /// @param command belongs to the node from now on: do not change it. At most
@@ -688,6 +693,11 @@ public final class Node implements AutoCloseable {
   /// time may share one snapshot.
   public CompletableFuture<SnapshotStore.Snapshot> snapshot() {
     return loop.components().snapshots().taker().request();
+  }
+
+  /// Like [#snapshot], which writes at full speed, but at the configured write rate.
+  public CompletableFuture<SnapshotStore.Snapshot> throttledSnapshot() {
+    return loop.components().snapshots().taker().requestThrottled();
   }
 
   /// Opens the newest snapshot, for example to copy it elsewhere. It stays readable until it is

@@ -180,7 +180,7 @@ record EmbeddedAdmin(
   @Override
   public Snapshot saveSnapshot(OutputStream out) throws IOException {
     try (SnapshotStore.Reading reading = node().openSnapshot()) {
-      return described(reading.export(out, StateCopy::withoutHistory));
+      return described(reading.export(out, StateCopy::forBackup));
     } catch (NodeException | StorageException failure) {
       throw snapshotFailure(failure);
     }

@@ -78,7 +78,12 @@ final class MetricsReferenceTest {
         .containsAll(cluster.embedded())
         .filteredOn(name -> !cluster.embedded().contains(name))
         .filteredOn(name -> name.startsWith("dengine."))
-        .containsExactly("dengine.client.requests", "dengine.client.writes");
+        .containsExactly(
+            "dengine.backup.age",
+            "dengine.backup.failures",
+            "dengine.backup.interval",
+            "dengine.client.requests",
+            "dengine.client.writes");
   }
 
   @Test

@@ -79,7 +79,7 @@ public final class UserCommand extends CliCommand {
 
   @Command(
       name = "grant",
-      description = "Give a user a role: admin, monitor, or one of 'role put'.")
+      description = "Give a user a role: admin, monitor, backup, or one of 'role put'.")
   int grant(
       @Parameters(index = "0", paramLabel = "NAME", description = "The user.") String name,
       @Parameters(index = "1", paramLabel = "ROLE", description = "The role.") String role,

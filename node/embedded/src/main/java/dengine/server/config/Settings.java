@@ -274,7 +274,7 @@ final class Settings {
           "raft.snapshot.write_rate",
           byteSize(64 << 10, 1L << 40),
           SNAPSHOT.writeBytesPerSecond(),
-          "bytes per second at which a snapshot is written, unless the next one is already due");
+          "bytes per second for background snapshots and backups, unless a snapshot is overdue");
   static final Setting<Long> CHUNK_SIZE =
       setting(
           "raft.snapshot.chunk_size",
