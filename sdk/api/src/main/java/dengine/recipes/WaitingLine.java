@@ -82,7 +82,8 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
   }
 
   private Optional<OwnedKey> queue(Bytes value, TimeLimit limit, boolean waits) {
-    OwnedKey own = OwnedKey.create(client, prefix, value, ttl);
+    String ownPrefix = prefix + ProcessId.current().keyPrefix();
+    OwnedKey own = OwnedKey.create(client, ownPrefix, value, ttl);
     boolean hasTurn = false;
     boolean responds = true;
     try {
@@ -92,7 +93,7 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
           if (!own.isValid()) {
             // The others cannot know that this one is still waiting, so it starts at the end.
             var unused = own.release();
-            own = OwnedKey.create(client, prefix, value, ttl);
+            own = OwnedKey.create(client, ownPrefix, value, ttl);
             limit.response(own.created);
           }
           Ahead ahead = ahead(own, limit.response(read()));
