@@ -5,6 +5,7 @@ import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
+import dengine.recipes.Contender;
 import dengine.recipes.LeaderElection;
 import dengine.recipes.Leadership;
 import dengine.recipes.PrefixCache;
@@ -30,12 +31,17 @@ import picocli.CommandLine.Parameters;
 public final class ElectCommand extends ClusterCommand {
 
   @Mixin HoldOptions hold = new HoldOptions();
+  @Mixin ListOptions list = new ListOptions();
 
   @Option(names = "--observe", description = "Only print who leads, now and after each change.")
   boolean observe;
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "The name of the group.")
-  String name = "";
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "NAME",
+      description = "The name of the group.")
+  @Nullable String givenName;
 
   @Parameters(
       index = "1",
@@ -53,10 +59,22 @@ public final class ElectCommand extends ClusterCommand {
 
   @Override
   public Integer call() {
+    if (list.requested) {
+      if (value != null || observe) {
+        throw CommandException.usage(
+            "--list takes neither VALUE nor --observe; options come before the name");
+      }
+      return list.print(context, cluster, Contender.ELECTIONS, givenName);
+    }
+    String name = list.requireName(givenName);
     if (observe) {
-      return SignalHandling.flushing(context, () -> cluster.withClient(context, this::print));
+      return SignalHandling.flushing(
+          context, () -> cluster.withClient(context, client -> print(client, name)));
     }
     String said = value;
+    if ("--list".equals(said) || "--observe".equals(said)) {
+      throw CommandException.usage(said + " is not a VALUE; options come before the name");
+    }
     if (said == null) {
       throw CommandException.usage("VALUE is missing; --observe only looks");
     }
@@ -86,7 +104,7 @@ public final class ElectCommand extends ClusterCommand {
                     : election.campaign(value, Duration.ZERO));
   }
 
-  private int print(Client client) {
+  private int print(Client client, String name) {
     CountDownLatch closed = new CountDownLatch(1);
     try (PrefixCache _ =
         LeaderElection.of(client, name)

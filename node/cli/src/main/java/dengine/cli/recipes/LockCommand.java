@@ -1,10 +1,14 @@
 package dengine.cli.recipes;
 
 import dengine.cli.context.ClusterCommand;
+import dengine.cli.context.CommandException;
+import dengine.recipes.Contender;
 import dengine.recipes.DistributedLock;
+import dengine.recipes.ProcessId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -21,9 +25,14 @@ import picocli.CommandLine.Parameters;
 public final class LockCommand extends ClusterCommand {
 
   @Mixin HoldOptions hold = new HoldOptions();
+  @Mixin ListOptions list = new ListOptions();
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock.")
-  String name = "";
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "NAME",
+      description = "The name of the lock.")
+  @Nullable String givenName;
 
   @Parameters(
       index = "1..*",
@@ -34,6 +43,13 @@ public final class LockCommand extends ClusterCommand {
 
   @Override
   public Integer call() {
+    if (list.requested) {
+      if (!program.isEmpty()) {
+        throw CommandException.usage("--list takes no PROGRAM; options come before the name");
+      }
+      return list.print(context, cluster, Contender.LOCKS, givenName);
+    }
+    String name = list.requireName(givenName);
     HeldProgram held = new HeldProgram(context, "the lock \"" + name + '"', program, hold.grace());
     return held.run(
         cluster,
@@ -41,7 +57,7 @@ public final class LockCommand extends ClusterCommand {
           DistributedLock lock =
               DistributedLock.of(client, name)
                   .withTimeToLive(hold.timeToLive())
-                  .as(ProcessHandle.current().pid() + "");
+                  .as(ProcessId.current().toString());
           // A timed attempt also returns empty during an outage. An untimed one throws.
           return hold.longestWait()
               .map(longest -> lock.tryLock(longest).or(lock::tryLock))
