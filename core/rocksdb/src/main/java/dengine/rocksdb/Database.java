@@ -123,7 +123,7 @@ final class Database {
     return new Options()
         .setCreateIfMissing(true)
         .setWriteBufferSize(wanted.writeBufferBytes())
-        .setMaxWriteBufferNumber(3)
+        .setMaxWriteBufferNumber(RocksOptions.WRITE_BUFFERS)
         .setTableFormatConfig(table)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setMaxOpenFiles(OPEN_FILES)

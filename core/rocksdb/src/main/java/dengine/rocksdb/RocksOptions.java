@@ -16,6 +16,7 @@ import java.nio.file.Path;
 public record RocksOptions(
     Path directory, long blockCacheBytes, long writeBufferBytes, Limits limits) {
 
+  static final int WRITE_BUFFERS = 3;
   static final long LEAST_CACHE = 1L << 20;
   static final long LEAST_BUFFER = 64L << 10;
   static final long MOST_BUFFER = 2L << 30;
@@ -28,6 +29,16 @@ public record RocksOptions(
   /// A cache of 256 MiB, write buffers of 64 MiB, [Limits#DEFAULT].
   public static RocksOptions of(Path directory) {
     return new RocksOptions(directory, 256L << 20, 64L << 20, Limits.DEFAULT);
+  }
+
+  /// The same options with this much memory for the cache and the write buffers together. Each of
+  /// the three buffers gets a seventh, up to 64 MiB, and the cache gets the rest.
+  ///
+  /// @param bytes at least 16 MiB; the defaults add up to 448 MiB
+  public RocksOptions withMemoryBytes(long bytes) {
+    inRange("memoryBytes", bytes, 16L << 20, Long.MAX_VALUE);
+    long buffer = Math.min(bytes / 7, 64L << 20);
+    return new RocksOptions(directory, bytes - WRITE_BUFFERS * buffer, buffer, limits);
   }
 
   /// The same options with another size of the cache.

@@ -28,7 +28,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   private final NodeSetup setup;
   private final EngineConfig config;
   private final MemoryBudget memory;
-  private StoreProvider provider = (unused, limits, ignored) -> new KvStore(limits);
+  private StoreProvider provider = (unused, limits, ignored, unusedMemory) -> new KvStore(limits);
   private @Nullable KeyValueStore machine;
   private @Nullable Opened opened;
 
@@ -50,8 +50,20 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
     } else if (setup.settings != null
         && setup.settings.stateMachine() == StateMachineKind.ROCKSDB) {
       provider = ServerSettings.findRocksDb(setup.settings);
+      return MachineName.STORE;
+    }
+    if (rocksDbMemory().isPresent()) {
+      System.getLogger(StoreContents.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "storage.rocksdb_memory has no effect: it applies only to the store that"
+                  + " storage.state_machine = \"rocksdb\" opens");
     }
     return MachineName.STORE;
+  }
+
+  private Optional<Long> rocksDbMemory() {
+    return setup.settings == null ? Optional.empty() : setup.settings.rocksDbMemory();
   }
 
   private void applyLimits(KeyValueStore machine) {
@@ -76,7 +88,10 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
     if (machine == null) {
       machine =
           provider.open(
-              config.dataDir().resolve(STATE_DIRECTORY), config.limits(), setup.autoRepair);
+              config.dataDir().resolve(STATE_DIRECTORY),
+              config.limits(),
+              setup.autoRepair,
+              rocksDbMemory());
       applyLimits(machine);
     }
     GuardedStore guarded = new GuardedStore(machine);

@@ -3,6 +3,7 @@ package dengine.kv.provider;
 import dengine.kv.KeyValueStore;
 import dengine.kv.Limits;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /// Opens a kind of store. `dengine-rocksdb` provides one as a service, which the setting
 /// `storage.state_machine = "rocksdb"` selects.
@@ -11,5 +12,6 @@ public interface StoreProvider {
   /// Opens the store in a directory, or creates an empty one there.
   ///
   /// @param rebuild whether to replace a database that is too corrupt to open with an empty one
-  KeyValueStore open(Path directory, Limits limits, boolean rebuild);
+  /// @param memoryBytes native memory for caches and buffers; empty for the default
+  KeyValueStore open(Path directory, Limits limits, boolean rebuild, Optional<Long> memoryBytes);
 }

@@ -6,13 +6,16 @@ import dengine.kv.provider.StoreProvider;
 import dengine.rocksdb.RocksOptions;
 import dengine.rocksdb.RocksStore;
 import java.nio.file.Path;
+import java.util.Optional;
 
-/// Opens a [RocksStore] with the default options.
+/// Opens a [RocksStore] for a node that is configured by settings.
 public final class RocksStoreProvider implements StoreProvider {
 
   @Override
-  public KeyValueStore open(Path directory, Limits limits, boolean rebuild) {
-    RocksOptions options = RocksOptions.of(directory).withLimits(limits);
+  public KeyValueStore open(
+      Path directory, Limits limits, boolean rebuild, Optional<Long> memoryBytes) {
+    RocksOptions defaults = RocksOptions.of(directory).withLimits(limits);
+    RocksOptions options = memoryBytes.map(defaults::withMemoryBytes).orElse(defaults);
     return rebuild ? RocksStore.openOrRebuild(options) : RocksStore.open(options);
   }
 }
