@@ -1,5 +1,5 @@
 # Alerts for d-engine clusters, each of which is one Prometheus job. README.md says how to use this file.
-# docs/metrics.md describes the metrics, docs/operating.md what to do when an alert fires.
+# docs/metrics.md describes the metrics, and docs/monitoring.md how to find what is slow.
 groups:
   - name: dengine
     rules:
@@ -153,6 +153,51 @@ groups:
         annotations:
           summary: "A sync takes {{ $value | humanizeDuration }} on node {{ $labels.node }} of {{ $labels.job }}."
           description: "Every write waits for a sync. 'dengine doctor --dir' measures the disk; another program may be using it, or it may be failing."
+
+      - alert: DEngineFsyncSlow
+        expr: histogram_quantile(0.99, sum by (job, node, le) (rate(dengine_fsync_duration_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The 99th percentile of fsync latency on node {{ $labels.node }} of {{ $labels.job }} is {{ $value | humanizeDuration }}."
+          description: "The disk stalls. Check whether another process uses it, or whether the volume has reached its IOPS limit."
+
+      - alert: DEngineCommitsSlow
+        expr: histogram_quantile(0.99, sum by (job, node, le) (rate(dengine_commit_duration_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The 99th percentile of commit latency on node {{ $labels.node }} of {{ $labels.job }} is {{ $value | humanizeDuration }}."
+          description: "A quorum is slow to store entries. Check fsync latency on all voters, then the network between them."
+
+      - alert: DEngineApplySlow
+        expr: histogram_quantile(0.99, sum by (job, node, le) (rate(dengine_apply_duration_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The 99th percentile of apply latency on node {{ $labels.node }} of {{ $labels.job }} is {{ $value | humanizeDuration }}."
+          description: "Look for large transactions or range deletes, long garbage collections, or too little storage.rocksdb_memory."
+
+      - alert: DEngineRequestsSlow
+        expr: histogram_quantile(0.99, sum by (job, node, protocol, kind, le) (rate(dengine_request_duration_seconds_bucket[5m]))) > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The 99th percentile of request latency on node {{ $labels.node }} of {{ $labels.job }} is {{ $value | humanizeDuration }}."
+          description: "event=slow-request in the node's log shows the user, the key prefix and where the time went."
+
+      - alert: DEngineNodeDrained
+        expr: dengine_node_draining == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} has been drained for over an hour."
+          description: "A drain survives a restart. If the maintenance is over, end it with 'dengine drain --end'."
 
       - alert: DEngineRefuses
         expr: sum by (job, node) (rate(dengine_client_failures_total{reason=~"overloaded|unavailable|outcome_unknown"}[5m])) > 1

@@ -8,6 +8,7 @@ module dengine.engine {
 
   exports dengine.engine;
   exports dengine.engine.file;
+  exports dengine.engine.latency;
   exports dengine.engine.memory;
   exports dengine.engine.replica to
       dengine.storage;

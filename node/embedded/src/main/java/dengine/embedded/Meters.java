@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import dengine.engine.latency.LatencyBuckets;
+import dengine.engine.latency.StageTimer;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
@@ -7,6 +9,7 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +108,17 @@ record Meters<T>(
         .tags(tags)
         .description(description)
         .register(registry);
+  }
+
+  /// The distribution of a stage's durations from now on.
+  void histogram(String name, String description, StageTimer stage) {
+    Timer timer =
+        Timer.builder(name)
+            .tags(tags)
+            .description(description)
+            .serviceLevelObjectives(LatencyBuckets.bounds())
+            .register(registry);
+    stage.listen(nanos -> timer.record(nanos, TimeUnit.NANOSECONDS));
   }
 
   private static <T> ToDoubleFunction<EmbeddedNode> reading(

@@ -7,6 +7,7 @@ import dengine.engine.NodeStatus;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.SnapshotActivity;
 import dengine.engine.SnapshotOptions;
+import dengine.engine.latency.WriteStages;
 import dengine.engine.spi.Capacity;
 import dengine.raft.ClusterVersion;
 import dengine.raft.RaftOptions;
@@ -45,6 +46,7 @@ final class NodeMeters {
     bindReplicas(replicas, node.nodeId());
     bindMembers(status, replicas, cached);
     bindQueues(status);
+    bindLatencies(meters, node.node().writeStages());
     bindLimits(meters, config.raft());
     bindCapacity(meters.of(n -> n.node().capacity()));
     bindFailures(meters);
@@ -85,6 +87,18 @@ final class NodeMeters {
         "dengine.node.ready",
         "1 if this node is ready for traffic, as `/readyz` reports it",
         n -> isReady(n) ? 1 : 0);
+    meters.gauge(
+        "dengine.node.draining", "1 if this node is drained", n -> n.admin().isDraining() ? 1 : 0);
+  }
+
+  private static void bindLatencies(Meters<EmbeddedNode> meters, WriteStages stages) {
+    meters.histogram("dengine.fsync.duration", "time to sync the log", stages.fsync());
+    meters.histogram(
+        "dengine.commit.duration",
+        "time from appending a batch until a quorum has stored it; sampled, on the leader only",
+        stages.commit());
+    meters.histogram(
+        "dengine.apply.duration", "time to apply a batch to the state machine", stages.apply());
   }
 
   private static boolean isReady(EmbeddedNode node) {

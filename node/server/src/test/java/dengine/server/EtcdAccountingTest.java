@@ -103,6 +103,15 @@ final class EtcdAccountingTest {
   }
 
   @Test
+  void latencyIsRecordedUnderEtcdsProtocol() {
+    kv.put(PUT);
+    kv.range(RANGE);
+
+    var timers = server.metrics().get("dengine.request.duration").tag("protocol", "etcd").timers();
+    await().untilAsserted(() -> assertThat(timers).hasSize(2).allMatch(timer -> timer.count() > 0));
+  }
+
+  @Test
   void grpcRequestsAreCountedAndWritesAreTimed() throws Exception {
     double secondsBefore = metric("dengine_client_writes_seconds_sum");
 

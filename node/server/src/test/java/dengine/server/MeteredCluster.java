@@ -84,7 +84,11 @@ final class MeteredCluster implements AutoCloseable {
     EngineMetrics metrics = new EngineMetrics(engine);
     metrics.bindTo(own);
     metrics.refresh();
-    return own.getMeters().stream().map(meter -> meter.getId().getName()).collect(toSet());
+    // This kind of registry derives a gauge from each bucket of a histogram.
+    return own.getMeters().stream()
+        .filter(meter -> meter.getId().syntheticAssociation() == null)
+        .map(meter -> meter.getId().getName())
+        .collect(toSet());
   }
 
   private void sample(String begin) {

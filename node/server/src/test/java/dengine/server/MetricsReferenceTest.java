@@ -83,7 +83,9 @@ final class MetricsReferenceTest {
             "dengine.backup.failures",
             "dengine.backup.interval",
             "dengine.client.requests",
-            "dengine.client.writes");
+            "dengine.client.writes",
+            "dengine.request.duration",
+            "dengine.request.slow");
   }
 
   @Test

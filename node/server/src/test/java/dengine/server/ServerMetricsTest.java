@@ -12,15 +12,49 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ServerMetricsTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
   @TempDir Path folder;
+
+  @ParameterizedTest
+  @CsvSource({"1ms, 1", "1h, 0", "0s, 0"})
+  void aWriteAppearsInEveryHistogramAndIsSlowAboveTheThreshold(String threshold, int slow) {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.listen_address", "127.0.0.1:0")
+            .set("monitoring.slow_request_threshold", threshold)
+            .build();
+    try (StandaloneEngine server = StandaloneEngine.start(config)) {
+      server.engine().waitReady(LONG);
+      server.engine().node().writeStages().fsync().listen(_ -> delayTheDisk());
+
+      put(server.address(), "greeting", "hello");
+
+      String bucket =
+          "dengine_request_duration_seconds_bucket"
+              + "{kind=\"write\",node=\"1\",protocol=\"native\",le=\"+Inf\"} 1";
+      await().untilAsserted(() -> assertThat(server.scrapeMetrics()).contains(bucket));
+      for (String stage : List.of("fsync", "commit", "apply")) {
+        assertThat(server.scrapeMetrics())
+            .containsPattern(stage + "_duration_seconds_bucket.*Inf\"} [1-9]");
+      }
+      assertThat(server.metrics().get("dengine.request.slow").counter().count()).isEqualTo(slow);
+    }
+  }
+
+  private static void delayTheDisk() {
+    await().pollDelay(Duration.ofMillis(5)).until(() -> true);
+  }
 
   @Test
   void aServerThatHoldsUpgradesReportsThatWithItsRelease() {

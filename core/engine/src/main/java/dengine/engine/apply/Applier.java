@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.SerialExecutor;
+import dengine.engine.latency.StageTimer;
 import dengine.engine.replica.Checkpoint;
 import dengine.engine.replica.EntryBatch;
 import dengine.engine.replica.SupportedVersions;
@@ -85,6 +86,7 @@ public final class Applier {
   private final Progress progress;
   private final boolean neverWaits;
   private final Clock clock;
+  private final StageTimer timer;
   private final EventQueue loop;
   private final SerialExecutor<Runnable> executor;
 
@@ -145,6 +147,7 @@ public final class Applier {
     this.progress = progress;
     this.neverWaits = stateMachine.neverWaits();
     this.clock = clock;
+    this.timer = new StageTimer(clock);
     this.loop = loop;
     this.applied = state.index();
     this.versions = new SupportedVersions(stateMachine);
@@ -155,6 +158,11 @@ public final class Applier {
   /// Index of the last applied entry.
   public long applied() {
     return applied;
+  }
+
+  /// Times each batch.
+  public StageTimer timer() {
+    return timer;
   }
 
   /// How large the state is, and how large it may become.
@@ -437,11 +445,13 @@ public final class Applier {
       versions.requireNotRetired(version);
     }
     long start = clock.nanoTime();
+    timer.begin(start);
     try {
       stateMachine.apply(batch);
       lastNanos = clock.nanoTime() - start;
       lastNanosPerEntry = lastNanos / batch.size();
     } catch (Throwable failure) {
+      timer.abandon(clock.nanoTime());
       if (!paused) {
         broken = true;
         String where = batch.entries().getFirst() + ".." + batch.entries().getLast();
@@ -450,6 +460,7 @@ public final class Applier {
       }
       return false;
     }
+    timer.end(start + lastNanos);
     long checkpointTime = nextCheckpointTime();
     state.advance(batch.entries());
     if (!state.version().equals(version)) {

@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.NodeOptions;
 import dengine.engine.Persistence;
 import dengine.engine.event.EventQueue;
+import dengine.engine.latency.StageTimer;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -44,6 +45,7 @@ public final class LogWriter {
       new ConcurrentLinkedQueue<>();
   private final LongAdder forces = new LongAdder();
   private final LongAdder forceNanos = new LongAdder();
+  private final StageTimer syncTimer;
   private final Execution.Worker worker;
   private volatile boolean closing;
   private boolean unsynced;
@@ -63,6 +65,7 @@ public final class LogWriter {
     this.persistence = options.persistence();
     this.maxBatchBytes = options.maxLogBatchBytes();
     this.clock = clock;
+    this.syncTimer = new StageTimer(clock);
     this.loop = loop;
     this.worker = execution.worker(name, clock, this::round);
   }
@@ -117,6 +120,11 @@ public final class LogWriter {
     for (AfterSync next = afterSync.poll(); next != null; next = afterSync.poll()) {
       next.otherwise.accept(why);
     }
+  }
+
+  /// Times each sync.
+  public StageTimer syncTimer() {
+    return syncTimer;
   }
 
   /// Number of syncs since the start.
@@ -244,8 +252,10 @@ public final class LogWriter {
       return;
     }
     long start = clock.nanoTime();
+    syncTimer.begin(start);
     log.force();
     long end = clock.nanoTime();
+    syncTimer.end(end);
     forces.increment();
     forceNanos.add(end - start);
     unsynced = false;

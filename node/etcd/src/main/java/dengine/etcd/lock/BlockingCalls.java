@@ -46,7 +46,7 @@ public final class BlockingCalls {
   <R> void run(StreamObserver<R> caller, String action, Bytes name, Function<Client, R> operation) {
     start(
         caller,
-        pipelines.forCall().track(Metering.REQUEST, action, name::toString),
+        pipelines.forCall().track(Metering.WAIT, action, name::toString),
         (client, call) -> {
           R response = operation.apply(client);
           if (!call.isCancelled()) {

@@ -46,6 +46,12 @@ record RequestAudit(Caller caller, String origin) {
     AuditLog.write(caller, origin, call, quoted(subject), outcome(failure));
   }
 
+  /// The request's name in logs.
+  static String call(Request<?> request) {
+    Line line = describe(request);
+    return line == null ? "-" : line.call;
+  }
+
   /// Null for requests that touch no data.
   private static @Nullable Line describe(Request<?> request) {
     return switch (request) {
@@ -71,7 +77,7 @@ record RequestAudit(Caller caller, String origin) {
     };
   }
 
-  private static Stream<Bytes> keys(Transaction transaction) {
+  static Stream<Bytes> keys(Transaction transaction) {
     return Stream.concat(
         transaction.conditions().stream().map(Condition::key),
         Stream.concat(transaction.operations().stream(), transaction.alternatives().stream())
@@ -101,7 +107,7 @@ record RequestAudit(Caller caller, String origin) {
     };
   }
 
-  private static String outcome(@Nullable Throwable failure) {
+  static String outcome(@Nullable Throwable failure) {
     Throwable cause = failure == null ? null : WireError.unwrap(failure);
     return switch (cause) {
       case null -> "ok";

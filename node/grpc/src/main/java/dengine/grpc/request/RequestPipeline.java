@@ -6,7 +6,7 @@ import dengine.api.Swap;
 import dengine.api.TimeToLive;
 import dengine.api.WriteNumber;
 import dengine.api.expiry.Expiry;
-import dengine.grpc.call.RequestCounter;
+import dengine.grpc.request.RequestMeter.Measurement;
 import dengine.kv.access.Caller;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///    pipeline to the caller. The engine checks key permissions itself, for a write when its entry
 ///    is applied and for a read at the revision read: an earlier check could use outdated rules.
 /// 3. **Audit.** [RequestAudit] logs the request with its outcome, even if the engine denies it.
-/// 4. **Count.** [Metering] adds it to the node's [RequestCounter].
+/// 4. **Count.** [RequestMeter] counts and times it, as its [Metering] says.
 /// 5. **Execute.** The engine runs it with the caller's permissions and the call's deadline.
 ///
 /// Some of etcd's requests are not a single call to the engine, so their service executes them and
@@ -38,16 +38,27 @@ public final class RequestPipeline {
 
   private final AsyncClient engine;
   private final @Nullable RequestAudit audit;
-  private final @Nullable RequestCounter counter;
+  private final @Nullable RequestMeter meter;
+
+  /// The client request whose steps this pipeline runs, if any.
+  private final @Nullable Measurement enclosing;
 
   /// @param engine has the caller's permissions
   /// @param audit null while the audit log is off
-  /// @param counter null if these requests are not counted
-  RequestPipeline(
-      AsyncClient engine, @Nullable RequestAudit audit, @Nullable RequestCounter counter) {
+  /// @param meter null if these requests are not counted
+  RequestPipeline(AsyncClient engine, @Nullable RequestAudit audit, @Nullable RequestMeter meter) {
+    this(engine, audit, meter, null);
+  }
+
+  private RequestPipeline(
+      AsyncClient engine,
+      @Nullable RequestAudit audit,
+      @Nullable RequestMeter meter,
+      @Nullable Measurement enclosing) {
     this.engine = engine;
     this.audit = audit;
-    this.counter = counter;
+    this.meter = meter;
+    this.enclosing = enclosing;
   }
 
   /// A pipeline whose requests are audited but not counted.
@@ -60,25 +71,32 @@ public final class RequestPipeline {
 
   /// See [AsyncClient#atLeast].
   public RequestPipeline atLeast(long revision) {
-    return new RequestPipeline(engine.atLeast(revision), audit, counter);
+    return new RequestPipeline(engine.atLeast(revision), audit, meter, enclosing);
   }
 
   /// See [AsyncClient#viaLeader].
   public RequestPipeline viaLeader() {
-    return new RequestPipeline(engine.viaLeader(), audit, counter);
+    return new RequestPipeline(engine.viaLeader(), audit, meter, enclosing);
   }
 
   /// See [AsyncClient#numbered].
   public RequestPipeline deduplicated(WriteNumber number) {
-    return new RequestPipeline(engine.numbered(number), audit, counter);
+    return new RequestPipeline(engine.numbered(number), audit, meter, enclosing);
   }
 
   /// Audits, counts and executes a request.
   ///
   /// @return the engine's own future; a dependent one would wrap its exception
   public <T> CompletableFuture<T> submit(Request<T> request) {
-    CompletableFuture<T> result =
-        counter == null ? execute(request) : countAndExecute(request, counter);
+    Measurement own = start(Metering.of(request), "-");
+    Measurement current = own == null ? enclosing : own;
+    if (current != null) {
+      current.step(request);
+    }
+    CompletableFuture<T> result = execute(request);
+    if (own != null) {
+      own.endWith(result);
+    }
     if (audit != null) {
       audit.logOutcome(request, result);
     }
@@ -91,12 +109,14 @@ public final class RequestPipeline {
   /// @param steps submits them to the pipeline it is given, which audits but does not count them
   public <T> CompletableFuture<T> submitSteps(
       Metering metering, Function<RequestPipeline, CompletableFuture<T>> steps) {
-    if (counter == null) {
+    if (meter == null) {
       return steps.apply(this);
     }
-    long start = metering.start(counter);
-    CompletableFuture<T> result = steps.apply(new RequestPipeline(engine, audit, null));
-    metering.finish(counter, start, result);
+    Measurement whole = start(metering, "-");
+    CompletableFuture<T> result = steps.apply(new RequestPipeline(engine, audit, null, whole));
+    if (whole != null) {
+      whole.endWith(result);
+    }
     return result;
   }
 
@@ -105,10 +125,10 @@ public final class RequestPipeline {
   /// @param call names the request in the audit log
   /// @param subject the keys or name that it concerns; only called while the audit log is on
   public Outcome track(Metering metering, String call, Supplier<String> subject) {
-    long start = counter == null ? 0 : metering.start(counter);
+    Measurement measurement = start(metering, call);
     return failure -> {
-      if (counter != null && failure == null) {
-        metering.succeed(counter, start);
+      if (measurement != null) {
+        measurement.accept(null, failure);
       }
       if (audit != null) {
         audit.log(call, subject.get(), failure);
@@ -125,12 +145,8 @@ public final class RequestPipeline {
     void report(@Nullable Throwable failure);
   }
 
-  private <T> CompletableFuture<T> countAndExecute(Request<T> request, RequestCounter counter) {
-    Metering metering = Metering.of(request);
-    long start = metering.start(counter);
-    CompletableFuture<T> result = execute(request);
-    metering.finish(counter, start, result);
-    return result;
+  private @Nullable Measurement start(Metering metering, String call) {
+    return meter == null ? null : meter.start(metering, call);
   }
 
   @SuppressWarnings("unchecked") // each request declares the result type of its method

@@ -6,6 +6,7 @@ import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.call.TimedRequest.Protocol;
 import dengine.grpc.direct.DirectCall;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
@@ -28,23 +29,32 @@ public final class RequestPipelines {
   private final Client client;
 
   private final ServiceOptions options;
-  private final RequestCounter counter;
+  private final RequestMeter meter;
   private final RequestPipeline withDefault;
   private volatile Recent recent;
 
+  /// Pipelines for the native protocol.
+  ///
   /// @param counter shared by all protocols on the port
   public RequestPipelines(Client client, ServiceOptions options, RequestCounter counter) {
-    this(client, options, counter, Caller.NOBODY, "");
+    this(client, options, new RequestMeter(counter, Protocol.NATIVE, Caller.NOBODY), "");
+  }
+
+  /// Pipelines whose requests are counted as those of etcd's protocol.
+  public static RequestPipelines forEtcd(
+      Client client, ServiceOptions options, RequestCounter counter) {
+    return new RequestPipelines(
+        client, options, new RequestMeter(counter, Protocol.ETCD, Caller.NOBODY), "");
   }
 
   private RequestPipelines(
-      Client engine, ServiceOptions options, RequestCounter counter, Caller caller, String origin) {
+      Client engine, ServiceOptions options, RequestMeter meter, String origin) {
     this.engine = engine;
-    this.caller = caller;
+    this.caller = meter.caller();
     this.origin = origin;
     this.client = engine instanceof CallerAware aware ? aware.serving(caller) : engine;
     this.options = options;
-    this.counter = counter;
+    this.meter = meter;
     this.withDefault = pipeline(options.defaultDeadline());
     this.recent = new Recent(0, withDefault);
   }
@@ -62,8 +72,7 @@ public final class RequestPipelines {
         : new RequestPipelines(
             engine,
             options,
-            counter,
-            calling,
+            new RequestMeter(meter.counter(), meter.protocol(), calling),
             RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall()));
   }
 
@@ -105,6 +114,6 @@ public final class RequestPipelines {
 
   private RequestPipeline pipeline(Duration deadline) {
     return new RequestPipeline(
-        client.withDeadline(deadline).async(), RequestAudit.ifEnabled(caller, origin), counter);
+        client.withDeadline(deadline).async(), RequestAudit.ifEnabled(caller, origin), meter);
   }
 }

@@ -18,6 +18,7 @@ import dengine.api.WriteNumber;
 import dengine.api.expiry.Expiry;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceActivity;
+import dengine.grpc.call.TimedRequest.Protocol;
 import dengine.kv.access.Caller;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -57,7 +58,10 @@ final class RequestPipelineTest {
               });
 
   private final RequestPipeline pipeline =
-      new RequestPipeline(engine, new RequestAudit(new Caller("ada", 1), "10.0.0.1"), counter);
+      new RequestPipeline(
+          engine,
+          new RequestAudit(new Caller("ada", 1), "10.0.0.1"),
+          new RequestMeter(counter, Protocol.NATIVE, new Caller("ada", 1)));
 
   @BeforeEach
   void captureAuditLog() {
@@ -120,6 +124,31 @@ final class RequestPipelineTest {
                 : List.of("user=ada from=10.0.0.1 call=" + expected.audited() + " result=ok"));
     assertThat(counter.activity().requests()).isEqualTo(expected.requests());
     assertThat(counter.activity().writes()).isEqualTo(expected.writes());
+  }
+
+  @Test
+  void aRequestIsTimedOnceEvenIfItFailsButAWaitIsNot() {
+    List<String> timed = new ArrayList<>();
+    counter.onCompletion((request, unusedNanos) -> timed.add(request.describe()));
+    result = new CompletableFuture<>();
+
+    pipeline.track(Metering.WAIT, "lock", () -> "name").report(null);
+    var unused =
+        pipeline.submitSteps(
+            Metering.WRITE,
+            steps -> steps.viaLeader().submit(new Request.Delete(Bytes.of("/\"a/token"))));
+    assertThat(timed).isEmpty();
+    result.completeExceptionally(new IllegalStateException());
+
+    assertThat(timed)
+        .containsExactly("user=\"ada\" call=delete prefix=\"/\\\"a/\" result=IllegalState");
+  }
+
+  @Test
+  void aKeyPrefixIsShortAndLacksTheLastSegment() {
+    assertThat(List.of("/a/b/token", "session:token", "/0123456789", "", "a/".repeat(100)))
+        .map(key -> KeyPrefix.of(new Request.Delete(Bytes.of(key))).text())
+        .containsExactly("/a/b/", "session:", "/0123456", "", "a/".repeat(32));
   }
 
   @Test

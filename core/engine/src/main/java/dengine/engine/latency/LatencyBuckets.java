@@ -1,0 +1,19 @@
+package dengine.engine.latency;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.stream.LongStream;
+
+/// The buckets of all latency histograms. They are the same, so that percentiles can be compared.
+public final class LatencyBuckets {
+  private LatencyBuckets() {}
+
+  /// The upper bounds, from 100 µs to 10 s. They include the thresholds of the shipped alerts.
+  public static Duration[] bounds() {
+    return LongStream.iterate(100, micros -> micros * 10)
+        .flatMap(micros -> LongStream.of(micros, micros * 5 / 2, micros * 5))
+        .limit(16)
+        .mapToObj(micros -> Duration.of(micros, ChronoUnit.MICROS))
+        .toArray(Duration[]::new);
+  }
+}
