@@ -225,3 +225,20 @@ groups:
         annotations:
           summary: "The certificate of node {{ $labels.node }} of {{ $labels.job }} expires in {{ $value | humanizeDuration }}."
           description: "Then clients and other nodes refuse it. Replace the file security.tls.certificate and its key: the node takes them up without a restart."
+
+      - alert: DEngineBackupTooOld
+        expr: dengine_backup_age_seconds > 2 * dengine_backup_interval_seconds and dengine_backup_interval_seconds > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} has not completed a backup for {{ $value | humanizeDuration }}."
+          description: "Backups fail or take longer than backup.interval. Look for event=backup-failed in the node's log."
+
+      - alert: DEngineBackupFails
+        expr: increase(dengine_backup_failures_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A backup failed on node {{ $labels.node }} of {{ $labels.job }} within the last hour."
+          description: "The node retries, and event=backup-failed in its log gives the cause. Check the free space and permissions of backup.directory."
