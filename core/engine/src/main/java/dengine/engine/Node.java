@@ -3,6 +3,7 @@ package dengine.engine;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.PendingMembershipChange;
+import dengine.engine.latency.WriteStages;
 import dengine.engine.log.LogWriter;
 import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.ForwardedCalls;
@@ -562,6 +563,11 @@ public final class Node implements AutoCloseable {
   /// Calls that this node has passed on to a leader so far.
   public long passedOnCalls() {
     return loop.passedOnCalls();
+  }
+
+  /// The timers of this node's write path. Internal: applications use `EngineMetrics`.
+  public WriteStages writeStages() {
+    return loop.writeStages();
   }
 
   /// What this node's storage has done so far.

@@ -126,7 +126,8 @@ public final class EtcdServices implements AutoCloseable {
         new EtcdContext(
             engine.node(),
             engine.store(),
-            new RequestPipelines(client.withLargeQueries(), options, transport.requestCounter()),
+            RequestPipelines.forEtcd(
+                client.withLargeQueries(), options, transport.requestCounter()),
             new UnaryResponder(transport.executor(), transport.requestMemory()),
             transport.requestMemory(),
             new HistoryStart(

@@ -83,6 +83,8 @@ public final class StandaloneEngine implements AutoCloseable {
     metrics.bindTo(registry);
     Tags node = Tags.of("node", String.valueOf(engine.nodeId()));
     new ServerMetrics(node, services).bindTo(registry);
+    var latency = new RequestLatency(registry, node, engine.node(), config.slowRequestThreshold());
+    transport.requestCounter().onCompletion(latency);
     this.reporter = new ClusterReporter(engine);
     this.http = http;
     this.backups = new ScheduledBackups(engine, config);

@@ -11,6 +11,8 @@ import dengine.engine.event.LoopEvent;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.PendingMembershipChange;
 import dengine.engine.event.SerialExecutor;
+import dengine.engine.latency.StageTimer;
+import dengine.engine.latency.WriteStages;
 import dengine.engine.log.LogReader;
 import dengine.engine.log.LogWriter;
 import dengine.engine.replica.SupportedVersions;
@@ -79,6 +81,7 @@ public final class EventLoop implements EventQueue {
   private final Readiness readiness;
   private final ReplicaMonitor replicas;
   private final SuspensionDetector suspensions;
+  private final CommitSampler commits;
   private final long leaseNanos;
 
   /// Why the loop has stopped; null while it runs.
@@ -120,6 +123,7 @@ public final class EventLoop implements EventQueue {
     this.forwarded = forwarded;
     this.readiness = readiness;
     this.suspensions = new SuspensionDetector(clock);
+    this.commits = new CommitSampler(new StageTimer(clock));
     this.leaseNanos = leaseDuration.toNanos();
     this.leadership = new LeadershipView(raft.roleChange(), clock);
     this.lifecycle = new LifecycleFeed(raft.roleChange(), callbacks);
@@ -211,6 +215,12 @@ public final class EventLoop implements EventQueue {
   /// Calls that this node has passed on to a leader. Any thread may ask.
   public long passedOnCalls() {
     return forwarded.passedOn();
+  }
+
+  /// The timers of the write path. Any thread may ask.
+  public WriteStages writeStages() {
+    return new WriteStages(
+        components.writer().syncTimer(), commits.timer, components.applier().timer());
   }
 
   /// Role and lease. Any thread may ask.
@@ -600,6 +610,7 @@ public final class EventLoop implements EventQueue {
     // Before leadership is published, so that a node that is seen to lead is also ready.
     readiness.configured(effective.membership());
     readiness.update(now, role, known, raft.applied(), firstApplied != 0);
+    commits.update(now, role.leader() == id, raft.last().index(), raft.commit());
     long offset = suspensions.look();
     leadership.publish(trustedLease(), offset, leads, raft.commit());
     lifecycle.update(role, leads, firstApplied, effective);
