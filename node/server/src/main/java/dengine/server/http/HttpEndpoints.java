@@ -1,11 +1,13 @@
 package dengine.server.http;
 
+import dengine.api.Bytes;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.server.ConnectionLimit;
 import dengine.server.config.HostPort;
 import dengine.tls.NodeCertificates;
 import dengine.tls.TlsDetector;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -39,12 +41,14 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -60,9 +64,12 @@ public final class HttpEndpoints implements AutoCloseable {
       "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
   private static final int BACKLOG = 64;
   private static final int MOST_CONNECTIONS = 256;
-  private static final int LONGEST_LINE = 4096;
+
+  /// Fits two keys of 4 KiB in Base64.
+  private static final int LONGEST_LINE = 16384;
+
   private static final int LARGEST_HEADERS = 8192;
-  private static final int LARGEST_BODY = 8192;
+  private static final int MAX_CHUNK_BYTES = 8192;
 
   /// A client that opens a connection and sends nothing, or does not read, holds it this long.
   private static final int SILENCE_SECONDS = 10;
@@ -80,6 +87,8 @@ public final class HttpEndpoints implements AutoCloseable {
   private final ExecutorService threads;
   private final Map<String, Function<HttpQuery, HttpAnswer>> sources =
       new ConcurrentSkipListMap<>();
+  private final Map<String, Function<HttpPost, HttpAnswer>> actions = new ConcurrentSkipListMap<>();
+  private final Semaphore uploads = new Semaphore(UploadLimit.SLOTS);
   private final ConnectionLimit connections = new ConnectionLimit(MOST_CONNECTIONS);
   private final String address;
 
@@ -147,6 +156,11 @@ public final class HttpEndpoints implements AutoCloseable {
     sources.put(path, source);
   }
 
+  /// Sets the function for a path that accepts only POST. It may block.
+  public void answerPost(String path, Function<HttpPost, HttpAnswer> action) {
+    actions.put(path, action);
+  }
+
   /// The configured host with the actual port.
   public String address() {
     return address;
@@ -183,9 +197,10 @@ public final class HttpEndpoints implements AutoCloseable {
       if (certificates != null) {
         pipeline.addLast(new HttpsDetector(certificates));
       }
-      pipeline.addLast(new HttpServerCodec(LONGEST_LINE, LARGEST_HEADERS, LARGEST_BODY));
+      pipeline.addLast(new HttpServerCodec(LONGEST_LINE, LARGEST_HEADERS, MAX_CHUNK_BYTES));
+      pipeline.addLast(new UploadLimit(uploads));
       pipeline.addLast(new HttpServerKeepAliveHandler());
-      pipeline.addLast(new HttpObjectAggregator(LARGEST_BODY));
+      pipeline.addLast(new HttpObjectAggregator(HttpPost.MAX_BODY_BYTES));
       // A client may send many requests at once, and must not get their answers all at once.
       pipeline.addLast(new FlowControlHandler());
       pipeline.addLast(new Exchange());
@@ -221,6 +236,9 @@ public final class HttpEndpoints implements AutoCloseable {
   private final class Exchange extends SimpleChannelInboundHandler<FullHttpRequest> {
 
     private boolean httpsOnly;
+
+    /// The methods that the current request's path accepts.
+    private String allowed = "";
 
     /// Whether a request waits for its answer. Used by the connection's thread only.
     private boolean answering;
@@ -283,15 +301,21 @@ public final class HttpEndpoints implements AutoCloseable {
         return;
       }
       Function<HttpQuery, HttpAnswer> source = sources.get(query.path());
+      Function<HttpPost, HttpAnswer> action = actions.get(query.path());
+      allowed = action == null ? "GET, HEAD" : "POST";
       if (httpsOnly) {
         send(context, method, HttpAnswer.text(400, "this port takes HTTPS only\n"));
-      } else if (source == null) {
+      } else if (source == null && action == null) {
         String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
         send(context, method, HttpAnswer.text(404, available));
-      } else if (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD)) {
+      } else if (action != null && method.equals(HttpMethod.POST)) {
+        HttpPost post = post(query, request);
+        threads.execute(() -> sendUnlessClosed(context, method, ask(post, action)));
+      } else if (source != null
+          && (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD))) {
         threads.execute(() -> sendUnlessClosed(context, method, ask(query, source)));
       } else {
-        String refusal = method + " is not supported, use GET or HEAD\n";
+        String refusal = method + " is not supported, use " + allowed.replace(",", " or") + "\n";
         send(context, method, HttpAnswer.text(405, refusal));
       }
     }
@@ -311,7 +335,15 @@ public final class HttpEndpoints implements AutoCloseable {
           ((InetSocketAddress) context.channel().remoteAddress()).getAddress());
     }
 
-    private static HttpAnswer ask(HttpQuery query, Function<HttpQuery, HttpAnswer> source) {
+    private static HttpPost post(HttpQuery query, FullHttpRequest request) {
+      Map<String, String> headers = new HashMap<>();
+      request
+          .headers()
+          .forEach(one -> headers.put(one.getKey().toLowerCase(Locale.ROOT), one.getValue()));
+      return new HttpPost(query, headers, Bytes.wrap(ByteBufUtil.getBytes(request.content())));
+    }
+
+    private static <Q> HttpAnswer ask(Q query, Function<Q, HttpAnswer> source) {
       try {
         return source.apply(query);
       } catch (RuntimeException failure) {
@@ -346,7 +378,7 @@ public final class HttpEndpoints implements AutoCloseable {
           .set("x-content-type-options", "nosniff")
           .set(HttpHeaderNames.CONTENT_LENGTH, body.length);
       if (answer.status() == HttpResponseStatus.METHOD_NOT_ALLOWED.code()) {
-        response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
+        response.headers().set(HttpHeaderNames.ALLOW, allowed);
       } else if (answer.status() == UNAUTHORIZED) {
         response.headers().set(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"d-engine\"");
       }
