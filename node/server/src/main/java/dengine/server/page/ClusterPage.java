@@ -1,78 +1,160 @@
 package dengine.server.page;
 
 import com.google.gson.JsonObject;
+import dengine.api.CompactedException;
 import dengine.api.InvalidRequestException;
+import dengine.api.NotFoundException;
+import dengine.api.OutcomeUnknownException;
 import dengine.api.PermissionDeniedException;
+import dengine.api.RejectedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.HttpCallers;
+import dengine.grpc.call.ServiceActivity;
 import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
+import dengine.server.http.HttpPost;
 import dengine.server.http.HttpQuery;
-import dengine.server.page.Visitors.Visitor;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
-/// Shows the cluster in a browser, at `/` of the node's HTTP port. Nothing can be changed there.
+/// The routes of the web console, which is at `/` on the node's HTTP port.
 public final class ClusterPage {
 
-  private static final String JSON = "application/json";
+  private static final List<String> MODULES =
+      List.of(
+          "access",
+          "api",
+          "bytes",
+          "charts",
+          "cluster",
+          "dom",
+          "editor",
+          "format",
+          "key",
+          "leases",
+          "locks",
+          "overview",
+          "page",
+          "routes",
+          "tree",
+          "value");
 
+  private final EmbeddedEngine engine;
+  private final Supplier<ServiceActivity> activity;
   private final Visitors visitors;
   private final MemberTable members;
 
   /// @param statuses asks the other members; the caller closes it
+  /// @param activity the requests that this node has served
   /// @param certificatesDecide whether clients need a certificate, which browsers are not asked for
   public ClusterPage(
       EmbeddedEngine engine,
       HttpCallers callers,
       MemberStatuses statuses,
+      Supplier<ServiceActivity> activity,
       boolean certificatesDecide) {
+    this.engine = engine;
+    this.activity = activity;
     this.visitors = new Visitors(engine, callers, certificatesDecide);
     this.members = new MemberTable(engine, statuses);
   }
 
-  /// Answers from now on.
+  /// Registers the routes.
   public void answer(HttpEndpoints http) {
     HttpAnswer page = file("page.html", "text/html; charset=utf-8");
     http.answer("/", query -> visitors.admit(query, _ -> page));
-    HttpAnswer style = file("page.css", "text/css; charset=utf-8");
-    http.answer("/ui/page.css", _ -> style);
-    HttpAnswer script = file("page.js", "text/javascript; charset=utf-8");
-    http.answer("/ui/page.js", _ -> script);
-    HttpAnswer icon = file("icon.svg", "image/svg+xml");
-    http.answer("/ui/icon.svg", _ -> icon);
-    http.answer("/ui/members", query -> json(query, members::json));
-    http.answer("/ui/keys", query -> json(query, visitor -> keys(visitor, query)));
+    serve(http, "page.css", "text/css; charset=utf-8");
+    serve(http, "icon.svg", "image/svg+xml");
+    MODULES.forEach(name -> serve(http, name + ".js", "text/javascript; charset=utf-8"));
+    http.answer("/ui/members", query -> json(query, this::status));
+    get(http, "/ui/keys", KeyList::json);
+    get(http, "/ui/tree", new KeyTree(engine.store())::json);
+    get(http, "/ui/key", new KeyDetails(engine.store())::json);
+    get(http, "/ui/history", KeyDetails::history);
+    get(http, "/ui/leases", LeaseList::page);
+    get(http, "/ui/lease", LeaseList::one);
+    get(http, "/ui/locks", (visitor, _) -> LockList.json(visitor));
+    get(http, "/ui/access", (visitor, _) -> AccessList.json(visitor));
+    post(http, "/ui/put", KeyEdits::put);
+    post(http, "/ui/delete", KeyEdits::delete);
   }
 
-  private static JsonObject keys(Visitor visitor, HttpQuery query) {
+  private JsonObject status(Visitor visitor) {
+    JsonObject json = members.json(visitor);
+    AccessList.addPermissions(json, visitor);
+    json.addProperty("maxValueBytes", HttpPost.MAX_BODY_BYTES);
+    if (visitor.rules().mayMonitor(visitor.caller())) {
+      ServiceActivity served = activity.get();
+      json.add("writeTime", timer(served.writes(), served.writeNanos()));
+      var disk = engine.node().storageActivity();
+      json.add("syncTime", timer(disk.forces(), disk.forceNanos()));
+    }
+    return json;
+  }
+
+  private static JsonObject timer(long count, long totalNanos) {
+    JsonObject json = new JsonObject();
+    json.addProperty("count", count);
+    json.addProperty("millis", totalNanos / 1e6);
+    return json;
+  }
+
+  private void get(
+      HttpEndpoints http, String path, BiFunction<Visitor, HttpQuery, JsonObject> read) {
+    http.answer(path, query -> json(query, visitor -> read.apply(requireKeys(visitor), query)));
+  }
+
+  private void post(
+      HttpEndpoints http, String path, BiFunction<Visitor, HttpPost, JsonObject> write) {
+    http.answerPost(
+        path, post -> json(post.query(), visitor -> write.apply(requireKeys(visitor), post)));
+  }
+
+  private static Visitor requireKeys(Visitor visitor) {
     if (!visitor.seesKeys()) {
-      AuditLog.refused(visitor.name(), query.client().getHostAddress(), "http-keys");
+      AuditLog.refused(visitor.name(), visitor.origin(), "http-keys");
       throw new PermissionDeniedException(
           "keys are not shown if clients need certificates; without users, they are shown only on"
               + " the node's own machine, at localhost");
     }
-    return KeyList.json(visitor.pipeline(), query);
+    return visitor;
   }
 
   private HttpAnswer json(HttpQuery query, Function<Visitor, JsonObject> source) {
-    return visitors.admit(
-        query,
-        visitor -> {
-          try {
-            return new HttpAnswer(200, JSON, source.apply(visitor).toString());
-          } catch (PermissionDeniedException refused) {
-            return HttpAnswer.text(403, refused.getMessage() + "\n");
-          } catch (InvalidRequestException | NumberFormatException wrong) {
-            return HttpAnswer.text(400, wrong.getMessage() + "\n");
-          }
-        });
+    try {
+      return visitors.admit(
+          query,
+          visitor -> new HttpAnswer(200, "application/json", source.apply(visitor).toString()));
+    } catch (OutcomeUnknownException unknown) {
+      return HttpAnswer.no("the request may or may not have been applied: " + unknown.getMessage());
+    } catch (RejectedException | KeyEdits.ConflictException | NumberFormatException rejected) {
+      return HttpAnswer.text(statusCode(rejected), rejected.getMessage() + "\n");
+    }
+  }
+
+  private static int statusCode(RuntimeException rejected) {
+    return switch (rejected) {
+      case PermissionDeniedException _ -> 403;
+      case NotFoundException _ -> 404;
+      case InvalidRequestException _, NumberFormatException _ -> 400;
+      case KeyEdits.ConflictException _ -> 409;
+      case CompactedException _ -> 410;
+      default -> 503;
+    };
+  }
+
+  private static void serve(HttpEndpoints http, String name, String type) {
+    HttpAnswer file = file(name, type);
+    http.answer("/ui/" + name, _ -> file);
   }
 
   private static HttpAnswer file(String name, String type) {

@@ -2,17 +2,15 @@ package dengine.server.page;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dengine.api.DEngineException;
 import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.grpc.request.Request;
-import dengine.grpc.request.RequestPipeline;
 import dengine.server.http.HttpQuery;
-import java.util.concurrent.CompletionException;
 
-/// Lists keys as this node has them: the first ones that begin in a certain way.
+/// Lists the first keys and values under a prefix, for the released route `/ui/keys`. The console
+/// itself uses [KeyTree].
 final class KeyList {
 
   private static final int MOST = 500;
@@ -20,15 +18,10 @@ final class KeyList {
   private KeyList() {}
 
   /// One list at a time: however many browsers ask, one page of whole values is in memory.
-  static synchronized JsonObject json(RequestPipeline pipeline, HttpQuery query) {
+  static synchronized JsonObject json(Visitor visitor, HttpQuery query) {
     int limit = Math.clamp(Integer.parseInt(query.parameter("limit")), 1, MOST);
     Scan scan = Scan.prefix(query.parameter("prefix")).limit(limit).policy(ReadPolicy.EVENTUAL);
-    Page page;
-    try {
-      page = pipeline.submit(new Request.ScanPage(scan)).join();
-    } catch (CompletionException failure) {
-      throw failure.getCause() instanceof DEngineException known ? known : failure;
-    }
+    Page page = visitor.run(new Request.ScanPage(scan));
     JsonArray entries = new JsonArray();
     for (KeyValue entry : page.entries()) {
       JsonObject shown = new JsonObject();

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.ReplicaStatus;
+import dengine.engine.spi.Capacity;
 import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.admin.MemberStatuses.Answered;
 import dengine.grpc.admin.MemberStatuses.Report;
@@ -18,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /// The members of the cluster, each as it sees itself and as the leader sees it.
 final class MemberTable {
@@ -38,12 +40,14 @@ final class MemberTable {
     this.statuses = statuses;
   }
 
-  JsonObject json(Visitors.Visitor visitor) {
+  /// Synchronized so that the reports match their timestamp.
+  synchronized JsonObject json(Visitor visitor) {
     List<Report> reports = reports();
     Optional<StatusResponse> leader = leader(reports);
     JsonObject json = new JsonObject();
     json.addProperty("node", engine.nodeId());
     json.addProperty("cluster", Long.toHexString(engine.status().clusterId()));
+    json.addProperty("sampledMillis", TimeUnit.NANOSECONDS.toMillis(latestNanos));
     json.addProperty("user", visitor.name());
     json.addProperty("seesKeys", visitor.seesKeys());
     leader.ifPresent(
@@ -53,8 +57,8 @@ final class MemberTable {
           json.addProperty("commitIndex", now.getCommitIndex());
         });
     ReplicaSummary replicas = replicas(reports);
-    json.add("versionLines", array(replicas.lines()));
-    json.add("alarms", array(replicas.alarming().stream().map(ReplicaSummary::alarm).toList()));
+    json.add("versionLines", Wire.strings(replicas.lines().stream()));
+    json.add("alarms", Wire.strings(replicas.alarming().stream().map(ReplicaSummary::alarm)));
     JsonArray members = new JsonArray();
     reports.stream()
         .sorted(Comparator.comparingInt(report -> report.member().id()))
@@ -63,7 +67,7 @@ final class MemberTable {
     return json;
   }
 
-  private synchronized List<Report> reports() {
+  private List<Report> reports() {
     if (latest.isEmpty() || System.nanoTime() - latestNanos > STALE_NANOS) {
       latest = statuses.ask(engine.admin().listMembers().members(), PATIENCE);
       latestNanos = System.nanoTime();
@@ -90,12 +94,6 @@ final class MemberTable {
     // This node may be unable to reach itself at its published address.
     views.putIfAbsent(engine.nodeId(), engine.node().replicas());
     return new ReplicaSummary(views);
-  }
-
-  private static JsonArray array(List<String> texts) {
-    JsonArray array = new JsonArray();
-    texts.forEach(array::add);
-    return array;
   }
 
   private static JsonObject json(
@@ -134,8 +132,11 @@ final class MemberTable {
     json.addProperty("applied", status.getAppliedIndex());
     json.addProperty("dataBytes", status.getDataBytes());
     json.addProperty("dataLimitBytes", status.getDataLimitBytes());
+    Capacity quota = new Capacity(status.getDataBytes(), status.getDataLimitBytes());
+    json.addProperty("nearlyFull", quota.limitBytes() > 0 && quota.isNearlyFull());
+    json.addProperty("requests", status.getRequests());
     json.addProperty("watches", status.getWatches());
     json.addProperty("draining", status.getDraining());
-    json.add("warnings", array(status.getWarningsList()));
+    json.add("warnings", Wire.strings(status.getWarningsList().stream()));
   }
 }

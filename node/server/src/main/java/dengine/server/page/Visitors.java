@@ -20,13 +20,6 @@ import java.util.regex.Pattern;
 /// @param certificatesDecide whether clients need a certificate, which browsers are not asked for
 record Visitors(EmbeddedEngine engine, HttpCallers callers, boolean certificatesDecide) {
 
-  /// A visitor who may see the page.
-  ///
-  /// @param name of the user; empty if users do not have to sign in
-  /// @param pipeline reads keys with the visitor's permissions
-  /// @param seesKeys whether he may ask for keys at all
-  record Visitor(String name, RequestPipeline pipeline, boolean seesKeys) {}
-
   /// How a browser on this machine calls a server here. Any other name may be one that a foreign
   /// page has led to this address, to read what only this machine may see.
   private static final Pattern THIS_MACHINE =
@@ -44,7 +37,8 @@ record Visitors(EmbeddedEngine engine, HttpCallers callers, boolean certificates
           !certificatesDecide
               && query.client().isLoopbackAddress()
               && THIS_MACHINE.matcher(query.host()).matches();
-      return page.apply(new Visitor("", pipeline(Caller.NOBODY, origin), seesKeys));
+      return page.apply(
+          new Visitor(Caller.NOBODY, rules, origin, pipeline(Caller.NOBODY, origin), seesKeys));
     }
     Caller caller;
     try {
@@ -57,7 +51,8 @@ record Visitors(EmbeddedEngine engine, HttpCallers callers, boolean certificates
     if (!rules.knows(caller)) {
       return HttpAnswer.text(401, "sign in as a user of the cluster\n");
     }
-    return page.apply(new Visitor(caller.user(), pipeline(caller, origin), !certificatesDecide));
+    return page.apply(
+        new Visitor(caller, rules, origin, pipeline(caller, origin), !certificatesDecide));
   }
 
   /// Not counted, so that looking at a node does not change its request rate.

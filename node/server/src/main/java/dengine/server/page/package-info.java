@@ -1,5 +1,5 @@
-/// The page that shows a cluster in a browser: its members, its keys, and how they change. The
-/// resources of this package are what the browser gets.
+/// The web console. [dengine.server.page.ClusterPage] lists its routes. The resources of this
+/// package are its ES modules, served as they are; `page.js` is the entry point.
 @NullMarked
 package dengine.server.page;
 

@@ -144,7 +144,18 @@ final class ClusterPageTest {
     auth.grant("ada", "reader");
     auth.enable();
 
-    for (String path : List.of("/", "/ui/members", ALL)) {
+    for (String path :
+        List.of(
+            "/",
+            "/ui/members",
+            ALL,
+            "/ui/tree",
+            "/ui/key",
+            "/ui/history",
+            "/ui/leases",
+            "/ui/lease",
+            "/ui/locks",
+            "/ui/access")) {
       HttpResponse<String> refused = get(path, "");
       assertThat(refused.statusCode()).isEqualTo(401);
       assertThat(refused.headers().firstValue("WWW-Authenticate")).isPresent();

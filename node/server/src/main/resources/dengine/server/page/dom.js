@@ -1,0 +1,69 @@
+// Builds elements. Strings always become text nodes, so stored data is never parsed as HTML.
+
+const present = children => children.flat(Infinity).filter(child => child || child === 0);
+
+/** `h('a.button', {href}, 'Next')`. Attributes are optional; `on…` attributes are listeners. */
+export function h(selector, ...children) {
+  const [tag, ...classes] = selector.split('.');
+  const element = ['svg', 'path'].includes(tag)
+    ? document.createElementNS('http://www.w3.org/2000/svg', tag)
+    : document.createElement(tag);
+  element.classList.add(...classes);
+  const attributes = children[0]?.constructor === Object ? children.shift() : {};
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name.startsWith('on')) {
+      element.addEventListener(name.slice(2), value);
+    } else {
+      element.setAttribute(name, value);
+    }
+  }
+  return fill(element, children);
+}
+
+export function fill(element, ...children) {
+  element.replaceChildren(...present(children));
+  return element;
+}
+
+/** Like `fill`, for live content. Keeps focus and selection, and skips unchanged content. */
+export function update(element, ...children) {
+  const next = fill(element.cloneNode(), children);
+  const selection = getSelection();
+  if (next.isEqualNode(element) ||
+      (!selection.isCollapsed && element.contains(selection.anchorNode))) {
+    return;
+  }
+  const focused = element.contains(document.activeElement) && document.activeElement;
+  fill(element, [...next.childNodes]);
+  if (focused) {
+    const links = [...element.querySelectorAll('a')];
+    const same = links.find(link => link.href === focused.href) ??
+      links.find(link => link.textContent === focused.textContent);
+    same?.focus({preventScroll: true});
+  }
+}
+
+/** Each column is `[heading, row => content, '.class']`. Wide tables stack on narrow screens. */
+export function table(columns, rows, whenEmpty) {
+  if (rows.length === 0) {
+    return h('p.empty', whenEmpty);
+  }
+  return h('div.wide', h(columns.length > 3 ? 'table.stacked' : 'table',
+    h('thead', h('tr', columns.map(([name, , style = '']) => h(`th${style}`, name)))),
+    h('tbody', rows.map(row => h('tr', columns.map(([name, content, style = '']) =>
+      h(`td${style}`, {'data-label': name}, content(row))))))));
+}
+
+export const card = (title, ...children) => h('section.card', title && h('h2', title), children);
+export const badge = (text, tone = 'quiet') => h(`span.badge.${tone}`, text);
+export const error = message => h('p.error', {role: 'alert'}, message);
+export const button = (text, onclick, style = '') =>
+  h(`button${style}`, {type: 'button', onclick}, text);
+export const facts = all => h('dl.card', Object.entries(all).map(
+  ([name, value]) => h('div', h('dt', name), h('dd', value))));
+
+export function toast(text) {
+  const message = h('span', text);
+  fill(document.getElementById('toast'), message);
+  setTimeout(() => message.remove(), 4000);
+}
