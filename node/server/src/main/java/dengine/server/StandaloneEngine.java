@@ -207,7 +207,9 @@ public final class StandaloneEngine implements AutoCloseable {
                   .metricsRefusal(query.authorization(), query.client().getHostAddress())
                   .map(why -> HttpAnswer.text(401, why + "\n"))
                   .orElseGet(() -> HttpAnswer.text(200, scrape(counted, scraped))));
-      new ClusterPage(engine, callers, statuses, config.tls().clientCertificates()).answer(http);
+      new ClusterPage(
+              engine, callers, statuses, services::activity, config.tls().clientCertificates())
+          .answer(http);
     }
     // Last, so that a client whose HTTP request has waited finds the metrics and probes ready.
     transport.server().expectServices(false);
