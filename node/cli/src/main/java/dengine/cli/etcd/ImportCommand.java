@@ -5,6 +5,7 @@ import dengine.api.Bytes;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
 import dengine.cli.export.ExportFile;
 import dengine.cli.export.KeyImport;
@@ -18,8 +19,6 @@ import dengine.etcd.bolt.BoltFile;
 import dengine.etcd.call.LeaseIds;
 import dengine.proto.etcd.KeyValue;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,32 +77,14 @@ public final class ImportCommand extends ClusterCommand {
     if (member != null && replace) {
       throw CommandException.usage("--replace cannot be used with --dir");
     }
-    boolean standardInput = file.toString().equals("-");
-    String name = standardInput ? "standard input" : file.toString();
+    String name = InputFiles.isDash(file) ? "standard input" : file.toString();
+    Path path = InputFiles.of(context).seekable(file);
+    PathCheck.file(path, "file");
     try {
-      if (standardInput) {
-        return importStream(context.in(), name);
-      }
-      PathCheck.file(file, "file");
-      if (Files.isRegularFile(file)) {
-        return importFile(file, name);
-      }
-      try (InputStream pipe = Files.newInputStream(file)) {
-        return importStream(pipe, name);
-      }
+      return importFile(path, name);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot import " + name + ": " + PathCheck.text(e), e);
     }
-  }
-
-  /// Input is checked completely before the first write, so it must be readable twice.
-  private int importStream(InputStream in, String name) throws IOException {
-    Path copy = Files.createTempFile("dengine-import", null);
-    copy.toFile().deleteOnExit();
-    try (OutputStream out = Files.newOutputStream(copy)) {
-      in.transferTo(out);
-    }
-    return importFile(copy, name);
   }
 
   private int importFile(Path path, String name) throws IOException {
