@@ -300,16 +300,7 @@ public final class Node implements AutoCloseable {
   /// @throws NodeException if the read is not confirmed in time
   public <T> T read(boolean viaLeader, Supplier<T> read, Duration timeout) {
     checkMayBlock();
-    long deadline = clock.nanoTime() + timeout.toNanos();
-    for (; ; ) {
-      PendingCall.Read call = confirmation(viaLeader, deadline, null);
-      submit(call);
-      Long term = (Long) call.await();
-      T value = read.get();
-      if (isConfirmed(term)) {
-        return value;
-      }
-    }
+    return confirmedRead(viaLeader, read, timeout).await();
   }
 
   /// Makes a linearizable read of this node's state machine, as [#read(boolean, Supplier,
@@ -319,60 +310,14 @@ public final class Node implements AutoCloseable {
   /// @return the result of `read`, or a [NodeException] if the read is not confirmed in time
   public <T> CompletableFuture<T> read(
       boolean viaLeader, Supplier<T> read, Executor where, Duration timeout) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
-    read(viaLeader, read, where, clock.nanoTime() + timeout.toNanos(), answer);
-    return answer;
+    CompletableFuture<T> result = new CompletableFuture<>();
+    confirmedRead(viaLeader, read, timeout).start(where, result);
+    return result;
   }
 
-  private <T> void read(
-      boolean viaLeader,
-      Supplier<T> read,
-      Executor where,
-      long deadline,
-      CompletableFuture<T> answer) {
-    Runnable again = () -> read(viaLeader, read, where, deadline, answer);
-    submit(
-        confirmation(
-            viaLeader,
-            deadline,
-            (term, failure) -> {
-              if (failure == null) {
-                where.execute(() -> readIn((Long) term, read, again, answer));
-              } else {
-                answer.completeExceptionally(failure);
-              }
-            }));
-  }
-
-  private <T> void readIn(
-      @Nullable Object term, Supplier<T> read, Runnable again, CompletableFuture<T> answer) {
-    try {
-      T value = read.get();
-      if (isConfirmed(term)) {
-        answer.complete(value);
-      } else {
-        again.run();
-      }
-    } catch (Throwable failure) {
-      answer.completeExceptionally(failure);
-    }
-  }
-
-  private static PendingCall.Read confirmation(
-      boolean viaLeader, long deadline, @Nullable Completion completion) {
-    PendingCall.Read call = new PendingCall.Read(deadline, completion);
-    call.tellTerm();
-    if (viaLeader) {
-      call.passOnToLeader();
-    }
-    return call;
-  }
-
-  /// Whether what was read belongs to the term whose leader has confirmed the read. A next leader
-  /// may not have applied yet what this node has learned from it, and would answer others with
-  /// less.
-  private boolean isConfirmed(@Nullable Object term) {
-    return term instanceof Long confirmed && confirmed == role().term();
+  private <T> ConfirmedRead<T> confirmedRead(
+      boolean viaLeader, Supplier<T> read, Duration timeout) {
+    return new ConfirmedRead<>(this, viaLeader, read, clock.nanoTime() + timeout.toNanos());
   }
 
   /// Waits until this node has applied an entry, for instance that of a write on another node.

@@ -130,6 +130,10 @@ final class NodeMeters {
 
   private static void bindReplicas(Meters<ReplicaStatus> replicas, int node) {
     replicas.gauge(
+        "dengine.cluster.tolerated.failures",
+        "how many more voters can fail before the quorum is lost; NaN except on the leader",
+        r -> r.tolerance().map(it -> (double) it.failures()).orElse(Double.NaN));
+    replicas.gauge(
         "dengine.replica.agreed.index",
         "the last index at which this node's state equaled that of a majority; 0 for none",
         ReplicaStatus::agreedIndex);

@@ -143,8 +143,8 @@ public final class StandaloneEngine implements AutoCloseable {
     StandaloneEngine server = null;
     try {
       server = new StandaloneEngine(config, transport, engine, http);
-      server.logStart(transport);
       server.startReporting(transport);
+      server.logStart(transport); // scripts wait for this line and then use the HTTP port
       return server;
     } catch (RuntimeException failure) {
       // A node that stops itself closes the transport, and the failure that follows hides why.

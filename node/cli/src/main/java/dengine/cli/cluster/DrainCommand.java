@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Take a node out of service for maintenance, or back into it.",
       "It hands leadership to other nodes and reports that it is not ready; it keeps its vote and"
-          + " its data, and answers all calls. A restart takes it back into service."
+          + " its data, and still serves requests. A drain survives restarts; end it with --end."
     })
 public final class DrainCommand extends ClusterCommand {
 

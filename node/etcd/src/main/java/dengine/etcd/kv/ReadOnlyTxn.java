@@ -5,6 +5,7 @@ import dengine.api.Condition;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.Operation;
+import dengine.api.PermissionDeniedException;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.ReadPolicy;
@@ -65,7 +66,9 @@ final class ReadOnlyTxn {
   /// retained, or that one of the reads exceeds a limit.
   static boolean needsLog(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    return cause instanceof CompactedException || cause instanceof InvalidRequestException;
+    return cause instanceof CompactedException
+        || (cause instanceof InvalidRequestException
+            && !(cause instanceof PermissionDeniedException));
   }
 
   CompletableFuture<TransactionResult> run(Transaction transaction) {

@@ -58,6 +58,9 @@ final class MemberTable {
         });
     ReplicaSummary replicas = replicas(reports);
     json.add("versionLines", Wire.strings(replicas.lines().stream()));
+    replicas.toleranceLine().ifPresent(line -> json.addProperty("tolerance", line));
+    json.add("zoneWarnings", Wire.strings(replicas.zoneWarnings().stream()));
+    json.addProperty("hasPlacements", replicas.hasPlacements());
     json.add("alarms", Wire.strings(replicas.alarming().stream().map(ReplicaSummary::alarm)));
     JsonArray members = new JsonArray();
     reports.stream()
@@ -107,6 +110,13 @@ final class MemberTable {
     json.addProperty("release", old ? "0.2.0 or earlier" : replica.release());
     json.addProperty("state", replicas.state(replica.id()));
     json.addProperty("alarming", replica.state().isAlarming());
+    replicas
+        .placement(replica.id())
+        .ifPresent(
+            placement -> {
+              json.addProperty("priority", placement.priority());
+              json.addProperty("zone", placement.zone());
+            });
     switch (report) {
       case Silent silent -> json.addProperty("silent", silent.reason());
       case Answered answered -> describe(json, answered.status());

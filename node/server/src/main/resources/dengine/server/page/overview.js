@@ -35,14 +35,20 @@ const COLUMNS = [
   ['State', state],
 ];
 
+const PLACEMENT = [
+  ['Zone', member => member.zone],
+  ['Priority', member => member.priority, '.number'],
+];
+
 export const overview = () => [
   h('div.bar', h('h1', 'Overview'), live(async () => h('span.quiet',
     `Cluster ${cluster.cluster}, seen from node ${cluster.node}; `,
     cluster.leader ? `node ${cluster.leader} leads in term ${cluster.term}` : 'no leader'))),
   live(async () => charts(samples)),
   card('Members', live(async () => [
-    table(COLUMNS, cluster.members, 'No members yet.'),
-    h('p.quiet', cluster.versionLines.join(' ')),
+    table(COLUMNS.concat(cluster.hasPlacements ? PLACEMENT : []), cluster.members, 'No members yet.'),
+    h('p.quiet', [cluster.tolerance, ...cluster.versionLines].join(' ')),
+    cluster.zoneWarnings.map(warning => h('p.bad', `Warning: ${warning}.`)),
     cluster.members.map(({id, warnings = []}) =>
       warnings.map(warning => h('p.bad', `Node ${id}: ${warning}`))),
   ])),
