@@ -71,7 +71,8 @@ final class CertificateCheck {
         warnings.add(trusted.getOrDefault(one, file) + ": " + validity(one));
       }
     }
-    if (invalid().isEmpty()) {
+    // The JDK does not check the dates of a trusted certificate.
+    if (invalid().filter(one -> !trusted.containsKey(one)).isEmpty()) {
       rejection().ifPresent(why -> warnings.add(file + ": " + why));
     }
     return warnings;
@@ -92,11 +93,8 @@ final class CertificateCheck {
   /// @throws TlsFileException if the certificate in use should stay
   void requireNoWorseThan(CertificateCheck inUse) {
     CertificateCheck old = new CertificateCheck(file, inUse.chain, authorities, peers);
-    if (old.invalid().isPresent()) {
-      return;
-    }
     Optional<X509Certificate> invalid = invalid();
-    if (invalid.isPresent()) {
+    if (invalid.isPresent() && old.invalid().isEmpty()) {
       throw new TlsFileException(
           trusted.getOrDefault(invalid.get(), file), validity(invalid.get()));
     }

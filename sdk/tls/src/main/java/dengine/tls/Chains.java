@@ -16,13 +16,29 @@ final class Chains {
 
   private Chains() {}
 
-  /// The leaf, followed by its issuers from the bundle, each once.
-  static List<X509Certificate> from(X509Certificate leaf, Collection<X509Certificate> bundle) {
+  /// The leaf, followed by its issuers from the bundle, each once. Among cross-signed issuers, it
+  /// prefers a valid one that leads to a trusted certificate.
+  static List<X509Certificate> from(
+      X509Certificate leaf,
+      Collection<X509Certificate> bundle,
+      Collection<X509Certificate> trusted) {
+    List<X509Certificate> anchored = new ArrayList<>(trusted);
+    for (int i = 0; i < anchored.size(); i++) {
+      for (X509Certificate one : bundle) {
+        if (isValid(one) && !anchored.contains(one) && signed(anchored.get(i), one)) {
+          anchored.add(one);
+        }
+      }
+    }
     List<X509Certificate> chain = new ArrayList<>();
     Optional<X509Certificate> next = Optional.of(leaf);
     while (next.isPresent()) {
-      chain.add(next.get());
-      next = issuer(next.get(), bundle.stream().filter(one -> !chain.contains(one)));
+      X509Certificate last = next.get();
+      chain.add(last);
+      List<X509Certificate> rest = bundle.stream().filter(one -> !chain.contains(one)).toList();
+      next =
+          issuer(last, rest.stream().filter(anchored::contains))
+              .or(() -> issuer(last, rest.stream()));
     }
     return chain;
   }
@@ -36,11 +52,12 @@ final class Chains {
       path.add(link);
       Optional<X509Certificate> anchor = issuer(link, trusted.stream());
       if (anchor.isPresent()) {
-        path.addAll(from(anchor.get(), trusted));
+        path.addAll(from(anchor.get(), trusted, List.of()));
         break;
       }
     }
-    long belowRoot = path.stream().takeWhile(one -> !signed(one, one)).count();
+    long belowRoot =
+        path.stream().takeWhile(one -> !(signed(one, one) && trusted.contains(one))).count();
     return path.stream().limit(belowRoot + 1).toList();
   }
 

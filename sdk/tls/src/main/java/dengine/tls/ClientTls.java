@@ -27,7 +27,9 @@ public final class ClientTls implements AutoCloseable {
       return new Loaded(TlsContexts.client(null, trust), Optional.empty());
     }
     Path certificate = files.certificate().get();
-    Identity own = Identity.read(certificate, files.key().orElseThrow(), files.keyPassword());
+    Identity own =
+        Identity.read(
+            certificate, files.key().orElseThrow(), files.keyPassword(), files.authority());
     CertificateCheck check = new CertificateCheck(certificate, own.chain(), authorities, null);
     inUse.flatMap(Loaded::check).ifPresent(check::requireNoWorseThan);
     check.logWarnings();

@@ -18,6 +18,12 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
   private static final byte[] PROBE = {1, 2, 3};
 
   static Identity read(Path certificate, Path key, Optional<Path> password) {
+    return read(certificate, key, password, Optional.empty());
+  }
+
+  /// @param authority the CA file that the other end probably trusts
+  static Identity read(
+      Path certificate, Path key, Optional<Path> password, Optional<Path> authority) {
     PrivateKey secret = PrivateKeys.read(key, password);
     List<X509Certificate> bundle = PemFile.read(certificate).certificates();
     Optional<X509Certificate> leaf = Chains.best(bundle.stream().filter(one -> fits(secret, one)));
@@ -31,7 +37,9 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
               + (bundle.size() > 1 ? ", nor does any other in this file" : ""));
     }
     warnIfOthersMayRead(key);
-    return new Identity(secret, Chains.from(leaf.get(), bundle));
+    List<X509Certificate> trusted =
+        authority.map(file -> PemFile.read(file).certificates()).orElse(List.of());
+    return new Identity(secret, Chains.from(leaf.get(), bundle, trusted));
   }
 
   private static void warnIfOthersMayRead(Path key) {

@@ -66,7 +66,10 @@ public final class NodeCertificates implements AutoCloseable {
     TlsFiles files = settings.files();
     Identity own =
         Identity.read(
-            files.certificate().orElseThrow(), files.key().orElseThrow(), files.keyPassword());
+            files.certificate().orElseThrow(),
+            files.key().orElseThrow(),
+            files.keyPassword(),
+            settings.peerAuthority().or(files::authority));
     Path clients = files.authority().orElseThrow();
     Path peers = settings.peerAuthority().orElse(clients);
     PeerTrust trust = new PeerTrust(Authorities.of(List.of(peers)), settings.peerNames());

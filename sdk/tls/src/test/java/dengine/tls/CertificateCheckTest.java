@@ -56,6 +56,25 @@ final class CertificateCheckTest {
   }
 
   @Test
+  void ofTwoCrossSignedIntermediatesTheTrustedOneIsPresented() throws Exception {
+    install(leaf, reissue(middle, issue(null, "next CA", 999), -9, 990), middle);
+    try (NodeCertificates node = start()) {
+      assertAcceptedAsPeer(node);
+      assertThat(node.warnings()).isEmpty();
+    }
+  }
+
+  @Test
+  void anExpiredRootDoesNotTurnOffTheChecksOfARenewal() throws Exception {
+    write("ca.crt", reissue(root, root, -9, -1));
+    try (NodeCertificates node = start()) {
+      install(issue(issue(null, "next CA", 900), PEER, 99));
+      node.reload();
+      assertAcceptedAsPeer(node);
+    }
+  }
+
+  @Test
   void bundlesWorkInAnyOrderWithDuplicatesAndLeftovers() throws Exception {
     Issued namesake = issue(root, "middle CA", 850);
     Issued expired = reissue(middle, root, -9, -1);
