@@ -3,7 +3,9 @@ package dengine.cli;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.GrpcConnector;
 import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
+import java.io.FilterInputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
@@ -17,7 +19,9 @@ public final class Main {
     Logging.platform();
     CommandContext process =
         new CommandContext(
-            System.in,
+            // Unbuffered, so that a program run by 'lock' gets all input after a password. The
+            // wrapper hides FileInputStream's bulk reads, which try to seek.
+            new FilterInputStream(new FileInputStream(FileDescriptor.in)) {},
             utf8(FileDescriptor.out),
             utf8(FileDescriptor.err),
             System.getenv(),

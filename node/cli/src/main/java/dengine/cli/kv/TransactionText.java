@@ -68,6 +68,7 @@ final class TransactionText {
     List<Condition> conditions = new ArrayList<>();
     List<List<Operation>> operations = List.of(new ArrayList<>(), new ArrayList<>());
     boolean hasElse = lines.contains("else");
+    boolean hasThen = lines.contains("then");
     boolean afterLabel = false;
     int part = 0;
     List<String> gap = new ArrayList<>();
@@ -82,7 +83,9 @@ final class TransactionText {
       } else if (part == 0 && (!gap.contains("") || isCondition(content))) {
         conditions.add(condition(content));
       } else {
-        part = hasElse || afterLabel ? Math.max(part, 1) : next(part, gap, !conditions.isEmpty());
+        boolean afterComment = !gap.isEmpty() && !gap.getLast().isEmpty();
+        boolean labeled = hasElse || afterLabel || (hasThen && afterComment);
+        part = labeled ? Math.max(part, 1) : next(part, gap, !conditions.isEmpty());
         operations.get(part - 1).add(operation(content));
       }
       afterLabel = NAMES.contains(content);
@@ -100,14 +103,15 @@ final class TransactionText {
 
   /// Returns the part that follows these empty lines and comments.
   ///
-  /// Two empty lines skip the success part. That is probably a mistake if there is no condition
-  /// that could fail, or if the empty lines only set off a comment.
+  /// Two empty lines skip the success part, unless they only set off a comment. Skipping it is
+  /// probably a mistake if there is no condition that could fail.
   private int next(int part, List<String> gap, boolean conditional) {
     int empty = Collections.frequency(gap, "");
-    boolean aroundComment =
-        empty == 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty();
+    if (empty >= 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty()) {
+      empty = 1;
+    }
     boolean unreachable = !conditional && empty > 0 && part + empty == 2 && gap.size() > 1;
-    if (part + empty > NAMES.size() || aroundComment || unreachable) {
+    if (part + empty > NAMES.size() || unreachable) {
       throw wrong("it is unclear which part begins here: write 'then' or 'else' on the line above");
     }
     return part + empty;

@@ -23,6 +23,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class TransactionTextTest {
 
   @Test
+  void aCommentedParagraphStaysInALabeledSuccessPart() {
+    assertThat(TransactionText.parse("ver(a) = 0\nthen\nget a\n\n# more\nget b", Encoding.UTF8))
+        .isEqualTo(
+            Transaction.when(Condition.absent("a")).then(Operation.get("a"), Operation.get("b")));
+  }
+
+  @Test
   void escapesAndOptionsAreReadAsByEtcdctl() {
     String text =
         """
@@ -49,6 +56,7 @@ final class TransactionTextTest {
   @ValueSource(
       strings = {
         "# compares\nver(a) = 0\n\n# success\nget a\n\n# failure\nget b\n\n",
+        "ver(a) = 0\n\n# note\n\nget a\n\n# otherwise\n\nget b",
         "# title\n\nver(a) = 0\n \nget a\n# note\n\nget b",
         "\nver(a) = 0\n\nthen\n\nget a\n\nelse\n\nget b"
       })
@@ -168,7 +176,6 @@ final class TransactionTextTest {
         "`\ntouch a --ttl` | line 2: write: touch KEY",
         "`\nget a --from` | line 2: write: get KEY",
         "`\nput a 1 --ttl 5` | line 2: --ttl 5: the unit is missing",
-        "`ver(a) = 0\n\n# note\n\nput a 1` | line 5: it is unclear which part begins here",
         "`\nput a 1\n\n# note\nput b 1` | line 5: it is unclear which part begins here",
         "val(a)==1 | line 1: conditions look like",
         "`\nput a \"C:\\dir\"` | line 2: invalid escape \\d",
