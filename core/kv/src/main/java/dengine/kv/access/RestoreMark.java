@@ -30,17 +30,15 @@ public final class RestoreMark {
 
   /// Writes the mark as the first record of a state without users.
   public static void write(StateOutput state, long revision) throws IOException {
-    byte[] none = RulesCodec.encode(AccessRules.NONE);
-    write(state, revision, none, none.length);
+    write(state, revision, RulesCodec.encode(AccessRules.NONE));
   }
 
-  private static void write(StateOutput state, long revision, byte[] rules, int length)
-      throws IOException {
-    state.add(rules, 0, 0, length, revision, revision, 1, StoredDeadline.NONE);
+  private static void write(StateOutput state, long revision, byte[] rules) throws IOException {
+    state.add(rules, 0, 0, rules.length, revision, revision, 1, StoredDeadline.NONE);
   }
 
   /// Copies a key-value state to a later revision, and marks that revision. Keys keep theirs.
-  /// The history is left out.
+  /// As in a backup, the history is left out and the token secret is replaced.
   public static void skipRevisions(long count, InputStream from, OutputStream to)
       throws IOException {
     InputStream buffered = new BufferedInputStream(from);
@@ -51,7 +49,7 @@ public final class RestoreMark {
     StateOutput out = new StateOutput(to, revision, header.time(), List.copyOf(in.leases()));
     boolean more = in.next();
     if (more && in.keyLength() == 0) {
-      write(out, revision, in.content(), in.valueLength());
+      write(out, revision, StateCopy.rulesForBackup(in, header));
       more = in.next();
     } else {
       write(out, revision);

@@ -19,20 +19,10 @@ public final class StateCopy {
 
   private StateCopy() {}
 
-  /// Copies a key-value state at its own revision. Another state machine's state is copied as it
-  /// is.
-  public static void withoutHistory(InputStream from, OutputStream to) throws IOException {
-    copy(from, to, false);
-  }
-
-  /// Like [#withoutHistory], but also replaces the secret that signs tokens. Otherwise anyone with
-  /// a backup could impersonate an administrator of the running cluster.
+  /// Copies a key-value state at its own revision, and replaces the secret that signs tokens.
+  /// Otherwise anyone with a backup could impersonate an administrator of the running cluster.
+  /// Another state machine's state is copied as it is.
   public static void forBackup(InputStream from, OutputStream to) throws IOException {
-    copy(from, to, true);
-  }
-
-  private static void copy(InputStream from, OutputStream to, boolean replaceSecret)
-      throws IOException {
     InputStream buffered = new BufferedInputStream(from);
     Optional<StateHeader> found = peek(buffered);
     if (found.isEmpty()) {
@@ -43,15 +33,20 @@ public final class StateCopy {
     StateInput in = new StateInput(buffered, header.revision(), header.time());
     var out = new StateOutput(to, header.revision(), header.time(), List.copyOf(in.leases()));
     while (in.next()) {
-      if (replaceSecret && in.keyLength() == AccessRules.KEY.length()) {
-        AccessRules rules = RulesCodec.decode(Arrays.copyOf(in.content(), in.valueLength()));
-        byte[] value = RulesCodec.encode(Token.withDerivedKey(rules));
+      if (in.keyLength() == AccessRules.KEY.length()) {
+        byte[] value = rulesForBackup(in, header);
         out.add(value, 0, 0, value.length, in.create(), in.mod(), in.version(), in.deadline());
       } else {
         record(in, out);
       }
     }
     out.finish();
+  }
+
+  /// The current record's access rules, with another secret.
+  static byte[] rulesForBackup(StateInput in, StateHeader header) {
+    AccessRules rules = RulesCodec.decode(Arrays.copyOf(in.content(), in.valueLength()));
+    return RulesCodec.encode(Token.withDerivedKey(rules, header.revision()));
   }
 
   /// Reads the header without consuming it.

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -64,10 +65,19 @@ public final class Token {
     }
   }
 
-  /// Replaces the signing secret with one that does not reveal it. The result is deterministic, so
-  /// two backups of one snapshot are identical. No valid token has empty content.
-  static AccessRules withDerivedKey(AccessRules rules) {
-    return rules.tokenKey().length == 0 ? rules : rules.withTokenKey(sign(rules, new byte[0]));
+  /// Replaces the signing secret with one that reveals neither it nor that of another revision.
+  ///
+  /// The new secret ends with the revision, and is not derived a second time. So a snapshot and
+  /// its backup restore to the same state. No valid token has only eight bytes of content.
+  static AccessRules withDerivedKey(AccessRules rules, long revision) {
+    byte[] key = rules.tokenKey();
+    int last = key.length - Long.BYTES;
+    if (last < 0 || ByteBuffer.wrap(key).getLong(last) == revision) {
+      return rules;
+    }
+    byte[] derived = sign(rules, ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
+    return rules.withTokenKey(
+        ByteBuffer.allocate(derived.length + Long.BYTES).put(derived).putLong(revision).array());
   }
 
   private static byte[] sign(AccessRules rules, byte[] content) {

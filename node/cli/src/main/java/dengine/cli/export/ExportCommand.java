@@ -5,22 +5,20 @@ import dengine.api.OutcomeUnknownException;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Encoding;
-import dengine.engine.file.PortableFiles;
+import dengine.cli.storage.BackupFile;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -54,7 +52,7 @@ public final class ExportCommand extends ClusterCommand {
 
   @Override
   public Integer call() {
-    long keys = file.toString().equals("-") ? export(context.out()) : exportToFile();
+    long keys = InputFiles.isDash(file) ? export(context.out()) : exportToFile();
     context.report("exported " + keys + (keys == 1 ? " key" : " keys"));
     return ExitCode.OK;
   }
@@ -64,22 +62,11 @@ public final class ExportCommand extends ClusterCommand {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw CommandException.usage(file + " already exists; choose another name");
     }
-    PathCheck.toBeWritten(file);
-    Path part = file.resolveSibling(".dengine-" + UUID.randomUUID() + ".part");
-    part.toFile().deleteOnExit(); // for Ctrl-C
-    try {
-      long keys;
-      try (FileChannel channel = PortableFiles.create(part)) {
-        keys = export(Channels.newOutputStream(channel));
-        channel.force(true);
-        Files.move(part, file);
-      } finally {
-        Files.deleteIfExists(part);
-      }
-      PortableFiles.syncDirectory(file.toAbsolutePath().resolveSibling(""));
+    BackupFile.warnOfAbandoned(file, context);
+    try (BackupFile target = BackupFile.create(file)) {
+      long keys = export(target.stream());
+      target.publish();
       return keys;
-    } catch (IOException e) {
-      throw cannotWrite(e);
     }
   }
 

@@ -109,6 +109,13 @@ final class KeyExport {
       for (int i = 0; i < pending.size(); i++) {
         KeyValue before = pending.get(i).keyValue();
         Entry after = current.get(before.key());
+        if (attempt == 0
+            && after != null
+            && after.keyValue().modRevision() != before.modRevision()) {
+          warnings.accept(
+              Encoding.UTF8.cell(before.key())
+                  + " changed during the export, so its TTL may be newer than its value");
+        }
         if (left.get(i).isPresent()) {
           ttls.put(before.key(), Duration.ofMillis(Math.max(1, left.get(i).get().toMillis())));
         } else if (after != null && after.keyValue().createRevision() == before.createRevision()) {

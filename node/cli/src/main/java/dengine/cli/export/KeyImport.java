@@ -38,7 +38,7 @@ public final class KeyImport {
   ///
   /// @param reader passes every key to its argument
   /// @param uniqueLeaseIds whether a lease with the same id in the target is the same lease. This
-  ///     holds for etcd's ids, but two of our clusters issue the same ones
+  ///     holds for etcd's ids, but an export may have ids that were chosen by hand
   public record Source(int size, Consumer<Consumer<KeyRecord>> reader, boolean uniqueLeaseIds) {}
 
   private final Client client;
@@ -165,7 +165,10 @@ public final class KeyImport {
     if (existing.isEmpty()) {
       return client.leases().grant(found.lease(), found.ttl()).id();
     }
-    boolean same = source.uniqueLeaseIds() || existing.get().keys().contains(found.key());
+    boolean same =
+        source.uniqueLeaseIds()
+            || existing.get().timeToLive().equals(found.ttl())
+            || existing.get().keys().contains(found.key());
     return same ? found.lease() : client.leases().grant(found.ttl()).id();
   }
 

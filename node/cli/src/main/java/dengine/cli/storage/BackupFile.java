@@ -1,5 +1,6 @@
 package dengine.cli.storage;
 
+import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
@@ -17,14 +18,11 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.regex.Pattern;
 
-/// A backup that is being written. It has a temporary name until it is complete and verified, and
-/// never replaces another file. Only its owner can read it, because it holds all data of the
-/// cluster.
-final class BackupFile implements AutoCloseable {
+/// A backup or export that is being written. It has a temporary name until it is complete, and
+/// never replaces another file. Only its owner can read it, because it holds the cluster's data.
+public final class BackupFile implements AutoCloseable {
 
   /// Gives the complete file its final name; fails if another file has it.
   interface Naming {
@@ -47,7 +45,7 @@ final class BackupFile implements AutoCloseable {
   /// Creates a backup under a temporary name.
   ///
   /// @param file the final name
-  static BackupFile create(Path file) {
+  public static BackupFile create(Path file) {
     return create(file, Files::createLink);
   }
 
@@ -85,20 +83,23 @@ final class BackupFile implements AutoCloseable {
             + " 'dengine import'");
   }
 
-  /// Temporary files of other saves to the same name: killed ones, or ones that still run.
-  static List<Path> abandoned(Path file) {
+  /// Reports temporary files of other saves to the same name: killed ones, or ones that still run.
+  public static void warnOfAbandoned(Path file, CommandContext context) {
     Path folder = file.resolveSibling(".").normalize();
     Pattern name =
         Pattern.compile(Pattern.quote(file.getFileName() + ".") + "[0-9a-f]{1,16}\\.part");
-    List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> all =
         Files.newDirectoryStream(
             folder, path -> name.matcher(String.valueOf(path.getFileName())).matches())) {
-      all.forEach(found::add);
+      for (Path part : all) {
+        context.report(
+            "warning: "
+                + part
+                + " was left by a save that was killed: delete it, unless that save still runs");
+      }
     } catch (IOException e) {
       // Creating the backup will fail too, with a message.
     }
-    return found;
   }
 
   /// Deletes everything written so far.
@@ -118,7 +119,7 @@ final class BackupFile implements AutoCloseable {
   }
 
   /// The stream that writes the backup.
-  OutputStream stream() {
+  public OutputStream stream() {
     return new OutputStream() {
       @Override
       public void write(int oneByte) throws IOException {
@@ -139,15 +140,10 @@ final class BackupFile implements AutoCloseable {
     return new UncheckedIOException("cannot write " + part + ": " + PathCheck.reason(e), e);
   }
 
-  /// Syncs the file, verifies it, gives it its final name and syncs the directory.
+  /// Verifies the file as a snapshot, and then calls [#publish].
   ///
   /// @throws CommandException if the file is not a complete snapshot
   void finish() {
-    try {
-      channel.force(true);
-    } catch (IOException e) {
-      throw cannotWrite(e);
-    }
     try (SnapshotFile check = SnapshotFile.open(Disk.system(), part)) {
       check.verify();
     } catch (StorageException.Corrupt e) {
@@ -159,6 +155,16 @@ final class BackupFile implements AutoCloseable {
               + e.what()
               + ") and nothing was saved: repeat the command. If it happens again, stop the node"
               + " that sent it, and look at its files with 'dengine log verify'");
+    }
+    publish();
+  }
+
+  /// Syncs the file, gives it its final name and syncs the directory.
+  public void publish() {
+    try {
+      channel.force(true);
+    } catch (IOException e) {
+      throw cannotWrite(e);
     }
     try {
       name();

@@ -63,7 +63,7 @@ public final class RevisionGap {
       return new NewDirectory.Gap(isExplicit() ? revisions() : 0, InputStream::transferTo);
     }
     // A file from a data directory has history and a backup has none. Members must start alike.
-    return revisions() == 0 ? new NewDirectory.Gap(0, StateCopy::withoutHistory) : afterStore();
+    return revisions() == 0 ? new NewDirectory.Gap(0, StateCopy::forBackup) : afterStore();
   }
 
   /// Whether the key-value store wrote this snapshot.

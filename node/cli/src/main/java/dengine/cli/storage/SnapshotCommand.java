@@ -122,12 +122,7 @@ public final class SnapshotCommand {
       if (Files.exists(target)) {
         throw CommandException.usage(target + " exists; nothing was done: choose another name");
       }
-      for (Path part : BackupFile.abandoned(target)) {
-        context.report(
-            "warning: "
-                + part
-                + " was left by a save that was killed: delete it, unless that save still runs");
-      }
+      BackupFile.warnOfAbandoned(target, context);
       try (BackupFile backup = BackupFile.create(target)) {
         Snapshot saved =
             cluster.withConnection(

@@ -55,6 +55,20 @@ final class ExportImportTest {
   }
 
   @Test
+  void aDeletedKeyIsImportedOntoItsLiveLease() {
+    long lease = client.leases().grant(Duration.ofHours(1)).id();
+    client.put("a", "", TimeToLive.of(lease));
+    client.put("b", "", TimeToLive.of(lease));
+    assertThat(shell.run("export", "-t1m")).isZero();
+    client.delete("a");
+    shell.input = shell.out.getBytes(StandardCharsets.UTF_8);
+
+    assertThat(shell.run("import", "-", "--replace", "-t1m")).as(shell.err).isZero();
+
+    assertThat(client.leases().status(lease).orElseThrow().keys()).hasSize(2);
+  }
+
+  @Test
   void binaryDataTtlsAndLeasesSurviveTheTripToAnotherCluster() {
     Bytes binary = Bytes.of((byte) 'a', (byte) 0xff, (byte) 0);
     client.put(binary, binary);
@@ -136,7 +150,10 @@ final class ExportImportTest {
             });
 
     assertThat(records).hasSize(501);
-    assertThat(warnings).singleElement().asString().contains("skipped lock");
+    assertThat(warnings)
+        .hasSize(2)
+        .anyMatch(it -> it.startsWith("skipped lock"))
+        .anyMatch(it -> it.startsWith("rewritten changed"));
   }
 
   @Test

@@ -9,14 +9,24 @@ import dengine.api.Permission;
 import dengine.api.Role;
 import dengine.cli.Shell;
 import dengine.cli.context.GrpcConnector;
+import dengine.kv.StateHeader;
+import dengine.kv.StateInput;
 import dengine.kv.access.CallerAware;
+import dengine.kv.access.RestoreMark;
+import dengine.kv.access.RulesCodec;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
+import dengine.storage.Disk;
+import dengine.storage.SnapshotFile;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -65,6 +75,14 @@ final class BackupRoleTest {
   }
 
   @Test
+  void eachRevisionRestoresToItsOwnSecretFromABackupAndFromTheDataDirectory() throws IOException {
+    byte[] first = restoredSecret();
+    client.put("app/k", "w");
+
+    assertThat(restoredSecret()).isNotEqualTo(first);
+  }
+
+  @Test
   void theRoleIsEnoughForABackupThatLacksTheTokenSecret() throws IOException {
     assertThat(save()).isEqualTo(3);
     assertThat(shell.err).contains("requires the role backup or admin");
@@ -94,6 +112,33 @@ final class BackupRoleTest {
 
     auth.removeRole("backup");
     assertThat(save()).isEqualTo(3);
+  }
+
+  private byte[] restoredSecret() throws IOException {
+    var _ = server.engine().node().snapshot().join();
+    Path backup = Files.createTempFile(root, "backup", ".snap");
+    try (var out = Files.newOutputStream(backup)) {
+      var _ = server.engine().admin().saveSnapshot(out);
+    }
+    byte[] state = restored(backup);
+    try (Stream<Path> files = Files.list(root.resolve("data"))) {
+      Path own =
+          files.filter(file -> file.toString().endsWith(".snap")).sorted().toList().getLast();
+      assertThat(restored(own)).isEqualTo(state);
+    }
+    StateHeader header = StateHeader.read(new ByteArrayInputStream(state)).orElseThrow();
+    var in = new StateInput(new ByteArrayInputStream(state), header.revision(), header.time());
+    assertThat(in.next()).isTrue();
+    return RulesCodec.decode(Arrays.copyOf(in.content(), in.valueLength())).tokenKey();
+  }
+
+  private static byte[] restored(Path file) throws IOException {
+    var state = new ByteArrayOutputStream();
+    try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file);
+        InputStream in = snapshot.stream()) {
+      RestoreMark.skipRevisions(1000, in, state);
+    }
+    return state.toByteArray();
   }
 
   private int save() {

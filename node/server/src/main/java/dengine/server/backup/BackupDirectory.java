@@ -103,10 +103,15 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
 
   /// Deletes the oldest backups until `count` are left.
   ///
-  /// @param latest the backup just taken, which is kept even if the clock was set back
+  /// @param latest the backup just taken. Those with a later date are from before the clock was
+  ///     set back, so they count as the oldest
   void retain(int count, Instant latest) throws IOException {
     List<Path> others =
-        newestFirst().stream().map(this::file).filter(one -> !one.equals(file(latest))).toList();
+        newestFirst().stream()
+            .sorted(Comparator.comparing(latest::isBefore))
+            .map(this::file)
+            .filter(one -> !one.equals(file(latest)))
+            .toList();
     for (int i = count - 1; i < others.size(); i++) {
       Files.deleteIfExists(others.get(i));
     }

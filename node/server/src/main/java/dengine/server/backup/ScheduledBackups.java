@@ -132,6 +132,7 @@ public final class ScheduledBackups implements AutoCloseable {
   private Instant backUp(BackupDirectory directory)
       throws IOException, ExecutionException, InterruptedException {
     catchUp();
+    int repairs = repairs();
     long start = System.nanoTime();
     Instant time = Instant.now();
     long bytes = engine.node().throttledSnapshot().get().bytes();
@@ -143,6 +144,9 @@ public final class ScheduledBackups implements AutoCloseable {
           var _ = engine.admin().saveSnapshot(new PacedFileStream(file, rate));
           // Checked last, because divergence is detected with a delay.
           requireTrusted(engine.node().replicas(), engine.nodeId());
+          if (repairs() != repairs) {
+            throw new IOException("this node's state was repaired during the backup");
+          }
         });
     lastGoodNanos = start;
     LOG.log(
@@ -171,6 +175,15 @@ public final class ScheduledBackups implements AutoCloseable {
         Thread.sleep(QUORUM_POLL);
       }
     }
+  }
+
+  private int repairs() {
+    return engine
+        .node()
+        .replicas()
+        .member(engine.nodeId())
+        .map(ReplicaStatus.Member::repairs)
+        .orElse(0);
   }
 
   static void requireTrusted(ReplicaStatus replicas, int nodeId) throws IOException {

@@ -67,7 +67,7 @@ final class ScheduledBackupsTest {
     List<Path> kept =
         List.of(
             directory.file(NOON),
-            directory.file(NOON.plusSeconds(2)),
+            directory.file(NOON.minusSeconds(1)),
             new BackupDirectory(backups(), "node1-b").file(NOON),
             Path.of(directory.file(NOON) + ".gz"),
             backups().resolve("dengine-before-upgrade-node1-a.snap"),
@@ -76,7 +76,7 @@ final class ScheduledBackupsTest {
       Files.createFile(file);
     }
     Files.createFile(directory.file(NOON.plusSeconds(1)));
-    Files.createFile(directory.file(NOON.minusSeconds(1)));
+    Files.createFile(directory.file(NOON.minusSeconds(2)));
 
     directory.retain(2, NOON);
 

@@ -1,0 +1,56 @@
+package dengine.cli.export;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Bytes;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+final class JsonLineTest {
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  @Test
+  void anyRecordSurvivesARoundTrip() {
+    for (int i = 0; i < 5000; i++) {
+      KeyRecord record = record();
+      String line = JsonLine.format(record);
+
+      assertThat(line).hasLineCount(1);
+      assertThat(JsonLine.parse(line)).isEqualTo(record);
+    }
+  }
+
+  @Test
+  void aMutatedLineIsParsedOrRejectedWithAMessage() {
+    int rejected = 0;
+    for (int i = 0; i < 5000; i++) {
+      StringBuilder line = new StringBuilder(JsonLine.format(record()));
+      int at = random.nextInt(line.length());
+      line.replace(at, at + random.nextInt(3), Character.toString(random.nextInt(128)));
+      try {
+        assertThat(JsonLine.parse(line.toString()).key().length()).isPositive();
+      } catch (IllegalArgumentException e) {
+        assertThat(e.getMessage()).isNotBlank();
+        rejected++;
+      }
+    }
+    assertThat(rejected).isBetween(1, 4999);
+  }
+
+  private KeyRecord record() {
+    Duration ttl = Duration.ofMillis(random.nextInt(1, Integer.MAX_VALUE));
+    return new KeyRecord(
+        bytes(),
+        bytes(),
+        ttl,
+        random.nextLong(1, Long.MAX_VALUE),
+        random.nextLong(1, Long.MAX_VALUE));
+  }
+
+  private Bytes bytes() {
+    byte[] bytes = new byte[random.nextInt(1, 6)];
+    random.nextBytes(bytes);
+    return Bytes.wrap(bytes);
+  }
+}
