@@ -42,7 +42,7 @@ final class Browser implements WebSocket.Listener {
     new ProcessBuilder(
             program,
             "--headless",
-            "--no-sandbox",
+            "root".equals(System.getProperty("user.name")) ? "--no-sandbox" : "--enable-sandbox",
             "--disable-gpu",
             "--disable-quic",
             "--disable-dev-shm-usage",

@@ -44,6 +44,8 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -63,6 +65,7 @@ public final class HttpEndpoints implements AutoCloseable {
   private static final String ONLY_FROM_HERE =
       "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
   private static final int BACKLOG = 64;
+  private static final int MAX_DOWNLOADS = 8;
   private static final int MOST_CONNECTIONS = 256;
 
   /// Fits two keys of 4 KiB in Base64.
@@ -89,6 +92,8 @@ public final class HttpEndpoints implements AutoCloseable {
       new ConcurrentSkipListMap<>();
   private final Map<String, Function<HttpPost, HttpAnswer>> actions = new ConcurrentSkipListMap<>();
   private final Semaphore uploads = new Semaphore(UploadLimit.SLOTS);
+  private final Set<String> largePaths = ConcurrentHashMap.newKeySet();
+  private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS);
   private final ConnectionLimit connections = new ConnectionLimit(MOST_CONNECTIONS);
   private final String address;
 
@@ -154,6 +159,11 @@ public final class HttpEndpoints implements AutoCloseable {
   /// Sets the function that answers this path, in place of an earlier one. It may block.
   public void answer(String path, Function<HttpQuery, HttpAnswer> source) {
     sources.put(path, source);
+  }
+
+  /// Limits how many responses of this path are being built or sent, because they may be large.
+  public void limitDownloads(String path) {
+    largePaths.add(path);
   }
 
   /// Sets the function for a path that accepts only POST. It may block.
@@ -237,6 +247,9 @@ public final class HttpEndpoints implements AutoCloseable {
 
     private boolean httpsOnly;
 
+    /// Whether the current request holds a permit of [#downloads].
+    private boolean downloading;
+
     /// The methods that the current request's path accepts.
     private String allowed = "";
 
@@ -313,7 +326,13 @@ public final class HttpEndpoints implements AutoCloseable {
         threads.execute(() -> sendUnlessClosed(context, method, ask(post, action)));
       } else if (source != null
           && (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD))) {
-        threads.execute(() -> sendUnlessClosed(context, method, ask(query, source)));
+        boolean large = largePaths.contains(query.path());
+        downloading = large && downloads.tryAcquire();
+        if (large && !downloading) {
+          send(context, method, HttpAnswer.no("too many large responses are in progress; retry"));
+        } else {
+          threads.execute(() -> sendUnlessClosed(context, method, ask(query, source)));
+        }
       } else {
         String refusal = method + " is not supported, use " + allowed.replace(",", " or") + "\n";
         send(context, method, HttpAnswer.text(405, refusal));
@@ -388,6 +407,8 @@ public final class HttpEndpoints implements AutoCloseable {
               .addListener(ChannelFutureListener.CLOSE_ON_FAILURE)
               .addListener(
                   _ -> {
+                    downloads.release(downloading ? 1 : 0);
+                    downloading = false;
                     answering = false;
                     await(context); // only now the next request
                   });

@@ -79,6 +79,7 @@ public final class ClusterPage {
     get(http, "/ui/keys", KeyList::json);
     get(http, "/ui/tree", new KeyTree(engine.store())::json);
     get(http, "/ui/key", new KeyDetails(engine.store())::json);
+    http.limitDownloads("/ui/key");
     get(http, "/ui/history", KeyDetails::history);
     get(http, "/ui/leases", LeaseList::page);
     get(http, "/ui/lease", LeaseList::one);
@@ -115,8 +116,7 @@ public final class ClusterPage {
 
   private void post(
       HttpEndpoints http, String path, BiFunction<Visitor, HttpPost, JsonObject> write) {
-    http.answerPost(
-        path, post -> json(post.query(), visitor -> write.apply(requireKeys(visitor), post)));
+    http.answerPost(path, post -> json(post.query(), visitor -> write.apply(visitor, post)));
   }
 
   private static Visitor requireKeys(Visitor visitor) {

@@ -39,6 +39,9 @@ final class KeyTree {
     Bytes from = Wire.bytes(query, "from");
     String search = Wire.bytes(query, "search").text().toLowerCase(Locale.ROOT);
     List<KeyRange> ranges = visitor.readable(KeyRange.prefix(prefix));
+    if (ranges.isEmpty()) {
+      visitor.audit("scan", prefix.toString(), "PermissionDenied");
+    }
     JsonArray rows = new JsonArray();
     Optional<Bytes> next =
         search.isEmpty()

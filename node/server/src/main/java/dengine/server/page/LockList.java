@@ -38,7 +38,7 @@ final class LockList {
                   .orderBy(RangeQuery.Order.CREATE_REVISION)
                   .limit(MAX_ROWS));
       found.entries().stream()
-          .filter(entry -> range.containsAll(queueOf(entry, root)))
+          .filter(entry -> range.containsAll(queueOf(entry)))
           .forEach(entry -> entries.put(entry.keyValue(), entry));
       if (found.more() || entries.size() > MAX_ROWS) {
         json.addProperty("more", true);
@@ -58,8 +58,8 @@ final class LockList {
   }
 
   /// All keys of an entry's lock. With only some of them, a waiter could appear to be the holder.
-  private static KeyRange queueOf(Entry entry, String root) {
+  private static KeyRange queueOf(Entry entry) {
     String key = entry.key().text();
-    return KeyRange.prefix(key.substring(0, key.indexOf('/', root.length()) + 1));
+    return KeyRange.prefix(key.substring(0, key.lastIndexOf('/') + 1));
   }
 }

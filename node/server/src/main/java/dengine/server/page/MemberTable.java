@@ -50,6 +50,8 @@ final class MemberTable {
     json.addProperty("sampledMillis", TimeUnit.NANOSECONDS.toMillis(latestNanos));
     json.addProperty("user", visitor.name());
     json.addProperty("seesKeys", visitor.seesKeys());
+    // The leader may be slow to respond, or unreachable at its published address.
+    json.addProperty("hasLeader", leader.isPresent() || engine.node().role().leader() != 0);
     leader.ifPresent(
         now -> {
           json.addProperty("leader", now.getId());

@@ -100,6 +100,9 @@ record Visitor(
     if (!rules.isEnabled()) {
       return Optional.of("editing requires authentication, see 'dengine auth enable'");
     }
+    if (!seesKeys) {
+      return Optional.of("keys cannot be edited here, because clients need certificates");
+    }
     return rules.mayRead(caller, key) && rules.mayWrite(caller, key)
         ? Optional.empty()
         : Optional.of("user " + name() + " needs read and write permission to change this key");

@@ -12,12 +12,12 @@ export let cluster;
 /** Recent statuses for the charts, oldest first. */
 export const samples = [];
 
-function problems({leader, alarms, members}) {
+function problems({hasLeader, alarms, members}) {
   const full = members.filter(member => member.nearlyFull).map(member =>
     `node ${member.id} is at ${Math.floor(100 * member.dataBytes / member.dataLimitBytes)}%`);
   const reachable = members.filter(member => !member.silent).length;
   return [
-    !leader && ['No leader', 'writes fail, and the data shown may be stale. ' +
+    !hasLeader && ['No leader', 'writes fail, and the data shown may be stale. ' +
       `This node can reach ${reachable} of ${members.length} members.`],
     ...alarms.map(alarm => ['A replica differs', `${alarm}.`]),
     full.length > 0 && ['Quota nearly full',

@@ -25,12 +25,17 @@ export function fill(element, ...children) {
   return element;
 }
 
-/** Like `fill`, for live content. Keeps focus and selection, and skips unchanged content. */
+const COPY_MILLIS = 5000;
+let selectedAt = 0;
+document.addEventListener('selectionchange', () => selectedAt = performance.now());
+
+/** Like `fill`, for live content. Keeps the focus, and briefly waits for text to be copied. */
 export function update(element, ...children) {
   const next = fill(element.cloneNode(), children);
   const selection = getSelection();
-  if (next.isEqualNode(element) ||
-      (!selection.isCollapsed && element.contains(selection.anchorNode))) {
+  const copying = !selection.isCollapsed && element.contains(selection.anchorNode) &&
+    performance.now() - selectedAt < COPY_MILLIS;
+  if (next.isEqualNode(element) || copying) {
     return;
   }
   const focused = element.contains(document.activeElement) && document.activeElement;
