@@ -181,6 +181,15 @@ groups:
           summary: "The 99th percentile of apply latency on node {{ $labels.node }} of {{ $labels.job }} is {{ $value | humanizeDuration }}."
           description: "Look for large transactions or range deletes, long garbage collections, or too little storage.rocksdb_memory."
 
+      - alert: DEngineWritesStall
+        expr: sum by (job, node) (increase(dengine_fsync_duration_seconds_count[5m])) - sum by (job, node) (increase(dengine_fsync_duration_seconds_bucket{le="0.25"}[5m])) > 5 or sum by (job, node) (increase(dengine_commit_duration_seconds_count[5m])) - sum by (job, node) (increase(dengine_commit_duration_seconds_bucket{le="0.25"}[5m])) > 5 or sum by (job, node) (increase(dengine_apply_duration_seconds_count[5m])) - sum by (job, node) (increase(dengine_apply_duration_seconds_bucket{le="0.25"}[5m])) > 5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Writes on node {{ $labels.node }} of {{ $labels.job }} repeatedly stall for more than 250 ms."
+          description: "The fsync, commit and apply histograms show which stage stalls. Check the disk and garbage collection first."
+
       - alert: DEngineRequestsSlow
         expr: histogram_quantile(0.99, sum by (job, node, protocol, kind, le) (rate(dengine_request_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
@@ -197,7 +206,7 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.job }} has been drained for over an hour."
-          description: "A drain survives a restart. If the maintenance is over, end it with 'dengine drain --end'."
+          description: "If the maintenance is over, end the drain with 'dengine drain NODE --end'."
 
       - alert: DEngineRefuses
         expr: sum by (job, node) (rate(dengine_client_failures_total{reason=~"overloaded|unavailable|outcome_unknown"}[5m])) > 1

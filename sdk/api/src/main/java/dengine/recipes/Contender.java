@@ -5,8 +5,10 @@ import dengine.api.KeyValue;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -44,26 +46,30 @@ public record Contender(String name, int position, Optional<ProcessId> process, 
   /// @param root [#LOCKS] or [#ELECTIONS]
   /// @param entries must have all keys of a lock or none; unrelated keys are ignored
   public static List<Contender> of(String root, Collection<KeyValue> entries) {
-    Map<String, List<KeyValue>> lines = new TreeMap<>();
-    for (KeyValue entry : entries) {
+    Map<String, List<Contender>> queues = new TreeMap<>();
+    entries.forEach(entry -> queues.putIfAbsent(queueOf(entry.key().text()), new ArrayList<>()));
+    Map<String, Integer> ahead = new HashMap<>();
+    for (KeyValue entry :
+        entries.stream().sorted(Comparator.comparingLong(KeyValue::createRevision)).toList()) {
       String key = entry.key().text();
-      int end = key.indexOf('/', root.length());
-      if (key.startsWith(root) && end > root.length()) {
-        String segment = key.substring(root.length(), end);
-        lines.computeIfAbsent(segment, unused -> new ArrayList<>()).add(entry);
+      String queue = queueOf(key);
+      if (key.startsWith(root) && queue.length() > root.length()) {
+        String name = RecipeKeys.name(queue.substring(root.length()));
+        Objects.requireNonNull(queues.get(queue))
+            .add(new Contender(name, ahead.getOrDefault(queue, 0), ProcessId.inKey(key), entry));
+        // With etcd's clients, a contender for the lock a/b also blocks the lock a.
+        for (; queue.length() > root.length(); queue = queueOf(queue)) {
+          if (queues.containsKey(queue)) {
+            ahead.merge(queue, 1, Integer::sum);
+          }
+        }
       }
     }
-    List<Contender> contenders = new ArrayList<>();
-    lines.forEach(
-        (segment, line) -> {
-          line.sort(Comparator.comparingLong(KeyValue::createRevision));
-          for (int position = 0; position < line.size(); position++) {
-            KeyValue entry = line.get(position);
-            Optional<ProcessId> process = ProcessId.inKey(entry.key().text());
-            contenders.add(new Contender(RecipeKeys.name(segment), position, process, entry));
-          }
-        });
-    return List.copyOf(contenders);
+    return queues.values().stream().flatMap(List::stream).toList();
+  }
+
+  private static String queueOf(String key) {
+    return key.substring(0, Math.max(0, key.lastIndexOf('/')));
   }
 
   /// Whether this contender holds the lock or leads.

@@ -3,7 +3,7 @@ package dengine.engine.loop;
 import dengine.engine.latency.StageTimer;
 
 /// Times a leader's commits. It follows one batch at a time and then moves on to the newest, so it
-/// needs no queue and still sees every stall. Owned by the event loop.
+/// needs no queue and still sees every stall that ends in a commit. Owned by the event loop.
 final class CommitSampler {
   final StageTimer timer;
   private long lastIndex;

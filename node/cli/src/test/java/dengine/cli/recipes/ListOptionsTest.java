@@ -52,6 +52,14 @@ final class ListOptionsTest {
         assertThat(shell.run("lock", "-t", "60s", "--list", "-o", "json", "a/b")).isZero();
         assertThat(shell.out)
             .containsIgnoringWhitespaces("\"position\":2,\"host\":\"web-2\",\"pid\":7");
+
+        // etcd's locks may be nested. Siblings are independent, and both block their parent.
+        long x = client.put("/locks/jobs/x/1", "");
+        long y = client.put("/locks/jobs/y/2", "");
+        long parent = client.put("/locks/jobs/3", "");
+        assertThat(rows("lock", "-t", "60s", "--list", "jobs"))
+            .containsExactly(
+                "jobs waiter 2 - - " + parent, "jobs/x holder - - " + x, "jobs/y holder - - " + y);
       }
     }
   }
