@@ -50,7 +50,7 @@ public final class InputFiles extends InputStream implements ITypeConverter<Path
   }
 
   /// Expands a leading `~/`, which no shell does inside a file or after `--option=`.
-  Path expand(Path file) {
+  public Path expand(Path file) {
     if (!file.startsWith("~") || file.getNameCount() < 2) {
       return file;
     }

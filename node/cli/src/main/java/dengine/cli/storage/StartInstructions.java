@@ -1,7 +1,9 @@
 package dengine.cli.storage;
 
 import dengine.cli.context.CommandContext;
-import dengine.server.config.Origin;
+import dengine.cli.context.InputFiles;
+import dengine.server.config.ConfigException;
+import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.storage.NewDirectory.Founding;
@@ -25,7 +27,7 @@ final class StartInstructions {
   private static final String LISTEN = "cluster.listen_address";
 
   private final CommandContext context;
-  private final Optional<Path> file;
+  private boolean hasFile;
   private final List<String> arguments = new ArrayList<>(List.of("server"));
   private final Map<String, String> required = new LinkedHashMap<>();
 
@@ -39,9 +41,7 @@ final class StartInstructions {
       Founding founding,
       List<String> settings) {
     this.context = context;
-    this.file = Optional.ofNullable(config).or(() -> fileNamedIn(context.environment()));
     int nodeId = founding.owner().nodeId();
-    file.ifPresent(path -> arguments.addAll(List.of("--config", path.toString())));
     require("--dir", "cluster.db_root_dir", directory.toString());
     require("--node-id", "cluster.node_id", Integer.toString(nodeId));
     require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
@@ -50,15 +50,33 @@ final class StartInstructions {
       String[] parts = setting.split("=", 2);
       require("--set", parts[0], parts[1]);
     }
-    if (file.isEmpty() || !setsListenAddress(file.get())) {
-      require("--listen", LISTEN, founding.members().member(nodeId).address());
+    String address = founding.members().member(nodeId).address();
+    Optional<Path> file =
+        Optional.ofNullable(config)
+            .map(InputFiles.of(context)::expand)
+            .or(() -> fileNamedIn(context.environment()));
+    boolean listens = false;
+    try {
+      if (file.isPresent()) {
+        listens = listensAt(file.get(), HostPort.parse(address));
+        arguments.addAll(1, List.of("--config", file.get().toString()));
+        hasFile = true;
+      }
+    } catch (ConfigException e) {
+      if (config != null) {
+        throw e;
+      }
+      context.report("warning: ignoring the file that the environment names: " + e.getMessage());
+    }
+    if (!listens) {
+      require("--listen", LISTEN, address);
     }
   }
 
   /// Reports what the configuration needs, and returns a command line that the user can paste into
   /// a shell in the same working directory.
   String report() {
-    if (file.isEmpty()) {
+    if (!hasFile) {
       context.report(
           "warning: start_with has no configuration file, so it does not enable TLS; if the node"
               + " has one, add --config FILE");
@@ -75,12 +93,15 @@ final class StartInstructions {
     arguments.addAll(List.of(option, option.equals("--set") ? key + "=" + value : value));
   }
 
-  private boolean setsListenAddress(Path path) {
+  private boolean listensAt(Path file, HostPort member) {
     ServerConfigBuilder builder =
-        ServerConfig.builder().file(path).environment(context.environment());
+        ServerConfig.builder()
+            .file(InputFiles.of(context).seekable(file))
+            .environment(context.environment());
     required.forEach(builder::set);
-    return builder.build().effective().stream()
-        .anyMatch(it -> it.key().equals(LISTEN) && !(it.origin() instanceof Origin.BuiltIn));
+    HostPort listen = builder.build().listenAddress();
+    return listen.port() == member.port()
+        && List.of("0.0.0.0", "::", member.host()).contains(listen.host());
   }
 
   private static Optional<Path> fileNamedIn(Map<String, String> environment) {

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -149,7 +150,7 @@ final class FileCommandsTest {
   @Test
   void theStartCommandKeepsTheConfigurationFile() throws IOException {
     Path file = folder.resolve("my node.toml");
-    Files.writeString(file, "cluster.listen_address = '0.0.0.0:7000'");
+    Files.writeString(file, "cluster.listen_address = '0.0.0.0:9081'");
     shell.environment.put("DENGINE_CONFIG", file.toString());
 
     assertThat(restore(folder.resolve("new"))).isZero();
@@ -166,26 +167,46 @@ final class FileCommandsTest {
   }
 
   @Test
-  void anInvalidConfigurationIsRejectedBeforeAnythingIsRestored() {
-    shell.environment.put("DENGINE_CONFIG", folder.resolve("missing.toml").toString());
+  void aTrialRestoreDoesNotListenOnTheConfiguredPort() throws IOException {
+    Files.writeString(folder.resolve("d.toml"), "cluster.listen_address = '0.0.0.0:7000'");
+    shell.environment.put("HOME", folder.toString());
 
-    assertThat(restore(folder.resolve("new"))).isEqualTo(78);
+    assertThat(restore(folder.resolve("new"), "--config=~/d.toml")).isZero();
+
+    assertThat(shell.out).contains("--listen 127.0.0.1:9081");
+  }
+
+  @Test
+  void anUnusableFileInTheEnvironmentDoesNotPreventARestore() {
+    shell.environment.put("CONFIG_PATH", folder.resolve("missing.toml").toString());
+
+    assertThat(restore(folder.resolve("new"))).isZero();
+
+    assertThat(shell.err).contains("warning", "missing.toml");
+  }
+
+  @Test
+  void anInvalidConfigurationIsRejectedBeforeAnythingIsRestored() {
+    assertThat(restore(folder.resolve("new"), "--config=" + folder.resolve("missing.toml")))
+        .isEqualTo(78);
 
     assertThat(shell.err).contains("missing.toml");
     assertThat(folder.resolve("new")).doesNotExist();
   }
 
-  private int restore(Path directory) {
-    return shell.run(
-        "snapshot",
-        "restore",
-        backup.toString(),
-        "--dir",
-        directory.toString(),
-        "--members",
-        "1=127.0.0.1:9081",
-        "--cluster-id",
-        "c0ffee");
+  private int restore(Path directory, String... options) {
+    var command =
+        Stream.of(
+            "snapshot",
+            "restore",
+            backup.toString(),
+            "--dir",
+            directory.toString(),
+            "--members",
+            "1=127.0.0.1:9081",
+            "--cluster-id",
+            "c0ffee");
+    return shell.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
   }
 
   /// Splits a command line like a shell.
