@@ -441,8 +441,15 @@ public final class Node implements AutoCloseable {
 
   /// Makes this node hand its leadership to any voter that is not drained, or ends that. Takes
   /// effect at once. The future completes once it is stored, or never if the node stops first.
-  public CompletableFuture<Void> drain(boolean drained) {
-    return loop.replicas().placement().drain(drained);
+  ///
+  /// @param persist whether the drain survives restarts
+  public CompletableFuture<Void> drain(boolean drained, boolean persist) {
+    return loop.replicas().placement().drain(drained, persist);
+  }
+
+  /// Whether the disk says that this node is drained, or is about to.
+  public boolean isDrainPersistent() {
+    return loop.replicas().placement().isPersistent();
   }
 
   /// Whether this node is [drained][#drain].

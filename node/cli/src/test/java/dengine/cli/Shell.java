@@ -174,7 +174,7 @@ public final class Shell implements Connector {
   }
 
   @Override
-  public void drain(String address, boolean out, Duration longest) {
+  public void drain(String address, boolean out, boolean persist, Duration longest) {
     drained.add(address + (out ? " out" : " back"));
   }
 }

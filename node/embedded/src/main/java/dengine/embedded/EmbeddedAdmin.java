@@ -56,8 +56,21 @@ record EmbeddedAdmin(
 
   @Override
   public void drain(boolean out) {
+    if (!out && node.isDrainPersistent()) {
+      storeDrain(false);
+    } else {
+      var unused = node.drain(out, false);
+    }
+  }
+
+  @Override
+  public void drainPersistently() {
+    storeDrain(true);
+  }
+
+  private void storeDrain(boolean out) {
     node.checkMayBlock();
-    CompletableFuture<Void> stored = node.drain(out);
+    CompletableFuture<Void> stored = node.drain(out, true);
     try {
       CompletableFuture.anyOf(stored, node.terminated().handle((result, failure) -> true))
           .get(deadline.toNanos(), TimeUnit.NANOSECONDS);

@@ -101,13 +101,20 @@ public interface Admin {
 
   /// Takes the node of this engine out of service for maintenance, or back into it. While it is
   /// out, it hands leadership to other nodes, and reports that it is not ready; it keeps its vote
-  /// and its data, and answers all calls. It stays drained across restarts. For a server, use
+  /// and its data, and answers all calls. A restart takes it back into service. For a server, use
   /// `dengine drain`.
   ///
   /// @param out false for back into service
-  /// @throws OutcomeUnknownException if the node could not store the change before the deadline
+  /// @throws OutcomeUnknownException if the end of a persistent drain was not stored in time
   default void drain(boolean out) {
     throw new UnsupportedOperationException("use 'dengine drain' with the address of the node");
+  }
+
+  /// Like `drain(true)`, but the node stays drained across restarts until `drain(false)`.
+  ///
+  /// @throws OutcomeUnknownException if the node could not store the change before the deadline
+  default void drainPersistently() {
+    throw new UnsupportedOperationException("use 'dengine drain NODE --persist'");
   }
 
   /// Whether [#drain] has taken the node out of service.

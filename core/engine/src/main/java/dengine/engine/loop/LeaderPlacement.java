@@ -52,6 +52,8 @@ public final class LeaderPlacement {
   private long term;
   private long ticksInTerm;
   private volatile boolean drained;
+  private volatile boolean persistent;
+  private volatile boolean onDisk;
 
   LeaderPlacement(int self, Raft raft, EventLoop loop, Successors successors, Placement placement) {
     this.self = self;
@@ -64,6 +66,8 @@ public final class LeaderPlacement {
   /// Continues a drain from before a restart. Called before the first turn.
   public void resumeDrain() {
     drained = true;
+    persistent = true;
+    onDisk = true;
     LOG.log(
         Logger.Level.WARNING,
         "node=%d event=still-drained detail=\"not ready until you run 'dengine drain %d --end'\""
@@ -75,11 +79,19 @@ public final class LeaderPlacement {
     return drained;
   }
 
+  /// Whether this node might be drained after a restart. Any thread.
+  public boolean isPersistent() {
+    return persistent || onDisk;
+  }
+
   /// Starts or ends a drain. The future completes once that is stored. Any thread.
-  public CompletableFuture<Void> drain(boolean out) {
+  public CompletableFuture<Void> drain(boolean out, boolean persist) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     boolean changes = drained != out;
-    drained = out;
+    synchronized (this) {
+      drained = out;
+      persistent = out && (persist || persistent);
+    }
     loop.run(
         () -> {
           if (changes) {
@@ -90,7 +102,12 @@ public final class LeaderPlacement {
               .writer()
               .changeMeta(
                   meta -> {
-                    meta.setDrained(drained); // the latest of concurrent requests
+                    boolean wanted = persistent; // the latest of concurrent requests
+                    if (wanted != onDisk) {
+                      onDisk = true; // until it is known not to be
+                      meta.setDrained(wanted);
+                      onDisk = wanted;
+                    }
                     stored.complete(null);
                   });
         });

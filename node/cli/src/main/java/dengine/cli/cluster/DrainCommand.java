@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Take a node out of service for maintenance, or back into it.",
       "It hands leadership to other nodes and reports that it is not ready; it keeps its vote and"
-          + " its data, and still serves requests. A drain survives restarts; end it with --end."
+          + " its data, and still serves requests. A restart ends the drain, unless you add --persist."
     })
 public final class DrainCommand extends ClusterCommand {
 
@@ -26,6 +26,9 @@ public final class DrainCommand extends ClusterCommand {
   @Option(names = "--end", description = "Take the node back into service.")
   boolean end;
 
+  @Option(names = "--persist", description = "Keep the node drained across restarts, until --end.")
+  boolean persist;
+
   @Override
   public Integer call() {
     List<ClusterMember> members = cluster.withAdmin(context, Admin::members);
@@ -34,7 +37,7 @@ public final class DrainCommand extends ClusterCommand {
             .filter(member -> member.id() == node)
             .findFirst()
             .orElseThrow(() -> CommandException.usage(notAMember(members)));
-    cluster.connector(context).drain(wanted.address(), !end, cluster.timeout());
+    cluster.connector(context).drain(wanted.address(), !end, persist && !end, cluster.timeout());
     context.out().println("node " + node + (end ? " is back in service" : " is out of service"));
     return ExitCode.OK;
   }

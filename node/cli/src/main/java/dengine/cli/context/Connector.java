@@ -41,8 +41,9 @@ public interface Connector {
   ///
   /// @param address of that node
   /// @param out false for back into service
+  /// @param persist whether the drain survives restarts
   /// @throws CommandException if the node does not answer
-  void drain(String address, boolean out, Duration timeout);
+  void drain(String address, boolean out, boolean persist, Duration timeout);
 
   /// A connection for administration.
   interface AdminConnection extends AutoCloseable {

@@ -183,11 +183,17 @@ public final class GrpcConnector implements Connector {
   }
 
   @Override
-  public void drain(String address, boolean out, Duration timeout) {
+  public void drain(String address, boolean out, boolean persist, Duration timeout) {
     ManagedChannel channel = channel(target(address));
     try {
-      DrainResponse _ =
-          admin(channel, timeout).drain(DrainRequest.newBuilder().setEnd(!out).build());
+      DrainResponse response =
+          admin(channel, timeout)
+              .drain(DrainRequest.newBuilder().setEnd(!out).setPersist(persist).build());
+      if (persist && !response.getPersisted()) {
+        throw new CommandException(
+            ExitCode.NEGATIVE,
+            address + " is drained only until it restarts, because --persist needs release 0.3.0");
+      }
     } catch (StatusRuntimeException e) {
       NodeFailure failure = NodeFailure.of(e);
       throw failure.remedy().isEmpty()

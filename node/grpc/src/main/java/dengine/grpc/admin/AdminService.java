@@ -122,9 +122,14 @@ public record AdminService(
     calls.change(
         caller,
         admin -> {
-          admin.drain(!request.getEnd());
+          boolean persist = request.getPersist() && !request.getEnd();
+          if (persist) {
+            admin.drainPersistently();
+          } else {
+            admin.drain(!request.getEnd());
+          }
           drained.run();
-          return DrainResponse.getDefaultInstance();
+          return DrainResponse.newBuilder().setPersisted(persist).build();
         });
   }
 

@@ -122,7 +122,7 @@ final class PlacedCluster implements SystemUnderTest.Workload {
   }
 
   void setDrained(int id, boolean drained) {
-    await(1000, node(id).drain(drained)::isDone);
+    await(1000, node(id).drain(drained, true)::isDone);
   }
 
   void run(long millis) {

@@ -39,7 +39,7 @@ final class RollingRestart {
         machine,
         engine -> {
           if (engine.node().isDrained() != drained) {
-            var unused = engine.node().drain(drained);
+            var unused = engine.node().drain(drained, true);
           }
         });
   }
