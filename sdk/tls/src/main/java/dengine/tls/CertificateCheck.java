@@ -71,8 +71,7 @@ final class CertificateCheck {
         warnings.add(trusted.getOrDefault(one, file) + ": " + validity(one));
       }
     }
-    // The JDK does not check the dates of a trusted certificate.
-    if (invalid().filter(one -> !trusted.containsKey(one)).isEmpty()) {
+    if (invalidBelowAnchor().isEmpty()) {
       rejection().ifPresent(why -> warnings.add(file + ": " + why));
     }
     return warnings;
@@ -93,8 +92,8 @@ final class CertificateCheck {
   /// @throws TlsFileException if the certificate in use should stay
   void requireNoWorseThan(CertificateCheck inUse) {
     CertificateCheck old = new CertificateCheck(file, inUse.chain, authorities, peers);
-    Optional<X509Certificate> invalid = invalid();
-    if (invalid.isPresent() && old.invalid().isEmpty()) {
+    Optional<X509Certificate> invalid = old.invalid().isEmpty() ? invalid() : invalidBelowAnchor();
+    if (invalid.isPresent() && old.invalidBelowAnchor().isEmpty()) {
       throw new TlsFileException(
           trusted.getOrDefault(invalid.get(), file), validity(invalid.get()));
     }
@@ -106,6 +105,11 @@ final class CertificateCheck {
 
   private Optional<X509Certificate> invalid() {
     return path.stream().filter(one -> !Chains.isValid(one)).findFirst();
+  }
+
+  /// The JDK does not check the dates of a trusted certificate.
+  private Optional<X509Certificate> invalidBelowAnchor() {
+    return invalid().filter(one -> !trusted.containsKey(one));
   }
 
   private static String validity(X509Certificate certificate) {

@@ -67,7 +67,13 @@ final class CertificateCheckTest {
   @Test
   void anExpiredRootDoesNotTurnOffTheChecksOfARenewal() throws Exception {
     write("ca.crt", reissue(root, root, -9, -1));
-    try (NodeCertificates node = start()) {
+    try (NodeCertificates node = start();
+        ClientTls client = new ClientTls(files())) {
+      SslContext first = client.context();
+      install(issue(root, "ada", -1));
+      client.reload();
+      assertThat(client.context()).isSameAs(first);
+
       install(issue(issue(null, "next CA", 900), PEER, 99));
       node.reload();
       assertAcceptedAsPeer(node);

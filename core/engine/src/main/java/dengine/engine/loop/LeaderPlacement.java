@@ -1,6 +1,7 @@
 package dengine.engine.loop;
 
 import dengine.engine.event.LeadershipTransfer;
+import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Placement;
 import dengine.raft.Event;
 import dengine.raft.Raft;
@@ -80,7 +81,7 @@ public final class LeaderPlacement {
   }
 
   /// Whether this node might be drained after a restart. Any thread.
-  public boolean isPersistent() {
+  public synchronized boolean isPersistent() {
     return persistent || onDisk;
   }
 
@@ -102,16 +103,25 @@ public final class LeaderPlacement {
               .writer()
               .changeMeta(
                   meta -> {
-                    boolean wanted = persistent; // the latest of concurrent requests
-                    if (wanted != onDisk) {
-                      onDisk = true; // until it is known not to be
-                      meta.setDrained(wanted);
-                      onDisk = wanted;
-                    }
+                    storeDrain(meta);
                     stored.complete(null);
                   });
         });
     return stored;
+  }
+
+  /// Stores the latest of concurrent requests. Runs on the log writer's thread.
+  private void storeDrain(MetaStore meta) {
+    boolean wanted;
+    synchronized (this) {
+      wanted = persistent;
+      if (wanted == onDisk) {
+        return;
+      }
+      onDisk = true; // until it is known not to be
+    }
+    meta.setDrained(wanted);
+    onDisk = wanted;
   }
 
   /// Called once a second, before [Successors#tick].

@@ -165,9 +165,10 @@ public final class KeyImport {
     if (existing.isEmpty()) {
       return client.leases().grant(found.lease(), found.ttl()).id();
     }
+    boolean generated = found.lease() > 1L << 32; // such ids are random, so they do not collide
     boolean same =
         source.uniqueLeaseIds()
-            || existing.get().timeToLive().equals(found.ttl())
+            || (generated && existing.get().timeToLive().equals(found.ttl()))
             || existing.get().keys().contains(found.key());
     return same ? found.lease() : client.leases().grant(found.ttl()).id();
   }

@@ -4,6 +4,7 @@ import dengine.cli.context.CommandContext;
 import dengine.cli.context.InputFiles;
 import dengine.server.config.ConfigException;
 import dengine.server.config.HostPort;
+import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.storage.NewDirectory.Founding;
@@ -99,9 +100,22 @@ final class StartInstructions {
             .file(InputFiles.of(context).seekable(file))
             .environment(context.environment());
     required.forEach(builder::set);
-    HostPort listen = builder.build().listenAddress();
-    return listen.port() == member.port()
-        && List.of("0.0.0.0", "::", member.host()).contains(listen.host());
+    ServerConfig config = builder.build();
+    HostPort listen = config.listenAddress();
+    if (listen.port() == member.port()
+        && List.of("0.0.0.0", "::", member.host()).contains(listen.host())) {
+      return true;
+    }
+    // A trial restore on loopback must not serve at the production address.
+    if (member.host().matches("localhost|::1|127\\..*")
+        || config.effective().stream()
+            .anyMatch(it -> it.key().equals(LISTEN) && it.origin() instanceof Origin.BuiltIn)) {
+      return false;
+    }
+    context.report(
+        "warning: the node will listen on %s; add --listen unless %s leads there"
+            .formatted(listen, member));
+    return true;
   }
 
   private static Optional<Path> fileNamedIn(Map<String, String> environment) {
