@@ -39,6 +39,12 @@ public final class DrainCommand extends ClusterCommand {
             .orElseThrow(() -> CommandException.usage(notAMember(members)));
     cluster.connector(context).drain(wanted.address(), !end, persist && !end, cluster.timeout());
     context.out().println("node " + node + (end ? " is back in service" : " is out of service"));
+    if (!end) {
+      context.report(
+          persist
+              ? "the drain survives restarts; end it with --end"
+              : "add --persist if the drain should survive a restart");
+    }
     return ExitCode.OK;
   }
 

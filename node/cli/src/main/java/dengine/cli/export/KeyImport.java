@@ -96,8 +96,7 @@ public final class KeyImport {
   private CommandException unfinished(String why, String remedy) {
     return new CommandException(
         ExitCode.NEGATIVE,
-        "%s; %s of %s keys were copied before. %s --replace"
-            .formatted(why, keys, source.size(), remedy));
+        "%s; %s of %s keys were copied. %s --replace".formatted(why, keys, source.size(), remedy));
   }
 
   private void copyAll() {

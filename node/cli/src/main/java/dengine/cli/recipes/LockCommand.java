@@ -4,6 +4,7 @@ import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.recipes.Contender;
 import dengine.recipes.DistributedLock;
+import dengine.recipes.ProcessId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +57,7 @@ public final class LockCommand extends ClusterCommand {
           DistributedLock lock =
               DistributedLock.of(client, name)
                   .withTimeToLive(hold.timeToLive())
-                  .as(String.valueOf(ProcessHandle.current().pid()));
+                  .as(ProcessId.current().toString());
           // A timed attempt also returns empty during an outage. An untimed one throws.
           return hold.longestWait()
               .map(longest -> lock.tryLock(longest).or(lock::tryLock))

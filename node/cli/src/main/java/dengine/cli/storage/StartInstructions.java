@@ -44,6 +44,7 @@ final class StartInstructions {
     this.context = context;
     int nodeId = founding.owner().nodeId();
     require("--dir", "cluster.db_root_dir", directory.toString());
+    required.put("cluster.db_root_dir", directory.toAbsolutePath().toString()); // for a service
     require("--node-id", "cluster.node_id", Integer.toString(nodeId));
     require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
     require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
