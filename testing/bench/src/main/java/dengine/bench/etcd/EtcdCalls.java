@@ -33,6 +33,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /// The calls that are measured, on the connection to one node. A wrong answer is a failure.
@@ -66,17 +67,28 @@ record EtcdCalls(Channel channel, Duration deadline) {
 
   /// Stores so many further keys, by some transactions at a time.
   void fill(int keys) throws InterruptedException {
-    ClosedLoop.futures(
-            FILLERS, caller -> putTogether((int) caller.sequence() * PUTS_TOGETHER, keys))
-        .fill(Math.ceilDiv(keys, PUTS_TOGETHER));
+    fill(0, keys, key -> "m" + (1_000_000 + key), () -> VALUE);
   }
 
-  private CompletableFuture<?> putTogether(int from, int keys) {
-    TxnRequest.Builder request = TxnRequest.newBuilder();
-    for (int key = from; key < Math.min(keys, from + PUTS_TOGETHER); key++) {
-      request.addSuccessBuilder().setRequestPut(putRequest(text("m" + (1_000_000 + key)), VALUE));
-    }
-    return call(KVGrpc.getTxnMethod(), request.build());
+  void fill(int from, int to, IntFunction<String> name, Supplier<ByteString> value)
+      throws InterruptedException {
+    ClosedLoop.futures(
+            FILLERS,
+            caller -> {
+              int first = from + (int) caller.sequence() * PUTS_TOGETHER;
+              TxnRequest.Builder request = TxnRequest.newBuilder();
+              for (int key = first; key < Math.min(to, first + PUTS_TOGETHER); key++) {
+                request
+                    .addSuccessBuilder()
+                    .setRequestPut(putRequest(text(name.apply(key)), value.get()));
+              }
+              return call(KVGrpc.getTxnMethod(), request.build());
+            })
+        .fill(Math.ceilDiv(to - from, PUTS_TOGETHER));
+  }
+
+  CompletableFuture<?> get(String key) {
+    return range(RangeRequest.newBuilder().setKey(text(key)), 1);
   }
 
   /// A linearizable read of one key.

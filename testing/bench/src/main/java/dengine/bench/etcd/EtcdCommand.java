@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -45,10 +46,13 @@ public final class EtcdCommand implements Callable<Integer> {
     SCAN,
     WATCH,
     LOCK,
+    KEEPALIVE,
     LEASE,
     FAILOVER,
     RECOVERY,
-    LARGE
+    LARGE,
+    /// Runs on new clusters.
+    DATA
   }
 
   @Mixin BenchOptions options = new BenchOptions();
@@ -65,33 +69,63 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
   int keys = 1_000_000;
 
+  @Option(names = "--store", paramLabel = "KIND", split = ",", description = "Our stores.")
+  List<String> stores = List.of("memory", "rocksdb");
+
+  @Option(names = "--data", paramLabel = "MB", split = ",", description = "Sizes for `data`.")
+  List<Integer> sizes = List.of(100, 1000);
+
+  @Option(
+      names = "--baseline",
+      paramLabel = "LAUNCHER",
+      description = "Compare with this bin/dengine instead of etcd.")
+  String baseline = "";
+
   /// For picocli.
   public EtcdCommand() {}
 
   @Override
   public Integer call() throws Exception {
-    if (nodes < 3 || !isInstalled()) {
+    if (nodes < 3 || (baseline.isEmpty() && !isInstalled())) {
       System.err.println(
           nodes < 3
               ? "--nodes = " + nodes + ", permitted: 3 or more"
               : binary + " does not start: install etcd, and name its server by --etcd");
       return 64;
     }
+    for (String store : stores) {
+      run(store, work.stream().filter(kind -> kind != Work.DATA).toList());
+      run(store, work.stream().filter(kind -> kind == Work.DATA).toList());
+    }
+    return 0;
+  }
+
+  private void run(String store, List<Work> kinds) throws Exception {
+    if (kinds.isEmpty()) {
+      return;
+    }
+    var settings = Map.of("DENGINE__STORAGE__STATE_MACHINE", store);
+    var program = new ServerProgram.Dengine(store, ServerProgram.Dengine.LAUNCHER, settings);
+    ServerProgram reference =
+        baseline.isEmpty()
+            ? new ServerProgram.Etcd(binary)
+            : new ServerProgram.Dengine("baseline", baseline, settings);
     Path directory = Files.createTempDirectory(options.dir(), "dengine-bench-");
-    try (var etcd = new ServerCluster(new ServerProgram.Etcd(binary), nodes, directory);
-        var ours = new ServerCluster(ServerProgram.Dengine.DEFAULT, nodes, directory)) {
-      ClusterPair clusters = new ClusterPair(options, ours, etcd);
-      for (ServerCluster cluster : clusters.both()) {
-        EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put);
+    try (var other = new ServerCluster(reference, nodes, directory);
+        var ours = new ServerCluster(program, nodes, directory)) {
+      ClusterPair clusters = new ClusterPair(options, ours, other);
+      if (!kinds.contains(Work.DATA)) {
+        for (ServerCluster cluster : clusters.both()) {
+          EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put);
+        }
       }
       System.out.println(clusters.heading());
-      for (Work each : work.stream().distinct().sorted().toList()) {
+      for (Work each : kinds.stream().distinct().sorted().toList()) {
         measure(each, clusters);
       }
     }
     // After a failure the logs stay.
     BenchCluster.delete(directory);
-    return 0;
   }
 
   private boolean isInstalled() {
@@ -118,6 +152,8 @@ public final class EtcdCommand implements Callable<Integer> {
       case SCAN -> atLeader(clusters, "range of 10,000 keys", (calls, _) -> calls.scan(), 1);
       case WATCH -> watches(clusters);
       case LOCK -> lock(clusters);
+      case KEEPALIVE -> keepAlives(clusters);
+      case DATA -> data(clusters);
       case LEASE -> leases(clusters);
       case FAILOVER -> failover(clusters);
       case RECOVERY -> recovery(clusters);
@@ -201,6 +237,25 @@ public final class EtcdCommand implements Callable<Integer> {
           return calls.lockAndUnlock(lease).whenComplete((_, _) -> free.add(lease));
         },
         LOCK_CONTENDERS);
+  }
+
+  /// Opens a stream for each keep-alive, as etcd's own benchmark does.
+  private static void keepAlives(ClusterPair clusters) throws Exception {
+    for (ServerCluster cluster : clusters.both()) {
+      EtcdCalls calls = leader(cluster);
+      EtcdCalls.each(100, i -> calls.grant(2L * LEASES + i));
+    }
+    atLeader(
+        clusters, "keep-alive", (calls, key) -> calls.renew(2L * LEASES + key % 100, 1), 100, 10);
+  }
+
+  private void data(ClusterPair clusters) throws Exception {
+    DataGrowth growth = new DataGrowth(clusters);
+    growth.growTo(0);
+    for (int megabytes : sizes.stream().sorted().toList()) {
+      growth.growTo(megabytes);
+    }
+    growth.measure();
   }
 
   private static void leases(ClusterPair clusters) throws Exception {

@@ -11,6 +11,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,8 @@ import java.util.stream.Stream;
 final class ServerCluster implements AutoCloseable {
 
   static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private static final long MB = 1_000_000;
 
   private final ServerProgram program;
   private final Path directory;
@@ -80,6 +83,25 @@ final class ServerCluster implements AutoCloseable {
 
   long liveHeap(int node) throws IOException {
     return program.liveHeap(processes.get(node).pid(), clients.get(node));
+  }
+
+  /// A node's memory and disk use, as Linux reports them.
+  String usage(int node) throws IOException {
+    Path process = Path.of("/proc", String.valueOf(processes.get(node).pid()));
+    String facts = Files.readString(process.resolve("status"));
+    return "%d MB resident (peak %d), %d MB on disk"
+        .formatted(
+            ServerProgram.number("VmRSS:\\s+(\\d+)", facts) * 1024 / MB,
+            ServerProgram.number("VmHWM:\\s+(\\d+)", facts) * 1024 / MB,
+            size(directory.resolve("node-" + (node + 1)).toFile()) / MB);
+  }
+
+  /// Unlike `Files.walk`, this tolerates files that are deleted meanwhile.
+  private static long size(File file) {
+    File[] children = file.listFiles();
+    return children == null
+        ? file.length()
+        : Stream.of(children).mapToLong(ServerCluster::size).sum();
   }
 
   void kill(int node) {

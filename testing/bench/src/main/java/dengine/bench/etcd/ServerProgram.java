@@ -38,8 +38,6 @@ sealed interface ServerProgram {
     /// The launcher of this build.
     static final String LAUNCHER = System.getProperty("dengine.launcher", "bin/dengine");
 
-    static final Dengine DEFAULT = new Dengine("d-engine", LAUNCHER, Map.of());
-
     @Override
     public List<String> command(int node, Path data, List<String> clients, List<String> peers) {
       return List.of(
@@ -98,10 +96,10 @@ sealed interface ServerProgram {
         .collect(Collectors.joining(","));
   }
 
-  private static long number(String pattern, String text) throws IOException {
+  static long number(String pattern, String text) throws IOException {
     Matcher found = Pattern.compile(pattern).matcher(text);
     if (!found.find()) {
-      throw new IOException("the server's report of its heap has no line like " + pattern);
+      throw new IOException("the report about the server has no line like " + pattern);
     }
     return Long.parseLong(found.group(1));
   }

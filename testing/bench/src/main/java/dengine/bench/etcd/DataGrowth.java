@@ -1,0 +1,88 @@
+package dengine.bench.etcd;
+
+import com.google.protobuf.ByteString;
+import dengine.bench.measure.Payload;
+import dengine.fixtures.load.ClosedLoop;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiFunction;
+
+/// Fills two new clusters with data, and compares their memory, disk use and speed at each size.
+final class DataGrowth {
+  private static final int KEYS_PER_MB = 1000;
+  private static final int VALUE_BYTES = 990;
+
+  /// Values are random slices of this, so that they cannot be compressed.
+  private static final ByteString NOISE = ByteString.copyFrom(Payload.random(16 << 20));
+
+  private final ClusterPair clusters;
+  private int keys;
+
+  DataGrowth(ClusterPair clusters) {
+    this.clusters = clusters;
+  }
+
+  void growTo(int megabytes) throws InterruptedException, IOException {
+    int total = megabytes * KEYS_PER_MB;
+    for (ServerCluster cluster : clusters.both()) {
+      EtcdCalls calls = new EtcdCalls(cluster.channel(cluster.leader()));
+      long start = System.nanoTime();
+      long before = bytesWritten();
+      String fill = "";
+      if (total > keys) {
+        calls.fill(keys, total, DataGrowth::key, DataGrowth::value);
+        fill =
+            String.format(
+                Locale.ROOT,
+                " (filled in %.0f s, writing %.1f bytes per byte and node)",
+                (System.nanoTime() - start) / 1e9,
+                (bytesWritten() - before) / 1e6 * KEYS_PER_MB / (total - keys) / cluster.size());
+      }
+      Thread.sleep(clusters.options().warmUp());
+      report(cluster, "at " + megabytes + " MB" + fill);
+    }
+    keys = total;
+  }
+
+  /// Reads and overwrites random keys of all the data.
+  void measure() throws Exception {
+    compare("get", EtcdCalls::get);
+    compare("put", (calls, key) -> calls.put(key, value()));
+    for (ServerCluster cluster : clusters.both()) {
+      report(cluster, "after the puts");
+    }
+  }
+
+  private void compare(String name, BiFunction<EtcdCalls, String, CompletableFuture<?>> call)
+      throws Exception {
+    clusters.compare(
+        name + " in " + keys / KEYS_PER_MB + " MB, 100 in flight",
+        cluster -> {
+          EtcdCalls calls = new EtcdCalls(cluster.channel(cluster.leader()));
+          return ClosedLoop.futures(100, caller -> call.apply(calls, key(caller.random(keys))));
+        });
+  }
+
+  private static void report(ServerCluster cluster, String when) throws IOException {
+    System.out.println(
+        "    " + cluster.name() + " " + when + ": " + cluster.usage(cluster.leader()));
+  }
+
+  /// By the whole machine. The counter of a process would count large pages again with each sync.
+  private static long bytesWritten() throws IOException {
+    return ServerProgram.number("pgpgout (\\d+)", Files.readString(Path.of("/proc/vmstat"))) * 1024;
+  }
+
+  private static String key(int number) {
+    return "d" + (100_000_000 + number);
+  }
+
+  private static ByteString value() {
+    int at = ThreadLocalRandom.current().nextInt(NOISE.size() - VALUE_BYTES);
+    return NOISE.substring(at, at + VALUE_BYTES);
+  }
+}
