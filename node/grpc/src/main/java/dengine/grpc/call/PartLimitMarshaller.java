@@ -3,7 +3,9 @@ package dengine.grpc.call;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -77,10 +79,27 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
       // The length was checked against the server's maximum before.
       byte[] message = Calls.readAll(stream);
       requireFewParts(message, type);
-      return delegate.parse(new WholeMessage(message));
+      return parseInPlace(message);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /// Keys and values point into the array, which gRPC's parser would copy twice.
+  private T parseInPlace(byte[] message) {
+    if (delegate instanceof PrototypeMarshaller<T> parser
+        && parser.getMessagePrototype() instanceof Message prototype) {
+      CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
+      in.enableAliasing(true);
+      try {
+        Message parsed = prototype.getParserForType().parseFrom(in);
+        in.checkLastTagWas(0);
+        return parser.getMessageClass().cast(parsed);
+      } catch (InvalidProtocolBufferException malformed) {
+        // gRPC's parser reports it in the usual way.
+      }
+    }
+    return delegate.parse(new WholeMessage(message));
   }
 
   private static final class WholeMessage extends ByteArrayInputStream implements KnownLength {
