@@ -61,6 +61,7 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
     System.Logger log = System.getLogger(ServerCommand.class.getName());
     EtcdFlags.warnings(context.environment())
         .forEach(warning -> log.log(System.Logger.Level.WARNING, warning));
+    HeapHeadroom.keepIfConfigured();
     forgetAddressesSoon(); // logs, and so must come after the level
     // Installed first: a supervisor may send its signal as soon as the node logs that it started.
     CompletableFuture<StandaloneEngine> started = new CompletableFuture<>();

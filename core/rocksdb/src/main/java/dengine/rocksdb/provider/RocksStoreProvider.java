@@ -11,11 +11,13 @@ import java.util.Optional;
 /// Opens a [RocksStore] for a node that is configured by settings.
 public final class RocksStoreProvider implements StoreProvider {
 
+  private static final long DEFAULT_MEMORY_BYTES = 256L << 20;
+
   @Override
   public KeyValueStore open(
       Path directory, Limits limits, boolean rebuild, Optional<Long> memoryBytes) {
     RocksOptions defaults = RocksOptions.of(directory).withLimits(limits);
-    RocksOptions options = memoryBytes.map(defaults::withMemoryBytes).orElse(defaults);
+    RocksOptions options = defaults.withMemoryBytes(memoryBytes.orElse(DEFAULT_MEMORY_BYTES));
     return rebuild ? RocksStore.openOrRebuild(options) : RocksStore.open(options);
   }
 }
