@@ -31,6 +31,7 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
+import dengine.raft.Renewal;
 import dengine.raft.RoleChange;
 import java.time.Duration;
 import java.util.List;
@@ -131,6 +132,7 @@ public final class Node implements AutoCloseable {
     loop.replicas().start(quarantine, stateMachine.digest().isPresent());
     loop.components().applier().postNextDeadline();
     stateMachine.onCorruption(loop.replicas()::corrupt);
+    loop.components().snapshots().taker().setMemoryBudget(memory);
     life.start(loop, receiver());
   }
 
@@ -245,6 +247,11 @@ public final class Node implements AutoCloseable {
     PendingCall.Write call = write(command, timeout, completion);
     call.passOnToLeader();
     return call;
+  }
+
+  /// Completes with whether this leader has taken over the renewal. Internal.
+  public CompletableFuture<Boolean> defer(Renewal renewal) {
+    return loop.defer(renewal);
   }
 
   /// The largest command that this node accepts, in bytes: what its transport can deliver, and at

@@ -40,7 +40,7 @@ public record SnapshotOptions(
   private static final long MIN_RATE = 64 << 10;
 
   /// The defaults: a snapshot after 100 000 entries, 256 MiB of entries, or an hour. The first two
-  /// grow with the state, up to tenfold. The node keeps two snapshots, and 100 000 entries or
+  /// grow with the state. The node keeps two snapshots, and 100 000 entries or
   /// 256 MiB of the log before the newest.
   public static final SnapshotOptions DEFAULT =
       new SnapshotOptions(

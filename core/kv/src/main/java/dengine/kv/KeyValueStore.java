@@ -15,6 +15,7 @@ import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.lease.LeaseTable;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.List;
 import java.util.Optional;
@@ -160,6 +161,12 @@ public interface KeyValueStore extends StateMachine {
   /// Number of leases.
   default int leaseCount() {
     return leases().size();
+  }
+
+  /// A lease's TTL and deadline, which let the leader renew it without waiting for the log. Empty
+  /// if there is no such lease, or if the store does not support this. Must not block.
+  default Optional<LeaseTable.Stored> leaseTimes(long id) {
+    return Optional.empty();
   }
 
   /// Number of the keys of a lease; 0 if there is no such lease.

@@ -15,6 +15,7 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.kv.history.History;
 import dengine.kv.history.HistoryView;
 import dengine.kv.history.MemoryChangeLog;
+import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.MvccState;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
@@ -312,6 +313,11 @@ public final class KvStore implements KeyValueStore {
   public int leaseCount() {
     MvccState now = state;
     return now == null ? 0 : now.leases().size();
+  }
+
+  @Override
+  public Optional<LeaseTable.Stored> leaseTimes(long id) {
+    return present().leases().times(id);
   }
 
   @Override

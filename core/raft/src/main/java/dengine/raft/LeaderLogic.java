@@ -107,6 +107,7 @@ final class LeaderLogic {
       refuse(proposals, new Refusal.Transferring(leader.transfer.get().to()));
       return;
     }
+    boolean renewed = leader.renewals.appendTo(state); // a command may look at a lease
     long room = state.options().maxUnappliedBytes() - state.unappliedBytes();
     long time = leader.clusterTime(state.now());
     List<Entry> entries = new ArrayList<>(proposals.size());
@@ -132,7 +133,20 @@ final class LeaderLogic {
     }
     if (!entries.isEmpty()) {
       state.append(0, entries);
+    }
+    if (renewed || !entries.isEmpty()) {
       replication.toAll(leader);
+    }
+  }
+
+  void appendRenewals(Role.Leader leader) {
+    long due = leader.renewals.due();
+    if (leader.renewals.appendTo(state)) {
+      if (state.now() - due > DEADLINE_GRACE) {
+        appendNoop(leader); // or the next leader's clock would miss this pause
+      } else {
+        replication.toAll(leader);
+      }
     }
   }
 
@@ -206,7 +220,7 @@ final class LeaderLogic {
     return leader
         .transfer
         .map(t -> Math.min(due, t.deadline()))
-        .orElseGet(() -> Math.min(due, timeEntryDue(leader)));
+        .orElseGet(() -> Math.min(due, Math.min(timeEntryDue(leader), leader.renewals.due())));
   }
 
   void onTransferAsked(Ticket ticket, int to) {
@@ -221,6 +235,7 @@ final class LeaderLogic {
     } else if (target == state.id() || !state.membership().voters().contains(target)) {
       state.emit(new Effect.Refuse(ticket, new Refusal.Invalid(explainRefusedTransfer(target))));
     } else {
+      appendRenewals(leader); // the log must not grow during the transfer
       // From here on this node serves no reads, by lease or otherwise: the target may become leader
       // before this node learns of it (R5).
       long deadline = state.now() + state.options().electionTimeout().toNanos();

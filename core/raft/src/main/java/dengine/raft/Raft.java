@@ -124,11 +124,24 @@ public final class Raft {
     }
     state.beginEvent(now, effects);
     try {
+      if (state.role() instanceof Role.Leader leader && now >= leader.renewals.due()) {
+        leaderLogic.appendRenewals(leader);
+      }
       handle(event);
       afterEvent();
     } catch (RuntimeException | AssertionError broken) {
       stop(broken);
     }
+  }
+
+  /// Has a leader append a renewal later. If this returns false, nothing has changed, and the
+  /// caller proposes the renewal like any other command. [#nextDeadline] may be earlier afterwards.
+  public boolean defer(long now, Renewal renewal) {
+    return !stopped
+        && renewal.term() == state.term()
+        && state.role() instanceof Role.Leader leader
+        && leader.transfer.isEmpty()
+        && leader.renewals.add(renewal, leader, state.options().heartbeatInterval().toNanos(), now);
   }
 
   /// Sets the highest version that every member of the effective configuration can run. A leader

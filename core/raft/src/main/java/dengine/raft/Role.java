@@ -78,6 +78,7 @@ sealed interface Role {
 
     final Map<Integer, Progress> peers = new TreeMap<>();
 
+    final DeferredRenewals renewals = new DeferredRenewals();
     final List<Ticket> readsWaiting = new ArrayList<>();
     final List<Ticket> readsInRound = new ArrayList<>();
 

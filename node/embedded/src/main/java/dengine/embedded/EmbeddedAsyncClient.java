@@ -168,13 +168,41 @@ record EmbeddedAsyncClient(
   }
 
   @Override
-  @SuppressWarnings("unchecked") // the result of every request about leases
   public CompletableFuture<List<LeaseStatus>> lease(LeaseRequest request) {
     if (request instanceof LeaseRequest.ListAll) {
       return store.store().leaseCount() == 0
           ? start(() -> readMany(ReadPolicy.LINEARIZABLE, store::leases, () -> true))
           : atPresentTime(() -> readLarge(store::leases));
     }
+    return request instanceof LeaseRequest.Renew renew && node().isLeading()
+        ? start(() -> renewAsLeader(renew))
+        : throughLog(request);
+  }
+
+  private CompletableFuture<List<LeaseStatus>> renewAsLeader(LeaseRequest.Renew request) {
+    long start = node().clock().nanoTime();
+    CompletableFuture<List<LeaseStatus>> result = new CompletableFuture<>();
+    var unused =
+        new LeaderRenewal(store, request.ids())
+            .start(deadline)
+            .whenComplete(
+                (renewed, failure) -> {
+                  if (failure == null && renewed.isPresent()) {
+                    result.complete(renewed.get());
+                    return;
+                  }
+                  // Nothing was renewed. The usual path also reports a lost leadership or a passed
+                  // deadline.
+                  Duration left = deadline.minusNanos(node().clock().nanoTime() - start);
+                  var retry =
+                      new EmbeddedAsyncClient(store, cluster, reads, left, scope, leastRevision);
+                  pass(result, () -> retry.throughLog(request));
+                });
+    return result;
+  }
+
+  @SuppressWarnings("unchecked") // the result of every request about leases
+  private CompletableFuture<List<LeaseStatus>> throughLog(LeaseRequest request) {
     LeaseRequest numbered =
         request instanceof LeaseRequest.Grant(long id, Duration ttl) && id == 0
             ? new LeaseRequest.Grant(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), ttl)

@@ -4,6 +4,7 @@ import dengine.engine.Condition;
 import dengine.engine.NodeStatus;
 import dengine.raft.Event;
 import dengine.raft.Message;
+import dengine.raft.Renewal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ public sealed interface LoopEvent
         LoopEvent.LeaderAnswer,
         LoopEvent.StatusRequest,
         LoopEvent.PhaseChange,
+        LoopEvent.Deferral,
         LoopEvent.Task {
 
   /// An event for the core.
@@ -22,6 +24,9 @@ public sealed interface LoopEvent
 
   /// The leader's answer to a request that this node passed on.
   record LeaderAnswer(int from, Message.Forward answer) implements LoopEvent {}
+
+  /// A renewal that the leader may keep in memory.
+  record Deferral(Renewal renewal, CompletableFuture<Boolean> accepted) implements LoopEvent {}
 
   /// Work on state that the loop owns. It is dropped if the node has stopped.
   record Task(Runnable action) implements LoopEvent {}

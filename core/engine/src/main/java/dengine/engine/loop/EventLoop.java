@@ -27,6 +27,7 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
+import dengine.raft.Renewal;
 import dengine.raft.RoleChange;
 import dengine.raft.Ticket;
 import java.time.Duration;
@@ -182,6 +183,13 @@ public final class EventLoop implements EventQueue {
     executor.submit(new LoopEvent.LeaderAnswer(from, answer), crowd <= FEW_CALLS);
   }
 
+  /// See [Raft#defer].
+  public CompletableFuture<Boolean> defer(Renewal renewal) {
+    CompletableFuture<Boolean> accepted = new CompletableFuture<>();
+    executor.submit(new LoopEvent.Deferral(renewal, accepted), crowd <= FEW_CALLS);
+    return accepted;
+  }
+
   /// Passes a tick to the core. Runs on the ticker's own thread, which also runs the turn if the
   /// loop's thread has not started it: a carrier that is busy with other tasks must not cost this
   /// node its leadership.
@@ -283,6 +291,7 @@ public final class EventLoop implements EventQueue {
           change.fail(new NodeException.OutcomeUnknown("the node is broken"));
       case LoopEvent.CoreEvent unused -> {}
       case LoopEvent.LeaderAnswer unused -> {}
+      case LoopEvent.Deferral deferral -> deferral.accepted().complete(false);
       case LoopEvent.Task unused -> {}
       case LoopEvent.PhaseChange phaseChange -> publish(phaseChange);
     }
@@ -315,6 +324,8 @@ public final class EventLoop implements EventQueue {
         case LoopEvent.LeaderAnswer(int from, Message.Forward answer) -> hear(from, answer);
         case LoopEvent.Task(Runnable action) when stopped == null -> action.run();
         case LoopEvent.Task unused -> {}
+        case LoopEvent.Deferral(Renewal renewal, CompletableFuture<Boolean> accepted) ->
+            accepted.complete(stopped == null && raft.defer(now, renewal));
         case LoopEvent.StatusRequest request -> statusRequests.add(request);
         case LoopEvent.PhaseChange phaseChange -> publish(phaseChange);
       }

@@ -53,6 +53,10 @@ public enum MemoryShare {
   /// Large range reads that run concurrently. This is a count, not bytes: one per GiB.
   LARGE_RANGE_READS(1, 1 << 30, 1),
 
+  /// Log entries until the next snapshot of a large state. This is a count, and the log's index
+  /// takes 8 to 16 bytes for each.
+  ENTRIES_BETWEEN_SNAPSHOTS(1, 512, 1_000_000),
+
   /// Requests that are still arriving on one port. A share of [#directBytes].
   ARRIVING_REQUESTS(1, 4),
 

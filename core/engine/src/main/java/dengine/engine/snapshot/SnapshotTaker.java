@@ -4,9 +4,11 @@ import dengine.engine.NodeException;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.snapshot.ThrottledOutputStream.Pace;
 import dengine.engine.spi.DigestMismatchException;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
@@ -37,8 +39,8 @@ public final class SnapshotTaker implements Applier.Progress {
 
   private static final Logger LOG = System.getLogger(SnapshotTaker.class.getName());
   private static final int MAX_REQUESTS = 1000;
-  /// A large state postpones the default policy's snapshots by at most this factor.
-  private static final int MAX_POSTPONEMENT = 10;
+  /// Assumed until this node has taken a snapshot itself.
+  private static final int TYPICAL_ENTRY_BYTES = 300;
 
   private static final long FIRST_RETRY = 1_000_000_000L;
   private static final long LAST_RETRY = 300_000_000_000L;
@@ -72,6 +74,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private final List<CompletableFuture<Snapshot>> inProgress = new ArrayList<>();
   private final Backoff backoff = new Backoff(FIRST_RETRY, LAST_RETRY);
   private Consumer<Consumer<Applier.ViewResult>> views = unused -> {};
+  private long maxEntries = MemoryShare.ENTRIES_BETWEEN_SNAPSHOTS.of(0);
   private boolean viewRequested;
   private boolean unsupported;
   private long lastIndex;
@@ -90,9 +93,15 @@ public final class SnapshotTaker implements Applier.Progress {
     node.store().latest().ifPresent(this::countFromNewest);
   }
 
+  /// Called before the start.
+  public void setMemoryBudget(MemoryBudget memory) {
+    maxEntries = MemoryShare.ENTRIES_BETWEEN_SNAPSHOTS.of(memory);
+  }
+
   /// @param applier the source of views
   void start(Consumer<Consumer<Applier.ViewResult>> applier) {
     views = applier;
+    node.store().latest().ifPresent(newest -> adaptPolicy(newest, TYPICAL_ENTRY_BYTES));
     worker.start();
   }
 
@@ -264,9 +273,12 @@ public final class SnapshotTaker implements Applier.Progress {
   private void countFromReceived() {
     node.store()
         .latest()
-        .map(newest -> newest.point().position().index())
-        .filter(index -> index > lastIndex)
-        .ifPresent(index -> remember(index, appliedBytes));
+        .filter(newest -> newest.point().position().index() > lastIndex)
+        .ifPresent(
+            newest -> {
+              adaptPolicy(newest, TYPICAL_ENTRY_BYTES);
+              remember(newest.point().position().index(), appliedBytes);
+            });
   }
 
   /// The thresholds for the next snapshot. Any thread.
@@ -285,12 +297,8 @@ public final class SnapshotTaker implements Applier.Progress {
       return;
     }
     long wanted = newest.bytes() / 2;
-    long entries =
-        Math.clamp(
-            wanted / bytesPerEntry,
-            standard.maxEntries(),
-            MAX_POSTPONEMENT * standard.maxEntries());
-    long bytes = Math.clamp(wanted, standard.maxBytes(), MAX_POSTPONEMENT * standard.maxBytes());
+    long entries = Math.clamp(wanted / bytesPerEntry, standard.maxEntries(), maxEntries);
+    long bytes = Math.max(wanted, standard.maxBytes());
     policy =
         SnapshotPolicy.firstOf(
             new SnapshotPolicy.Entries(entries),

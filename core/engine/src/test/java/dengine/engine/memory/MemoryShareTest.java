@@ -46,6 +46,7 @@ final class MemoryShareTest {
       case WATCH_HISTORY, VERSION_HISTORY -> Math.max(MIB, total / 32);
       case LOG_TAIL -> Math.max(MIB, total / 64);
       case LARGE_RANGE_READS -> Math.max(1, total >> 30);
+      case ENTRIES_BETWEEN_SNAPSHOTS -> Math.max(1_000_000, total / 512); // also newer
       case ARRIVING_REQUESTS -> total / 4;
       case EVENTS_IN_FLIGHT -> total / 8;
     };

@@ -41,6 +41,23 @@ final class SnapshotTakerTest {
   private int askedInAll;
 
   @Test
+  void theThresholdsOfALargeStateAreBoundedAndStayRaisedAfterARestart() {
+    SnapshotTaker taker = start(SnapshotOptions.DEFAULT.policy());
+    taker.applied(100_000, 100_000);
+    threads.settle();
+    var unused = taker.request();
+    asked.remove().accept(taken(100_000, out -> out.write(new byte[66_000_000])));
+    threads.settle();
+    assertThat(taker.policy().maxEntries()).isEqualTo(1_000_000);
+    taker.close();
+    askedInAll = 0;
+
+    SnapshotTaker restarted = start(SnapshotOptions.DEFAULT.policy());
+
+    assertThat(restarted.policy().maxEntries()).isBetween(110_000L, 111_000L);
+  }
+
+  @Test
   void aSnapshotIsTakenOnceEnoughEntriesAreApplied() {
     SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
 

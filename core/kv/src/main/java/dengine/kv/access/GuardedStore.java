@@ -26,6 +26,7 @@ import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
@@ -531,6 +532,11 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public int leaseCount() {
     return inner.leaseCount();
+  }
+
+  @Override
+  public Optional<LeaseTable.Stored> leaseTimes(long id) {
+    return inner.leaseTimes(id);
   }
 
   @Override

@@ -66,6 +66,16 @@ public record LeaseCommand(LeaseRequest request) {
     };
   }
 
+  /// Encodes the renewal of any number of leases, in commands of at most `maxBytes`.
+  public static List<byte[]> renewals(List<Long> ids, int maxBytes) {
+    int each = Math.clamp((maxBytes - HEAD_BYTES) / Long.BYTES, 1, LeaseRequest.MOST_RENEWED);
+    List<byte[]> commands = new ArrayList<>();
+    for (int from = 0; from < ids.size(); from += each) {
+      commands.add(encode(RENEW, ids.subList(from, Math.min(ids.size(), from + each)), 0).array());
+    }
+    return commands;
+  }
+
   private static ByteBuffer encode(byte what, List<Long> ids, int more) {
     ByteBuffer target = ByteBuffer.allocate(HEAD_BYTES + Long.BYTES * ids.size() + more);
     target.put(VERSION).put(KIND).put(what).putInt(ids.size());

@@ -504,6 +504,11 @@ public final class LeaseTable {
     return lease == null ? 0 : Math.max(1, lease.deadline - time);
   }
 
+  /// A lease's TTL and deadline. Any thread.
+  public Optional<Stored> times(long id) {
+    return Optional.ofNullable(leases.get(id)).map(it -> new Stored(id, it.ttl, it.deadline));
+  }
+
   /// Number of the keys of a lease; 0 if there is none. Any thread.
   public int keysOf(long id) {
     Lease lease = leases.get(id);

@@ -394,6 +394,11 @@ public final class SafetyChecker {
       this.drift = drift;
     }
 
+    /// A leader reads the clock for an entry that it will append later.
+    void stamped(Position position) {
+      made.put(position, realNanos.getAsLong());
+    }
+
     /// A node writes an entry; the first such node has created it.
     void written(Entry entry) {
       made.putIfAbsent(entry.position(), realNanos.getAsLong());

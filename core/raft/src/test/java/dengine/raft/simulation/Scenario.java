@@ -9,6 +9,7 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Raft;
 import dengine.raft.RaftOptions;
+import dengine.raft.Renewal;
 import dengine.raft.SnapshotPoint;
 import dengine.raft.Ticket;
 import java.nio.charset.StandardCharsets;
@@ -46,6 +47,8 @@ public final class Scenario {
 
   private final Membership membership;
   private final SafetyChecker checker;
+  private final SafetyChecker.ClusterTimeChecker times =
+      new SafetyChecker.ClusterTimeChecker(this::now, 0);
   private final Map<Integer, SimulatedNode> nodes = new TreeMap<>();
   private final Set<Integer> heldDisks = new HashSet<>();
   private final Set<Integer> heldApplying = new HashSet<>();
@@ -64,7 +67,7 @@ public final class Scenario {
       Membership membership, RaftOptions options, List<Integer> spares, boolean disksDiffer) {
     this.membership = membership;
     this.checker = new SafetyChecker(membership);
-    checker.compareTime(new SafetyChecker.ClusterTimeChecker(() -> now, 0));
+    checker.compareTime(times);
     List<Integer> ids = new ArrayList<>(membership.members());
     ids.addAll(spares);
     for (int id : ids) {
@@ -173,6 +176,14 @@ public final class Scenario {
             Arrays.stream(values)
                 .map(v -> new Event.Proposal(new Name(v), v.getBytes(StandardCharsets.UTF_8)))
                 .toList()));
+  }
+
+  public boolean defers(int id, Renewal renewal) {
+    boolean accepted = raft(id).defer(now, renewal);
+    if (accepted) {
+      times.stamped(new Position(raft(id).last().index() + 1, renewal.term()));
+    }
+    return accepted;
   }
 
   public Scenario reads(int id, String name) {

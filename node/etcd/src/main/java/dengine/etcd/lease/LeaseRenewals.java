@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -82,6 +83,7 @@ final class LeaseRenewals {
     }
     CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
     attempt(batch.stream().map(Waiting::id).toList(), nanoTime.getAsLong(), answer);
+    AtomicBoolean returned = new AtomicBoolean();
     var unused =
         answer.whenComplete(
             (leases, failure) -> {
@@ -94,9 +96,18 @@ final class LeaseRenewals {
               }
               synchronized (this) {
                 busy = false;
+                if (waiting.isEmpty()) {
+                  return;
+                }
               }
-              next();
+              if (returned.get()) {
+                next();
+              } else {
+                // A single node responds at once, and steady traffic would overflow the stack.
+                Execution.THREADS.execute(this::next);
+              }
             });
+    returned.set(true);
   }
 
   /// The first attempt that succeeds gives the answer, even if it is slow.

@@ -10,8 +10,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -29,6 +32,26 @@ final class LeaseRenewalsTest {
             return attempt;
           },
           now::get);
+
+  @Test
+  void immediateResponsesUnderSteadyTrafficDoNotOverflowTheStack() throws Exception {
+    CountDownLatch rounds = new CountDownLatch(20_000);
+    AtomicReference<LeaseRenewals> self = new AtomicReference<>();
+    self.set(
+        new LeaseRenewals(
+            request -> {
+              rounds.countDown();
+              if (rounds.getCount() > 0) {
+                var unused = self.get().renew(1);
+              }
+              return CompletableFuture.completedFuture(
+                  List.of(new LeaseStatus(1, Duration.ZERO, Duration.ZERO, List.of())));
+            }));
+
+    var unused = self.get().renew(1);
+
+    assertThat(rounds.await(25, TimeUnit.SECONDS)).isTrue();
+  }
 
   @Test
   void aRenewalIsSentAgainUntilItsDeadline() throws Exception {

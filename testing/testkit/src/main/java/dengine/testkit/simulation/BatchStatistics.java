@@ -36,6 +36,7 @@ final class BatchStatistics {
           "leader told that its term is over",
           "leadership announced",
           "learner promoted",
+          "lease renewed in memory",
           "logs in conflict",
           "lone voter grown to three",
           "machine moved",

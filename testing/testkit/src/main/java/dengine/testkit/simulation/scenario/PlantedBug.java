@@ -191,6 +191,10 @@ public enum PlantedBug {
   LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE,
   /// Renewals are acknowledged, and change nothing.
   LEASE_RENEWALS_ARE_FORGOTTEN,
+  /// A leader keeps a renewal in memory, and responds without confirming its leadership.
+  RENEWAL_IS_NOT_CONFIRMED,
+  /// A leader keeps a renewal in memory although the lease expires before it is appended.
+  RENEWAL_IS_DEFERRED_TOO_LONG,
   /// A lock is given although somebody holds it.
   LOCK_IS_GIVEN_TWICE,
 
@@ -268,6 +272,8 @@ public enum PlantedBug {
         || this == LOCK_IS_GIVEN_TWICE
         || this == LEASES_LEAVE_SOME_KEYS
         || this == LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE
+        || this == RENEWAL_IS_NOT_CONFIRMED
+        || this == RENEWAL_IS_DEFERRED_TOO_LONG
         || this == LEASE_RENEWALS_ARE_FORGOTTEN;
   }
 

@@ -322,6 +322,13 @@ final class BuggyStore implements KeyValueStore {
   }
 
   @Override
+  public Optional<LeaseTable.Stored> leaseTimes(long id) {
+    return bug == PlantedBug.RENEWAL_IS_DEFERRED_TOO_LONG
+        ? honest.leaseTimes(id).map(it -> new LeaseTable.Stored(id, it.ttl(), Long.MAX_VALUE))
+        : honest.leaseTimes(id);
+  }
+
+  @Override
   public Optional<LeaseStatus> lease(long id) {
     return honest.lease(id);
   }

@@ -10,10 +10,14 @@ import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.WatchEvent;
 import dengine.embedded.EmbeddedEngine;
+import dengine.engine.Node;
+import dengine.kv.lease.LeaseCommand;
+import dengine.raft.Renewal;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.scenario.EventScheduler;
+import dengine.testkit.simulation.scenario.PlantedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.time.Duration;
 import java.util.HashMap;
@@ -96,8 +100,8 @@ final class LeasedKeys implements Activity {
     long lease = List.copyOf(alive.keySet()).get(random.nextInt(alive.size()));
     switch (random.nextInt(12)) {
       case 0 -> revoke(client, lease);
-      case 1, 2, 3 -> renew(client, List.copyOf(alive.keySet()));
-      case 4, 5 -> renew(client, List.of(lease));
+      case 1, 2, 3 -> renew(engine, List.copyOf(alive.keySet()));
+      case 4, 5 -> renew(engine, List.of(lease));
       case 6 -> inspect(client, lease);
       case 7, 8 -> lock(client, lease);
       default -> attach(client, lease);
@@ -155,12 +159,12 @@ final class LeasedKeys implements Activity {
     }
   }
 
-  private void renew(AsyncClient client, List<Long> leases) {
+  private void renew(EmbeddedEngine engine, List<Long> leases) {
+    long revision = engine.node().appliedIndex();
     Map<Long, Long> promised = new HashMap<>();
     leases.forEach(lease -> promised.put(lease, earliest(lease)));
     CompletableFuture<Void> unused =
-        client
-            .lease(new LeaseRequest.Renew(leases))
+        request(engine, leases)
             .thenAccept(
                 all -> {
                   for (LeaseStatus lease : all) {
@@ -168,12 +172,33 @@ final class LeasedKeys implements Activity {
                       hasEnded(lease.id());
                     } else {
                       cluster.coverage().hit("lease renewed");
+                      cluster
+                          .coverage()
+                          .hitIf(
+                              engine.node().appliedIndex() == revision, "lease renewed in memory");
                       alive.computeIfPresent(
                           lease.id(),
                           (id, until) -> Math.max(until, promised.getOrDefault(id, 0L)));
                     }
                   }
                 });
+  }
+
+  private CompletableFuture<List<LeaseStatus>> request(EmbeddedEngine engine, List<Long> leases) {
+    var stored = engine.store().leaseTimes(leases.getFirst()).orElse(null);
+    if (cluster.plan().bug() != PlantedBug.RENEWAL_IS_NOT_CONFIRMED || stored == null) {
+      return engine.client().async().lease(new LeaseRequest.Renew(leases));
+    }
+    Duration ttl = Duration.ofMillis(stored.ttl());
+    List<LeaseStatus> renewed = List.of(new LeaseStatus(stored.id(), ttl, ttl, List.of()));
+    Node node = engine.node();
+    return node.defer(
+            new Renewal(
+                node.role().term(),
+                stored.deadline(),
+                List.of(stored.id()),
+                ids -> LeaseCommand.renewals(ids, node.maxCommandBytes())))
+        .thenApply(accepted -> accepted ? renewed : List.of());
   }
 
   private void inspect(AsyncClient client, long lease) {

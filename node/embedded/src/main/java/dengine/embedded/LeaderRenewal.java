@@ -1,0 +1,66 @@
+package dengine.embedded;
+
+import dengine.api.LeaseStatus;
+import dengine.engine.Node;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.lease.LeaseCommand;
+import dengine.kv.lease.LeaseTable;
+import dengine.raft.Renewal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/// Renews leases on the leader without waiting for the log. The leader confirms its leadership as
+/// for a linearizable read, so any successor is elected after the request arrived, and then gives
+/// every lease its full TTL.
+record LeaderRenewal(CallerStore store, List<Long> ids) {
+
+  private record Found(Renewal renewal, List<LeaseStatus> renewed) {}
+
+  /// Completes with the renewed leases, or with nothing if the request must go through the log.
+  /// That is the case if a lease is missing or about to expire, or if the caller is unknown.
+  CompletableFuture<Optional<List<LeaseStatus>>> start(Duration timeout) {
+    return store
+        .node()
+        .read(false, this::find, Runnable::run, timeout)
+        .thenCompose(
+            found ->
+                found.isEmpty()
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : store
+                        .node()
+                        .defer(found.get().renewal())
+                        .thenApply(
+                            accepted -> found.filter(unused -> accepted).map(Found::renewed)));
+  }
+
+  private Optional<Found> find() {
+    long deadline = Long.MAX_VALUE;
+    List<LeaseStatus> renewed = new ArrayList<>(ids.size());
+    for (long id : ids) {
+      LeaseTable.Stored lease = store.store().leaseTimes(id).orElse(null);
+      if (lease == null) {
+        return Optional.empty();
+      }
+      deadline = Math.min(deadline, lease.deadline());
+      Duration ttl = Duration.ofMillis(lease.ttl());
+      renewed.add(new LeaseStatus(id, ttl, ttl, List.of()));
+    }
+    AccessRules rules = store.store().rules();
+    Caller caller = store.caller();
+    if (caller != null && !rules.isAdministrator(caller) && !rules.knows(caller)) {
+      return Optional.empty();
+    }
+    Node node = store.node();
+    var renewal =
+        new Renewal(
+            node.role().term(),
+            deadline,
+            ids,
+            all -> LeaseCommand.renewals(all, node.maxCommandBytes()));
+    return Optional.of(new Found(renewal, List.copyOf(renewed)));
+  }
+}
