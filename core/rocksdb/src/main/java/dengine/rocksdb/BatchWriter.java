@@ -19,16 +19,15 @@ import dengine.kv.watch.ChangeRecorder;
 import dengine.rocksdb.DeadlineIndex.Cursor;
 import dengine.rocksdb.DeadlineIndex.Due;
 import dengine.rocksdb.DeadlineIndex.ExpiringKey;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 
 /// The records as one batch changes them. Collects the changes in memory, then writes them together
@@ -154,30 +153,22 @@ final class BatchWriter implements CommandInterpreter.Records {
             own.put(key, found);
           }
         });
-    try (RocksIterator records = database.db.newIterator()) {
-      records.seek(RecordFormat.key(RangeCollector.from(keys)));
-      for (; records.isValid() && RecordFormat.isKey(records.key()); records.next()) {
-        Bytes key = Bytes.wrap(Arrays.copyOfRange(records.key(), 1, records.key().length));
-        if (!keys.isBeforeEnd(key)) {
-          break;
-        }
-        while (!own.isEmpty() && own.firstKey().compareTo(key) < 0) {
-          Map.Entry<Bytes, byte @Nullable []> next = own.pollFirstEntry();
-          if (!pass(next.getKey(), next.getValue(), values, visitor, time)) {
-            return;
+    BiPredicate<Bytes, byte[]> merge =
+        (key, stored) -> {
+          while (!own.isEmpty() && own.firstKey().compareTo(key) < 0) {
+            Map.Entry<Bytes, byte @Nullable []> next = own.pollFirstEntry();
+            if (!pass(next.getKey(), next.getValue(), values, visitor, time)) {
+              return false;
+            }
           }
-        }
-        byte[] stored = records.value();
-        byte[] found = own.containsKey(key) ? own.remove(key) : checked(stored);
-        if (!pass(key, found, values, visitor, time)) {
+          return pass(key, own.containsKey(key) ? own.remove(key) : stored, values, visitor, time);
+        };
+    Bytes from = RangeCollector.from(keys);
+    if (new RangeScan(database, null, database.gaps.current(), from, keys.to()).forEach(merge)) {
+      for (Map.Entry<Bytes, byte @Nullable []> left : own.entrySet()) {
+        if (!pass(left.getKey(), left.getValue(), values, visitor, time)) {
           return;
         }
-      }
-      database.check(records);
-    }
-    for (Map.Entry<Bytes, byte @Nullable []> left : own.entrySet()) {
-      if (!pass(left.getKey(), left.getValue(), values, visitor, time)) {
-        return;
       }
     }
   }
@@ -353,6 +344,7 @@ final class BatchWriter implements CommandInterpreter.Records {
       }
       after.write(batch, leases.size() > 0, hasHistory);
       database.write(batch);
+      database.gaps.written(changed);
     } catch (RocksDBException e) {
       throw RocksErrors.of("collecting a batch", database.path, e);
     }

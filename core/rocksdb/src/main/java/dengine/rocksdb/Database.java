@@ -55,6 +55,7 @@ final class Database {
 
   final Path path;
   final RocksDB db;
+  final GapFinder gaps = new GapFinder(this);
   final AtomicInteger openViews = new AtomicInteger();
   private final Options options;
   private final Cache cache;
@@ -66,7 +67,9 @@ final class Database {
 
   private Database(Path path, RocksOptions wanted, boolean readOnly) throws RocksDBException {
     this.path = path;
-    cache = new LRUCache(wanted.blockCacheBytes());
+    // Few shards, because the index of a file must fit into one. Indexes and filters are evicted
+    // last.
+    cache = new LRUCache(wanted.blockCacheBytes(), 4, false, 0.5);
     filter = new BloomFilter(FILTER_BITS);
     options = options(wanted);
     // RocksDB needs no log of its own: what a crash loses here, the engine applies again.
@@ -124,6 +127,9 @@ final class Database {
         .setCreateIfMissing(true)
         .setWriteBufferSize(wanted.writeBufferBytes())
         .setMaxWriteBufferNumber(RocksOptions.WRITE_BUFFERS)
+        // Every put first reads its key, which is usually not in a write buffer.
+        .setMemtableWholeKeyFiltering(true)
+        .setMemtablePrefixBloomSizeRatio(0.02)
         .setTableFormatConfig(table)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setMaxOpenFiles(OPEN_FILES)

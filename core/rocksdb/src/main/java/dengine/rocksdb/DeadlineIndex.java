@@ -61,12 +61,14 @@ final class DeadlineIndex {
   static final class Cursor implements AutoCloseable {
 
     private final Database database;
+    private final BoundedIterator bounded;
     private final RocksIterator entries;
     private @Nullable ExpiringKey current;
 
     Cursor(Database database, Due from) {
       this.database = database;
-      this.entries = database.db.newIterator();
+      this.bounded = new BoundedIterator(database, null, new byte[] {DEADLINE + 1}, 0);
+      this.entries = bounded.entries;
       entries.seek(key(from));
       current = read();
     }
@@ -83,7 +85,7 @@ final class DeadlineIndex {
 
     private @Nullable ExpiringKey read() {
       byte[] entry = entries.isValid() ? entries.key() : NOTHING;
-      if (entry.length == 0 || entry[0] != DEADLINE) {
+      if (entry.length == 0) {
         database.check(entries);
         return null;
       }
@@ -98,7 +100,7 @@ final class DeadlineIndex {
 
     @Override
     public void close() {
-      entries.close();
+      bounded.close();
     }
   }
 }

@@ -22,17 +22,14 @@ import dengine.kv.lease.LeaseTable;
 import dengine.rocksdb.DeadlineIndex.Due;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 
 /// The database as it was after a batch: a RocksDB snapshot that all reads work at.
@@ -45,6 +42,7 @@ final class ReadSnapshot {
   final Database database;
   private final Snapshot snapshot;
   private final ReadOptions reading;
+  private final Gaps gaps;
   private final AtomicInteger holders = new AtomicInteger(1);
 
   /// Cluster time at which the next key expires or lease ends.
@@ -65,6 +63,7 @@ final class ReadSnapshot {
     this.database = database;
     this.applied = applied;
     database.retain();
+    gaps = database.gaps.current();
     snapshot = database.db.getSnapshot();
     reading = new ReadOptions().setSnapshot(snapshot);
   }
@@ -143,7 +142,6 @@ final class ReadSnapshot {
   /// @param time at which keys that have expired are left out
   void visit(KeyRange keys, long time, boolean values, RecordVisitor visitor) {
     if (keys.isOneKey() && keys.from().length() > 0) {
-      // An iterator would pass over all deleted keys that follow.
       byte[] one = get(keys.from(), time);
       if (one != null) {
         var unused = RecordFormat.visit(keys.from(), one, time, values, visitor);
@@ -152,27 +150,15 @@ final class ReadSnapshot {
     }
     forEach(
         RangeCollector.from(keys),
-        keys::isBeforeEnd,
+        keys.to(),
         (key, stored) -> RecordFormat.visit(key, stored, time, values, visitor));
   }
 
-  /// Passes the records from a key on, while their keys are wanted and the visitor returns true.
-  private void forEach(Bytes from, Predicate<Bytes> wanted, BiPredicate<Bytes, byte[]> visitor) {
-    try (RocksIterator records = database.db.newIterator(reading)) {
-      for (records.seek(RecordFormat.key(from)); records.isValid(); records.next()) {
-        byte[] whole = records.key();
-        Bytes key = Bytes.wrap(Arrays.copyOfRange(whole, 1, whole.length));
-        if (!RecordFormat.isKey(whole) || !wanted.test(key)) {
-          return;
-        }
-        byte[] stored = records.value();
-        RecordFormat.check(stored, 0, stored.length, database.path);
-        if (!visitor.test(key, stored)) {
-          return;
-        }
-      }
-      database.check(records);
-    }
+  /// Passes the records of a range while the visitor returns true.
+  private void forEach(Bytes from, Optional<Bytes> to, BiPredicate<Bytes, byte[]> visitor) {
+    Gaps latest = database.gaps.current();
+    Gaps usable = latest.since() <= snapshot.getSequenceNumber() ? latest : gaps;
+    new RangeScan(database, snapshot, usable, from, to).forEach(visitor);
   }
 
   /// The record of a key.
@@ -185,7 +171,7 @@ final class ReadSnapshot {
   Page scan(PageBuilder page) {
     forEach(
         page.from(),
-        key -> key.startsWith(page.prefix()),
+        KeyRange.prefix(page.prefix()).to(),
         (key, stored) -> addToPage(key, stored, page));
     return page.page(applied.revision());
   }

@@ -161,11 +161,13 @@ final class RocksChangeLog implements ChangeLog {
     isErasing = false;
   }
 
-  /// Writes what [History#collectGarbage] has queued.
-  void flush() {
-    if (!queued.isEmpty()) {
+  /// Writes what [History#collectGarbage] has queued, and returns whether there was anything.
+  boolean flush() {
+    boolean any = !queued.isEmpty();
+    if (any) {
       flush(true);
     }
+    return any;
   }
 
   private void flush(boolean withHeader) {

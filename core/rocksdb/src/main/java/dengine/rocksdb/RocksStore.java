@@ -292,7 +292,10 @@ public final class RocksStore implements KeyValueStore {
           publish(new ReadSnapshot(current, applied, nextDue, leases));
           changes.published(revision());
           history.published(revision());
-          flushHistory();
+          if (flushHistory()) {
+            // Readers can only use new gaps if their snapshot has the latest sequence number.
+            publish(new ReadSnapshot(current, applied, nextDue, leases));
+          }
           return batch;
         });
   }
@@ -314,10 +317,8 @@ public final class RocksStore implements KeyValueStore {
     return new RocksChangeLog(target, failed -> reportIfCorrupt(target, failed));
   }
 
-  private void flushHistory() {
-    if (history.current().log() instanceof RocksChangeLog onDisk) {
-      onDisk.flush();
-    }
+  private boolean flushHistory() {
+    return history.current().log() instanceof RocksChangeLog onDisk && onDisk.flush();
   }
 
   @Override
@@ -545,6 +546,11 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public int leaseCount() {
     return leases.size();
+  }
+
+  @Override
+  public Optional<LeaseTable.Stored> leaseTimes(long id) {
+    return leases.times(id);
   }
 
   @Override

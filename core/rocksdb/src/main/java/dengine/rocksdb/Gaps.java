@@ -1,0 +1,129 @@
+package dengine.rocksdb;
+
+import dengine.api.Bytes;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Ranges of database keys that hold no record but many tombstones, so that an iterator should
+/// jump over them. Immutable. Forgetting a gap only costs time.
+///
+/// @param since the lowest RocksDB sequence number at which all gaps are empty
+/// @param sorted in ascending order; they neither overlap nor touch
+record Gaps(long since, List<Gap> sorted) {
+
+  static final Gaps NONE = new Gaps(0, List.of());
+  static final int MAX_GAPS = 4096;
+  private static final int MAX_KEY_BYTES = 512;
+
+  /// A jump costs several steps. So a gap that fills up with keys is forgotten, and reads find
+  /// those of its pieces again that are worth a jump.
+  private static final int MAX_PIECES = 64;
+
+  private static final Comparator<Gap> BY_START = Comparator.comparing(Gap::from);
+
+  /// @param to exclusive
+  /// @param origin the same for all pieces into which puts have split a gap
+  record Gap(Bytes from, Bytes to, long origin) {}
+
+  /// The first key after this one.
+  static Bytes after(Bytes key) {
+    return Bytes.wrap(Arrays.copyOf(key.unsafeArray(), key.length() + 1));
+  }
+
+  /// The first gap that ends after this key.
+  @Nullable Gap next(Bytes key) {
+    int i = indexOfNext(sorted, key);
+    return i < sorted.size() ? sorted.get(i) : null;
+  }
+
+  private static int indexOfNext(List<Gap> gaps, Bytes key) {
+    int found = Collections.binarySearch(gaps, new Gap(key, key, 0), BY_START);
+    int i = found >= 0 ? found : -found - 1;
+    return i > 0 && gaps.get(i - 1).to.compareTo(key) > 0 ? i - 1 : i;
+  }
+
+  Gaps with(Gap gap, long sequence) {
+    List<Gap> gaps = new ArrayList<>(sorted);
+    merge(gaps, gap, true);
+    return new Gaps(sequence, gaps);
+  }
+
+  /// The gaps after a batch. A put splits a gap, and a delete joins or extends its neighbors.
+  ///
+  /// @param changes by the user's key; null for a delete
+  Gaps after(Map<Bytes, byte @Nullable []> changes, long sequence) {
+    List<Gap> gaps = new ArrayList<>(sorted);
+    changes.forEach(
+        (userKey, record) -> {
+          Bytes key = Bytes.wrap(RecordFormat.key(userKey));
+          if (record == null) {
+            merge(gaps, new Gap(key, after(key), 0), false);
+          } else {
+            split(gaps, key);
+          }
+        });
+    return new Gaps(sequence, gaps);
+  }
+
+  /// @param alone whether to add the gap even if it touches no other one
+  private static void merge(List<Gap> gaps, Gap gap, boolean alone) {
+    int start = indexOfNext(gaps, gap.from);
+    if (start > 0 && gaps.get(start - 1).to.equals(gap.from)) {
+      start--;
+    }
+    int end = start;
+    Gap all = gap;
+    for (; end < gaps.size() && gaps.get(end).from.compareTo(gap.to) <= 0; end++) {
+      Gap other = gaps.get(end);
+      all =
+          new Gap(
+              other.from.compareTo(all.from) < 0 ? other.from : all.from,
+              other.to.compareTo(all.to) > 0 ? other.to : all.to,
+              Math.max(all.origin, other.origin));
+    }
+    if ((alone || end > start) && all.from.length() + all.to.length() <= 2 * MAX_KEY_BYTES) {
+      gaps.subList(start, end).clear();
+      gaps.add(start, all);
+      trim(gaps);
+    }
+  }
+
+  private static void split(List<Gap> gaps, Bytes key) {
+    int i = indexOfNext(gaps, key);
+    if (i == gaps.size() || gaps.get(i).from.compareTo(key) > 0) {
+      return;
+    }
+    Gap gap = gaps.get(i);
+    if (key.length() > MAX_KEY_BYTES || hasManyPieces(gaps, i)) {
+      gaps.removeIf(piece -> piece.origin == gap.origin);
+      return;
+    }
+    gaps.remove(i);
+    if (!after(key).equals(gap.to)) {
+      gaps.add(i, new Gap(after(key), gap.to, gap.origin));
+    }
+    if (!key.equals(gap.from)) {
+      gaps.add(i, new Gap(gap.from, key, gap.origin));
+    }
+    trim(gaps);
+  }
+
+  private static boolean hasManyPieces(List<Gap> gaps, int i) {
+    long origin = gaps.get(i).origin;
+    return gaps.subList(Math.max(0, i - MAX_PIECES), Math.min(gaps.size(), i + MAX_PIECES)).stream()
+            .filter(gap -> gap.origin == origin)
+            .count()
+        >= MAX_PIECES;
+  }
+
+  private static void trim(List<Gap> gaps) {
+    if (gaps.size() > MAX_GAPS) {
+      gaps.remove(Collections.min(gaps, Comparator.comparingLong(Gap::origin)));
+    }
+  }
+}
