@@ -69,7 +69,9 @@ final class Database {
     this.path = path;
     // Few shards, because the index of a file must fit into one. Indexes and filters are evicted
     // last.
-    cache = new LRUCache(wanted.blockCacheBytes(), 4, false, 0.5);
+    cache =
+        new LRUCache(
+            wanted.blockCacheBytes(), wanted.blockCacheBytes() < 8 << 20 ? 0 : 4, false, 0.5);
     filter = new BloomFilter(FILTER_BITS);
     options = options(wanted);
     // RocksDB needs no log of its own: what a crash loses here, the engine applies again.

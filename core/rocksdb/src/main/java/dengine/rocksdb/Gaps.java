@@ -18,7 +18,7 @@ record Gaps(long since, List<Gap> sorted) {
 
   static final Gaps NONE = new Gaps(0, List.of());
   static final int MAX_GAPS = 4096;
-  private static final int MAX_KEY_BYTES = 512;
+  static final int MAX_KEY_BYTES = 512;
 
   /// A jump costs several steps. So a gap that fills up with keys is forgotten, and reads find
   /// those of its pieces again that are worth a jump.
@@ -71,7 +71,17 @@ record Gaps(long since, List<Gap> sorted) {
   }
 
   /// @param alone whether to add the gap even if it touches no other one
-  private static void merge(List<Gap> gaps, Gap gap, boolean alone) {
+  private static void merge(List<Gap> gaps, Gap added, boolean alone) {
+    // A prefix of the end is not above it, so the shortened gap is empty too.
+    byte[] to = added.to.unsafeArray();
+    Gap gap =
+        new Gap(
+            added.from,
+            Bytes.wrap(Arrays.copyOf(to, Math.min(to.length, MAX_KEY_BYTES))),
+            added.origin);
+    if (gap.from.length() > MAX_KEY_BYTES || gap.from.compareTo(gap.to) >= 0) {
+      return;
+    }
     int start = indexOfNext(gaps, gap.from);
     if (start > 0 && gaps.get(start - 1).to.equals(gap.from)) {
       start--;
@@ -86,7 +96,7 @@ record Gaps(long since, List<Gap> sorted) {
               other.to.compareTo(all.to) > 0 ? other.to : all.to,
               Math.max(all.origin, other.origin));
     }
-    if ((alone || end > start) && all.from.length() + all.to.length() <= 2 * MAX_KEY_BYTES) {
+    if (alone || end > start) {
       gaps.subList(start, end).clear();
       gaps.add(start, all);
       trim(gaps);
@@ -100,7 +110,11 @@ record Gaps(long since, List<Gap> sorted) {
     }
     Gap gap = gaps.get(i);
     if (key.length() > MAX_KEY_BYTES || hasManyPieces(gaps, i)) {
+      // In a queue, the first piece has all the tombstones.
+      Gap first =
+          gaps.stream().filter(piece -> piece.origin == gap.origin).findFirst().orElseThrow();
       gaps.removeIf(piece -> piece.origin == gap.origin);
+      merge(gaps, first.equals(gap) ? new Gap(gap.from, key, gap.origin) : first, true);
       return;
     }
     gaps.remove(i);

@@ -61,7 +61,9 @@ final class RangeScan {
   /// Stops at the next known gap, which may have far more tombstones than those before it.
   private void crossTombstones(BiPredicate<Bytes, byte[]> visitor) {
     Bytes limit = nextGap != null && nextGap.from().compareTo(end) < 0 ? nextGap.from() : end;
-    database.gaps.search(position, limit);
+    if (position.length() <= Gaps.MAX_KEY_BYTES) {
+      database.gaps.search(position, limit);
+    }
     read(limit, 0, 1, visitor);
   }
 

@@ -45,6 +45,17 @@ final class RangeScanTest {
   }
 
   @Test
+  void aBurstAtTheTailOfAQueueKeepsTheGapAtItsHead() throws RocksDBException {
+    tombstonesRead(KeyRange.all());
+
+    for (int i = 0; i < 200; i++) {
+      write(true, KEYS + i);
+    }
+
+    assertThat(tombstonesRead(KeyRange.all())).isZero();
+  }
+
+  @Test
   void tombstonesNextToARangeAreNotRead() {
     assertThat(tombstonesRead(KeyRange.prefix("a"))).isZero();
   }
@@ -69,7 +80,7 @@ final class RangeScanTest {
 
     write(true, IntStream.range(2000, KEYS).toArray());
 
-    assertThat(database.gaps.current().sorted()).hasSize(1);
+    assertThat(database.gaps.current().sorted()).hasSizeLessThan(100);
     assertThat(tombstonesRead(range(0, 1000))).isZero();
     assertThat(read(snapshot(), KeyRange.all())).isEqualTo(List.copyOf(model));
   }

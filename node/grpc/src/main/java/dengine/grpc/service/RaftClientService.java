@@ -223,7 +223,9 @@ record RaftClientService(
   @Override
   public void watch(WatchRequest request, StreamObserver<WatchResponse> caller) {
     RequestPipeline pipeline = pipelines.forCall();
-    watches.watch(caller, () -> begin(pipeline, request), new WatchResponses(request.getKey()));
+    // A copy, because the key may point into a large request.
+    ByteString key = ByteString.copyFrom(request.getKey().asReadOnlyByteBuffer());
+    watches.watch(caller, () -> begin(pipeline, request), new WatchResponses(key));
   }
 
   private static CompletableFuture<Watch> begin(RequestPipeline pipeline, WatchRequest request) {

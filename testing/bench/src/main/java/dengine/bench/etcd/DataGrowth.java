@@ -35,14 +35,19 @@ final class DataGrowth {
       String fill = "";
       if (total > keys) {
         calls.fill(keys, total, DataGrowth::key, DataGrowth::value);
+        double seconds = (System.nanoTime() - start) / 1e9;
         fill =
             String.format(
                 Locale.ROOT,
                 " (filled in %.0f s, writing %.1f bytes per byte and node)",
-                (System.nanoTime() - start) / 1e9,
-                (bytesWritten() - before) / 1e6 * KEYS_PER_MB / (total - keys) / cluster.size());
+                seconds,
+                (settledBytesWritten() - before)
+                    / 1e6
+                    * KEYS_PER_MB
+                    / (total - keys)
+                    / cluster.size());
       }
-      Thread.sleep(clusters.options().warmUp());
+      Thread.sleep(5000);
       report(cluster, "at " + megabytes + " MB" + fill);
     }
     keys = total;
@@ -52,9 +57,7 @@ final class DataGrowth {
   void measure() throws Exception {
     compare("get", EtcdCalls::get);
     compare("put", (calls, key) -> calls.put(key, value()));
-    for (ServerCluster cluster : clusters.both()) {
-      report(cluster, "after the puts");
-    }
+    report(clusters.ours(), "after the puts");
   }
 
   private void compare(String name, BiFunction<EtcdCalls, String, CompletableFuture<?>> call)
@@ -70,6 +73,16 @@ final class DataGrowth {
   private static void report(ServerCluster cluster, String when) throws IOException {
     System.out.println(
         "    " + cluster.name() + " " + when + ": " + cluster.usage(cluster.leader()));
+  }
+
+  /// Waits up to three minutes for snapshots and compactions to finish.
+  private static long settledBytesWritten() throws IOException, InterruptedException {
+    long before = 0;
+    for (int i = 0; i < 90 && bytesWritten() - before > 4 << 20; i++) {
+      before = bytesWritten();
+      Thread.sleep(2000);
+    }
+    return bytesWritten();
   }
 
   /// By the whole machine. The counter of a process would count large pages again with each sync.

@@ -72,7 +72,11 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--store", paramLabel = "KIND", split = ",", description = "Our stores.")
   List<String> stores = List.of("memory", "rocksdb");
 
-  @Option(names = "--data", paramLabel = "MB", split = ",", description = "Sizes for `data`.")
+  @Option(
+      names = "--data",
+      paramLabel = "MB",
+      split = ",",
+      description = "Sizes for `data`. The in-memory store needs a machine with 12 times that.")
   List<Integer> sizes = List.of(100, 1000);
 
   @Option(

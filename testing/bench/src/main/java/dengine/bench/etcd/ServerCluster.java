@@ -89,10 +89,11 @@ final class ServerCluster implements AutoCloseable {
   String usage(int node) throws IOException {
     Path process = Path.of("/proc", String.valueOf(processes.get(node).pid()));
     String facts = Files.readString(process.resolve("status"));
-    return "%d MB resident (peak %d), %d MB on disk"
+    return "%d MB resident (peak %d), %d MB of it mapped files, %d MB on disk"
         .formatted(
             ServerProgram.number("VmRSS:\\s+(\\d+)", facts) * 1024 / MB,
             ServerProgram.number("VmHWM:\\s+(\\d+)", facts) * 1024 / MB,
+            ServerProgram.number("RssFile:\\s+(\\d+)", facts) * 1024 / MB,
             size(directory.resolve("node-" + (node + 1)).toFile()) / MB);
   }
 

@@ -51,6 +51,11 @@ final class ExpectedChanges {
     return changes.isEmpty() ? 0 : changes.lastKey();
   }
 
+  /// The highest term that has committed an entry.
+  long lastTerm() {
+    return terms.isEmpty() ? 0 : terms.lastKey();
+  }
+
   /// Takes down term and time of entries that a node applies.
   void committed(StateMachine.Batch batch) {
     for (int i = 0; i < batch.size(); i++) {

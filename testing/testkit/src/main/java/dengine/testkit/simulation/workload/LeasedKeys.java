@@ -92,6 +92,10 @@ final class LeasedKeys implements Activity {
     if (!Transfers.areKnown(cluster, ledger, engine)) {
       return;
     }
+    if (engine.node().isLeading() && engine.node().role().term() < ledger.lastTerm()) {
+      cluster.coverage().hitIf(!alive.isEmpty(), "renewal sent to a deposed leader");
+      List.copyOf(alive.keySet()).forEach(lease -> renew(engine, List.of(lease)));
+    }
     AsyncClient client = engine.client().async();
     if (alive.isEmpty() || (alive.size() < MOST && random.nextInt(6) == 0)) {
       grant(client);
@@ -161,6 +165,7 @@ final class LeasedKeys implements Activity {
 
   private void renew(EmbeddedEngine engine, List<Long> leases) {
     long revision = engine.node().appliedIndex();
+    long term = ledger.lastTerm();
     Map<Long, Long> promised = new HashMap<>();
     leases.forEach(lease -> promised.put(lease, earliest(lease)));
     CompletableFuture<Void> unused =
@@ -171,6 +176,9 @@ final class LeasedKeys implements Activity {
                     if (lease.remaining().isZero()) {
                       hasEnded(lease.id());
                     } else {
+                      // A later leader's extension of the lease began before this request.
+                      check(
+                          engine.node().role().term() >= term, "a deposed leader renewed " + lease);
                       cluster.coverage().hit("lease renewed");
                       cluster
                           .coverage()
