@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -74,6 +75,7 @@ final class HostNamesTest {
   @Tag("slow")
   void statusShowsEachNodeOnceAndSaysWhichNameIsUnknown() throws Exception {
     String endpoints = server.address() + ",retired.test:" + port;
+    Awaitility.await().until(() -> server.engine().node().replicas().tolerance().isPresent());
 
     try (ChildProcess status = withHosts("", "status", "-e", endpoints, "-t", "20s")) {
       status.awaitOutput();
@@ -84,6 +86,7 @@ final class HostNamesTest {
               head -> assertThat(head).startsWith("NODE"),
               row -> assertThat(row).matches("1 +" + server.address() + " +leader .*"),
               row -> assertThat(row).contains("unreachable (no such host: retired.test)"),
+              line -> assertThat(line).startsWith("The cluster tolerates no"),
               line -> assertThat(line).startsWith("Cluster version"));
     }
   }

@@ -143,8 +143,9 @@ public final class StandaloneEngine implements AutoCloseable {
     StandaloneEngine server = null;
     try {
       server = new StandaloneEngine(config, transport, engine, http);
-      server.startReporting(transport);
+      server.serveHttp(transport);
       server.logStart(transport); // scripts wait for this line and then use the HTTP port
+      server.startReporting(transport);
       return server;
     } catch (RuntimeException failure) {
       // A node that stops itself closes the transport, and the failure that follows hides why.
@@ -181,7 +182,7 @@ public final class StandaloneEngine implements AutoCloseable {
     }
   }
 
-  /// Starts reports and probes. They must not reference this object: it would never become
+  /// Neither reports nor HTTP routes may reference this object: it would never become
   /// unreachable, and [LossReport] could not notice that the application lost it.
   private void startReporting(GrpcTransport transport) {
     reporter.start(background);
@@ -195,6 +196,9 @@ public final class StandaloneEngine implements AutoCloseable {
     config
         .administratorFile()
         .ifPresent(file -> background.start("dengine-reset", new AdministratorReset(engine, file)));
+  }
+
+  private void serveHttp(GrpcTransport transport) {
     if (http != null) {
       new HealthProbes(engine).answer(http);
       EngineMetrics counted = metrics;

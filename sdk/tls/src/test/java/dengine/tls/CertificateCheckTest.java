@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class CertificateCheckTest {
 
   private static final String PEER = NodeTls.PEER_NAME;
-  private static final Instant NOW = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+  private final Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
   @TempDir Path directory;
   private Issued root;
@@ -288,23 +288,23 @@ final class CertificateCheckTest {
     return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----";
   }
 
-  private static Instant day(int offset) {
-    return NOW.plus(Duration.ofDays(offset));
+  private Instant day(int offset) {
+    return now.plus(Duration.ofDays(offset));
   }
 
-  private static Issued issue(@Nullable Issued by, String name, int days, KeyPurposeId... usages)
+  private Issued issue(@Nullable Issued by, String name, int days, KeyPurposeId... usages)
       throws Exception {
     KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
     keys.initialize(256);
     return sign(by, new X500Principal("CN=" + name), keys.generateKeyPair(), -9, days, usages);
   }
 
-  private static Issued reissue(Issued old, Issued by, int from, int until) throws Exception {
+  private Issued reissue(Issued old, Issued by, int from, int until) throws Exception {
     KeyPair keys = new KeyPair(old.certificate().getPublicKey(), old.key());
     return sign(by, old.certificate().getSubjectX500Principal(), keys, from, until);
   }
 
-  private static Issued sign(
+  private Issued sign(
       @Nullable Issued by,
       X500Principal name,
       KeyPair keys,

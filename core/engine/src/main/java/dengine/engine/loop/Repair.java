@@ -136,7 +136,7 @@ final class Repair {
   void begin(long now) {
     String reason = own.reason();
     Optional<String> obstacle = obstacle(now);
-    leaveService(reason, now);
+    leaveService(reason);
     loop.components()
         .applier()
         .quarantine(
@@ -169,7 +169,7 @@ final class Repair {
       loop.fail(cause);
       return;
     }
-    leaveService(reason, now);
+    leaveService(reason);
     loop.components()
         .applier()
         .quarantine(
@@ -211,7 +211,7 @@ final class Repair {
         : Optional.empty();
   }
 
-  private void leaveService(String reason, long now) {
+  private void leaveService(String reason) {
     own.quarantined(reason);
     raft.setQuarantined(true);
     handOver();

@@ -16,7 +16,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Take a node out of service for maintenance, or back into it.",
       "It hands leadership to other nodes and reports that it is not ready; it keeps its vote and"
-          + " its data, and still serves requests. A restart ends the drain, unless you add --persist."
+          + " its data, and still serves requests. A restart ends the drain, unless you add"
+          + " --persist."
     })
 public final class DrainCommand extends ClusterCommand {
 
