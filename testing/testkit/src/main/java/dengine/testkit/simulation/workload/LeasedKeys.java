@@ -67,6 +67,7 @@ final class LeasedKeys implements Activity {
   /// The leases that were given the lock, by their fencing tokens.
   private final TreeMap<Long, Long> holders = new TreeMap<>();
 
+  private final Set<Long> deposedTerms = new HashSet<>();
   private long written;
   private boolean gone;
 
@@ -92,7 +93,9 @@ final class LeasedKeys implements Activity {
     if (!Transfers.areKnown(cluster, ledger, engine)) {
       return;
     }
-    if (engine.node().isLeading() && engine.node().role().term() < ledger.lastTerm()) {
+    long term = engine.node().role().term();
+    // Once per term, because all visits to a paused node arrive together.
+    if (engine.node().isLeading() && term < ledger.lastTerm() && deposedTerms.add(term)) {
       cluster.coverage().hitIf(!alive.isEmpty(), "renewal sent to a deposed leader");
       List.copyOf(alive.keySet()).forEach(lease -> renew(engine, List.of(lease)));
     }
