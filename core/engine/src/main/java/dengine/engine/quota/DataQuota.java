@@ -30,6 +30,11 @@ public final class DataQuota {
   /// The default limit of a request: with less free space than this, valid writes fail.
   private static final long LARGE_WRITE_BYTES = 3 << 19;
 
+  /// A peer counts as absent after this many reports from others, because a transport need not
+  /// notice a partition.
+  private static final int SILENT_REPORTS = 100;
+
+  private final AtomicLong reportCount = new AtomicLong();
   private final int self;
   private final StateMachine machine;
   private final IntPredicate isVoter;
@@ -54,7 +59,8 @@ public final class DataQuota {
   /// What a peer reported.
   ///
   /// @param ceiling size of this node's state at which the peer's is full
-  private record Report(Capacity capacity, long ceiling) {}
+  /// @param number counts the reports of all peers
+  private record Report(Capacity capacity, long ceiling, long number) {}
 
   /// @param isVoter whether a node has a vote at present
   public DataQuota(int self, StateMachine machine, IntPredicate isVoter) {
@@ -75,7 +81,7 @@ public final class DataQuota {
     // A peer that is behind has yet to apply what this node has applied.
     long used = Math.max(capacity.lastingBytes(), own);
     long ceiling = capacity.isLimited() ? own + (capacity.limitBytes() - used) : Long.MAX_VALUE;
-    reports.put(peer, new Report(capacity, ceiling));
+    reports.put(peer, new Report(capacity, ceiling, reportCount.incrementAndGet()));
     if (capacity.passingBytes() > 0) {
       headroom.put(peer, new AtomicLong(capacity.limitBytes() - capacity.usedBytes()));
     } else {
@@ -83,6 +89,13 @@ public final class DataQuota {
     }
     current.add(peer);
     leastCeiling = reports.values().stream().mapToLong(Report::ceiling).min().orElse(ceiling);
+  }
+
+  /// A peer may have reported a larger state than ours only because one of us was behind. An absent
+  /// peer cannot correct that, so only its limit counts.
+  private long ceiling(int peer, Report report) {
+    boolean absent = !isCurrent(peer) || reportCount.get() - report.number > SILENT_REPORTS;
+    return absent ? report.capacity.limitBytes() : report.ceiling;
   }
 
   /// The connection to a peer broke: it may come back with an earlier release.
@@ -113,7 +126,7 @@ public final class DataQuota {
     }
     reports.forEach(
         (peer, report) -> {
-          if (isFull(report.ceiling() - own.lastingBytes(), report.capacity())) {
+          if (isFull(ceiling(peer, report) - own.lastingBytes(), report.capacity())) {
             full.add(peer);
           }
         });
@@ -174,8 +187,9 @@ public final class DataQuota {
           : exceeded(self, own);
     }
     for (Map.Entry<Integer, Report> peer : reports.entrySet()) {
-      if (lasting + pending.get() > peer.getValue().ceiling() && isVoter.test(peer.getKey())) {
-        return lasting <= peer.getValue().ceiling()
+      long ceiling = ceiling(peer.getKey(), peer.getValue());
+      if (lasting + pending.get() > ceiling && isVoter.test(peer.getKey())) {
+        return lasting <= ceiling
             ? new NodeException.Refused(new Refusal.Overloaded(BUSY))
             : exceeded(peer.getKey(), peer.getValue().capacity());
       }

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class DataQuotaTest {
@@ -17,6 +18,23 @@ final class DataQuotaTest {
   private final Sized machine = new Sized();
   private final Set<Integer> voters = new HashSet<>(List.of(1, 2, 3));
   private final DataQuota quota = new DataQuota(1, machine, voters::contains);
+
+  @Test
+  void onlyTheLimitOfAnAbsentPeerCounts() {
+    Runnable disconnects = () -> quota.disconnected(2);
+    Runnable fallsSilent =
+        () -> IntStream.range(0, 101).forEach(i -> quota.reported(3, Capacity.UNLIMITED));
+    for (Runnable failure : List.of(disconnects, fallsSilent)) {
+      machine.capacity = new Capacity(0, 1000); // still replaying its log
+      quota.reported(2, new Capacity(60, 100));
+      machine.capacity = new Capacity(60, 1000);
+
+      failure.run();
+
+      assertThat(quota.refusal(new byte[40])).isNull();
+      assertThat(quota.refusal(new byte[41])).isInstanceOf(NodeException.QuotaExceeded.class);
+    }
+  }
 
   @Test
   void theLeadersOwnLimitCounts() {
