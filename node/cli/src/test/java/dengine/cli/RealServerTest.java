@@ -189,7 +189,9 @@ final class RealServerTest {
   void aProgramThatIgnoresTheLossOfItsLockIsKilled() throws Exception {
     Path begun = folder.resolve("begun");
     Path finished = folder.resolve("finished");
-    String script = "trap '' TERM; (touch \"$0\"; sleep 20; touch \"$1\"); :";
+    // Many subshells, because any one that is killed after its `sleep` may write the file.
+    String script =
+        "trap '' TERM; " + "(sleep 20; : > \"$1\") & ".repeat(40) + "touch \"$0\"; wait";
     String[] command = {
       "lock", "--ttl", "2s", "a job", "sh", "-c", script, begun.toString(), finished.toString()
     };

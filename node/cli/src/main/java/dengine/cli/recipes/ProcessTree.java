@@ -1,6 +1,8 @@
 package dengine.cli.recipes;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +38,7 @@ final class ProcessTree {
     // Also what those have started whose parent has ended meanwhile.
     descendants.addAll(descendants.stream().flatMap(ProcessHandle::descendants).toList());
     process.destroyForcibly();
-    descendants.forEach(ProcessHandle::destroyForcibly);
+    parentsFirst().forEach(ProcessHandle::destroyForcibly);
   }
 
   /// Sends SIGTERM to all of them. Any thread.
@@ -44,7 +46,21 @@ final class ProcessTree {
     terminated = true;
     lookForDescendants();
     process.destroy();
-    descendants.forEach(ProcessHandle::destroy);
+    parentsFirst().forEach(ProcessHandle::destroy);
+  }
+
+  /// A shell that outlived its current command, however briefly, would start the next one.
+  private List<ProcessHandle> parentsFirst() {
+    return descendants.stream()
+        .map(one -> Map.entry(one, depth(one)))
+        .sorted(Map.Entry.comparingByValue())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /// Counts only descendants, because the program itself may exit at any time.
+  private int depth(ProcessHandle child) {
+    return child.parent().filter(descendants::contains).map(parent -> 1 + depth(parent)).orElse(0);
   }
 
   private void lookForDescendants() {
