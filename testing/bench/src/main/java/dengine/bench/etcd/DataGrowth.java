@@ -15,6 +15,7 @@ import java.util.function.BiFunction;
 final class DataGrowth {
   private static final int KEYS_PER_MB = 1000;
   private static final int VALUE_BYTES = 990;
+  private static final int RANGE_KEYS = 100;
 
   /// Values are random slices of this, so that they cannot be compressed.
   private static final ByteString NOISE = ByteString.copyFrom(Payload.random(16 << 20));
@@ -55,18 +56,23 @@ final class DataGrowth {
 
   /// Reads and overwrites random keys of all the data.
   void measure() throws Exception {
-    compare("get", EtcdCalls::get);
-    compare("put", (calls, key) -> calls.put(key, value()));
+    compare("get", 100, (calls, at) -> calls.get(key(at)));
+    compare(
+        "range of " + RANGE_KEYS + " keys",
+        10,
+        (calls, at) -> calls.scan(key(at), key(at + RANGE_KEYS), Math.min(RANGE_KEYS, keys - at)));
+    compare("put", 100, (calls, at) -> calls.put(key(at), value()));
     report(clusters.ours(), "after the puts");
   }
 
-  private void compare(String name, BiFunction<EtcdCalls, String, CompletableFuture<?>> call)
+  private void compare(
+      String name, int inFlight, BiFunction<EtcdCalls, Integer, CompletableFuture<?>> call)
       throws Exception {
     clusters.compare(
-        name + " in " + keys / KEYS_PER_MB + " MB, 100 in flight",
+        name + " in " + keys / KEYS_PER_MB + " MB, " + inFlight + " in flight",
         cluster -> {
           EtcdCalls calls = new EtcdCalls(cluster.channel(cluster.leader()));
-          return ClosedLoop.futures(100, caller -> call.apply(calls, key(caller.random(keys))));
+          return ClosedLoop.futures(inFlight, caller -> call.apply(calls, caller.random(keys)));
         });
   }
 

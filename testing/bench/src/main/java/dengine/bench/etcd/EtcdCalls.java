@@ -9,6 +9,7 @@ import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrpc;
 import dengine.proto.etcd.LeaseKeepAliveRequest;
 import dengine.proto.etcd.LeaseKeepAliveResponse;
+import dengine.proto.etcd.LeaseRevokeRequest;
 import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.LockRequest;
 import dengine.proto.etcd.PutRequest;
@@ -98,7 +99,11 @@ record EtcdCalls(Channel channel, Duration deadline) {
 
   /// A linearizable read of all small keys.
   CompletableFuture<?> scan() {
-    return range(RangeRequest.newBuilder().setKey(text("k")).setRangeEnd(text("l")), KEYS);
+    return scan("k", "l", KEYS);
+  }
+
+  CompletableFuture<?> scan(String from, String to, int keys) {
+    return range(RangeRequest.newBuilder().setKey(text(from)).setRangeEnd(text(to)), keys);
   }
 
   /// A transaction with one condition and two puts.
@@ -120,6 +125,11 @@ record EtcdCalls(Channel channel, Duration deadline) {
     return call(
         LeaseGrpc.getLeaseGrantMethod(),
         LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build());
+  }
+
+  CompletableFuture<?> revoke(long lease) {
+    return call(
+        LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(lease).build());
   }
 
   /// Takes the one lock that all callers want, and gives it back.

@@ -5,6 +5,8 @@ import dengine.bench.cluster.BenchCluster;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Payload;
+import dengine.bench.measure.Report;
+import dengine.bench.suite.ServerThroughput;
 import dengine.chaos.cluster.Await;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.fixtures.process.Launcher;
@@ -23,6 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,6 +37,7 @@ public final class EtcdCommand implements Callable<Integer> {
 
   private static final int LEASES = 100_000;
   private static final int LOCK_CONTENDERS = 10;
+  private static final int WARM_UP_PUTS = 100_000;
 
   /// A group of rows. They are measured in this order: large values leave the heap while later work
   /// runs, which would spoil the figure for the heap per lease.
@@ -52,7 +56,11 @@ public final class EtcdCommand implements Callable<Integer> {
     RECOVERY,
     LARGE,
     /// Runs on new clusters.
-    DATA
+    DATA,
+    /// RocksDB on a single node, because six copies of this much data need a very large disk.
+    GROWTH,
+    /// Compared with our own plaintext cluster.
+    TLS
   }
 
   @Mixin BenchOptions options = new BenchOptions();
@@ -80,6 +88,12 @@ public final class EtcdCommand implements Callable<Integer> {
   List<Integer> sizes = List.of(100, 1000);
 
   @Option(
+      names = "--growth",
+      paramLabel = "MB",
+      description = "`growth` measures this size and a tenth of it. Needs 7 times that on disk.")
+  int largestSize = 4000;
+
+  @Option(
       names = "--baseline",
       paramLabel = "LAUNCHER",
       description = "Compare with this bin/dengine instead of etcd.")
@@ -98,13 +112,20 @@ public final class EtcdCommand implements Callable<Integer> {
       return 64;
     }
     for (String store : stores) {
-      run(store, work.stream().filter(kind -> kind != Work.DATA).toList());
-      run(store, work.stream().filter(kind -> kind == Work.DATA).toList());
+      run(store, nodes, kind -> kind.compareTo(Work.DATA) < 0);
+      run(store, nodes, kind -> kind == Work.DATA);
+    }
+    run("rocksdb", 1, kind -> kind == Work.GROWTH);
+    if (work.contains(Work.TLS)) {
+      Report report = new Report("testing/bench/run etcd");
+      ServerThroughput.security(options, report);
+      report.finish(null);
     }
     return 0;
   }
 
-  private void run(String store, List<Work> kinds) throws Exception {
+  private void run(String store, int size, Predicate<Work> selected) throws Exception {
+    List<Work> kinds = work.stream().filter(selected).distinct().sorted().toList();
     if (kinds.isEmpty()) {
       return;
     }
@@ -115,16 +136,17 @@ public final class EtcdCommand implements Callable<Integer> {
             ? new ServerProgram.Etcd(binary)
             : new ServerProgram.Dengine("baseline", baseline, settings);
     Path directory = Files.createTempDirectory(options.dir(), "dengine-bench-");
-    try (var other = new ServerCluster(reference, nodes, directory);
-        var ours = new ServerCluster(program, nodes, directory)) {
+    try (var other = new ServerCluster(reference, size, directory);
+        var ours = new ServerCluster(program, size, directory)) {
       ClusterPair clusters = new ClusterPair(options, ours, other);
-      if (!kinds.contains(Work.DATA)) {
+      if (kinds.getFirst().compareTo(Work.DATA) < 0) {
         for (ServerCluster cluster : clusters.both()) {
-          EtcdCalls.each(EtcdCalls.KEYS, leader(cluster)::put);
+          EtcdCalls calls = leader(cluster);
+          EtcdCalls.each(WARM_UP_PUTS, i -> calls.put(i % EtcdCalls.KEYS));
         }
       }
       System.out.println(clusters.heading());
-      for (Work each : kinds.stream().distinct().sorted().toList()) {
+      for (Work each : kinds) {
         measure(each, clusters);
       }
     }
@@ -157,7 +179,9 @@ public final class EtcdCommand implements Callable<Integer> {
       case WATCH -> watches(clusters);
       case LOCK -> lock(clusters);
       case KEEPALIVE -> keepAlives(clusters);
-      case DATA -> data(clusters);
+      case DATA -> data(clusters, sizes);
+      case GROWTH -> data(clusters, List.of(largestSize / 10, largestSize));
+      case TLS -> throw new IllegalArgumentException("TLS starts its own clusters");
       case LEASE -> leases(clusters);
       case FAILOVER -> failover(clusters);
       case RECOVERY -> recovery(clusters);
@@ -241,6 +265,9 @@ public final class EtcdCommand implements Callable<Integer> {
           return calls.lockAndUnlock(lease).whenComplete((_, _) -> free.add(lease));
         },
         LOCK_CONTENDERS);
+    for (ServerCluster cluster : clusters.both()) {
+      leases.forEach(lease -> leader(cluster).revoke(lease).join());
+    }
   }
 
   /// Opens a stream for each keep-alive, as etcd's own benchmark does.
@@ -253,13 +280,14 @@ public final class EtcdCommand implements Callable<Integer> {
         clusters, "keep-alive", (calls, key) -> calls.renew(2L * LEASES + key % 100, 1), 100, 10);
   }
 
-  private void data(ClusterPair clusters) throws Exception {
+  private static void data(ClusterPair clusters, List<Integer> sizes) throws Exception {
     DataGrowth growth = new DataGrowth(clusters);
     growth.growTo(0);
     for (int megabytes : sizes.stream().sorted().toList()) {
       growth.growTo(megabytes);
+      growth.measure();
+      lock(clusters);
     }
-    growth.measure();
   }
 
   private static void leases(ClusterPair clusters) throws Exception {
