@@ -205,8 +205,16 @@ public final class AccessRules {
     if (isAdministrator(caller)) {
       return true;
     }
-    return knows(caller)
-        && permissions.getOrDefault(caller.user(), List.of()).stream().anyMatch(permits);
+    if (!knows(caller)) {
+      return false;
+    }
+    // Not a stream, because every node runs this for every write.
+    for (Permission permission : permissions.getOrDefault(caller.user(), List.of())) {
+      if (permits.test(permission)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /// Permissions that adjoin or overlap count together.

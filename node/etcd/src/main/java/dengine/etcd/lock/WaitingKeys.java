@@ -10,6 +10,7 @@ import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.RangeQuery.Order;
 import dengine.api.RangeQuery.Revisions;
+import dengine.api.ReadPolicy;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
@@ -113,10 +114,11 @@ public record WaitingKeys(Client client) {
 
   private void awaitEnd(KeyValue key) {
     try (Watch watch = client.watch(key.key(), WatchOptions.DEFAULT)) {
-      // It may have gone before the watch began.
+      // It may have gone before the watch began. The watch is on this node, so a local read is
+      // enough. The caller's next query is linearizable, and decides who holds the lock.
       boolean gone =
           client
-              .get(key.key())
+              .get(key.key(), ReadPolicy.EVENTUAL)
               .filter(now -> now.createRevision() == key.createRevision())
               .isEmpty();
       while (!gone) {
