@@ -11,15 +11,15 @@ import java.util.Optional;
 /// give away what it receives.
 final class AccessGate {
 
-  private final Optional<AccessMark> mark;
+  private final Optional<AuthRevisionFile> mark;
   private final long leastRevision;
   private volatile boolean open;
 
   /// @param mark what the node remembers of its last life; empty for storage that the application
   ///     has made, which remembers nothing
-  AccessGate(Optional<AccessMark> mark) {
+  AccessGate(Optional<AuthRevisionFile> mark) {
     this.mark = mark;
-    this.leastRevision = mark.map(AccessMark::read).orElse(0L);
+    this.leastRevision = mark.map(AuthRevisionFile::read).orElse(0L);
     this.open = mark.isEmpty();
   }
 
@@ -29,10 +29,10 @@ final class AccessGate {
     }
     boolean knows =
         node.hasCaughtUp()
-            || (leastRevision != AccessMark.NONE && store.revision() >= leastRevision);
+            || (leastRevision != AuthRevisionFile.NONE && store.revision() >= leastRevision);
     if (knows) {
       open = true;
-      if (leastRevision == AccessMark.NONE) {
+      if (leastRevision == AuthRevisionFile.NONE) {
         // From now on it may serve after a restart without asking a leader first.
         mark.ifPresent(
             own -> node.execute(() -> own.write(store.rules().isEmpty() ? 0 : store.revision())));

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The asynchronous form of [EmbeddedClient]. Reads that need no quorum return completed futures.
 record EmbeddedAsyncClient(
-    CallerStore store,
+    AuthorizedStore store,
     ClusterView cluster,
     NodeReads reads,
     Duration deadline,

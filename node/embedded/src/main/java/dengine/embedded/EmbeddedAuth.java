@@ -31,7 +31,7 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
   /// The cluster's users and roles.
   ///
   /// @param store as the caller who changes them sees it
-  EmbeddedAuth(CallerStore store, NodeErrors errors, Duration deadline) {
+  EmbeddedAuth(AuthorizedStore store, NodeErrors errors, Duration deadline) {
     this(
         new ReplicatedRules(store, errors, deadline),
         store.store(),

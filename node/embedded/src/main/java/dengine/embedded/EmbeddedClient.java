@@ -53,7 +53,7 @@ import java.util.function.Supplier;
 public final class EmbeddedClient implements Client, CallerAware {
 
   private final Node node;
-  private final CallerStore store;
+  private final AuthorizedStore store;
   private final ClusterView cluster;
   private final NodeReads reads;
   private final NodeErrors errors;
@@ -66,7 +66,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   private final AsyncClient async;
 
   EmbeddedClient(
-      CallerStore store,
+      AuthorizedStore store,
       ClusterView cluster,
       NodeReads reads,
       Duration deadline,
@@ -130,7 +130,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public EmbeddedClient serving(Caller caller) {
-    CallerStore direct = store.as(caller).withDelivery(Delivery.DIRECT);
+    AuthorizedStore direct = store.as(caller).withDelivery(Delivery.DIRECT);
     return new EmbeddedClient(direct, cluster, reads, deadline, scope, leastRevision);
   }
 

@@ -51,7 +51,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   private final Watches watches;
 
   /// The store as the application sees it, which may do everything.
-  private final CallerStore application;
+  private final AuthorizedStore application;
 
   private final EmbeddedClient client;
 
@@ -63,7 +63,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     RangeReads rangeReads =
         RangeReads.of(node::execute, node.clock(), node.memory(), !store.neverWaits());
     this.application =
-        new CallerStore(
+        new AuthorizedStore(
             store,
             node,
             watches,
@@ -168,7 +168,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
   @Override
   public Admin admin() {
-    CallerStore caller = application;
+    AuthorizedStore caller = application;
     return EmbeddedAdmin.of(
         host(), (errors, deadline) -> new EmbeddedAuth(caller, errors, deadline));
   }

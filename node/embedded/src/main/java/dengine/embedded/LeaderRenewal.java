@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 /// Renews leases on the leader without waiting for the log. The leader confirms its leadership as
 /// for a linearizable read, so any successor is elected after the request arrived, and then gives
 /// every lease its full TTL.
-record LeaderRenewal(CallerStore store, List<Long> ids) {
+record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
 
   private record Found(Renewal renewal, List<LeaseStatus> renewed) {}
 

@@ -127,7 +127,7 @@ final class NodeSetup {
         serve(started, own);
       }
       host.shutdown().watch(started);
-      LeaderLog.follow(started, network);
+      LeaderChangeLogger.follow(started, network);
       if (asksToJoin) {
         var joining = new ClusterJoin(located, machineName, storage, storageOptions);
         host.cluster().joined(joining.join(node, engine, network));

@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
 /// from rules that another administrator has changed in the meantime.
 ///
 /// @param store as the caller who changes the rules sees it
-record ReplicatedRules(CallerStore store, NodeErrors errors, Duration deadline)
+record ReplicatedRules(AuthorizedStore store, NodeErrors errors, Duration deadline)
     implements RulesEditor {
 
   /// Room in a command for everything except the old and the new rules.

@@ -120,7 +120,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
     if (setup.storage != null) {
       return new AccessGate(Optional.empty());
     }
-    AccessMark mark = new AccessMark(config.dataDir());
+    AuthRevisionFile mark = new AuthRevisionFile(config.dataDir());
     guarded.whenRulesChange(() -> mark.write(guarded.revision()));
     return new AccessGate(Optional.of(mark));
   }

@@ -43,14 +43,14 @@ final class AccessGateTest {
       assertThat(serves(engine)).isTrue();
       await().until(() -> Files.exists(folder.resolve("ACCESS")));
     }
-    AccessMark mark = new AccessMark(folder);
+    AuthRevisionFile mark = new AuthRevisionFile(folder);
     assertThat(mark.read()).isZero();
   }
 
   @Test
   void markNeverGoesBack() {
-    AccessMark mark = new AccessMark(folder);
-    assertThat(mark.read()).isEqualTo(AccessMark.NONE);
+    AuthRevisionFile mark = new AuthRevisionFile(folder);
+    assertThat(mark.read()).isEqualTo(AuthRevisionFile.NONE);
     mark.write(7);
     mark.write(3);
     assertThat(mark.read()).isEqualTo(7);
@@ -58,10 +58,10 @@ final class AccessGateTest {
 
   @Test
   void markDoesNotGoBackWhileTheLogIsReplayedAfterARestart() {
-    new AccessMark(folder).write(7);
+    new AuthRevisionFile(folder).write(7);
 
-    new AccessMark(folder).write(3);
+    new AuthRevisionFile(folder).write(3);
 
-    assertThat(new AccessMark(folder).read()).isEqualTo(7);
+    assertThat(new AuthRevisionFile(folder).read()).isEqualTo(7);
   }
 }

@@ -188,7 +188,7 @@ public final class StandaloneEngine implements AutoCloseable {
     reporter.start(background);
     backups.start();
     background.start(
-        "dengine-fullness", new FullnessReporter(engine.nodeId(), engine.node()::capacity));
+        "dengine-fullness", new QuotaWarner(engine.nodeId(), engine.node()::capacity));
     MemberMoves moves = new MemberMoves(engine, transport, config.members());
     if (moves.isNeeded()) {
       background.start("dengine-moves", moves);

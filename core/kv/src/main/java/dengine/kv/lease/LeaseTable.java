@@ -34,7 +34,7 @@ public final class LeaseTable {
   public static final int LEASE_BYTES = 240;
 
   /// Most bytes of [Stored#answers].
-  public static final int MOST_ANSWER_BYTES = (1 + Answers.MOST) * 2 * Long.BYTES;
+  public static final int MOST_ANSWER_BYTES = (1 + DeduplicationCache.MOST) * 2 * Long.BYTES;
 
   /// And for each of its keys, besides the key.
   private static final int KEY_BYTES = 96;
@@ -68,12 +68,12 @@ public final class LeaseTable {
 
     /// Whether the answers are what a store has written.
     public boolean isWhole() {
-      return answers.length == 0 || Answers.decode(answers) != null;
+      return answers.length == 0 || DeduplicationCache.decode(answers) != null;
     }
 
     /// A part of [LeaseTable#digest]: the sum of these of all leases.
     public long digest() {
-      Answers known = answers.length == 0 ? null : Answers.decode(answers);
+      DeduplicationCache known = answers.length == 0 ? null : DeduplicationCache.decode(answers);
       return digest(id, ttl, deadline) + (known == null ? 0 : known.digest());
     }
 
@@ -95,7 +95,7 @@ public final class LeaseTable {
     final Set<Bytes> keys = new HashSet<>(2);
 
     /// Of a client's session. Other threads may only ask for their size.
-    volatile @Nullable Answers answers;
+    volatile @Nullable DeduplicationCache answers;
 
     Lease(long id, long ttl, long deadline) {
       this.id = id;
@@ -138,14 +138,14 @@ public final class LeaseTable {
     }
 
     Stored stored() {
-      Answers known = answers;
+      DeduplicationCache known = answers;
       return known == null
           ? new Stored(id, ttl, deadline)
           : new Stored(id, ttl, deadline, known.encode());
     }
 
     boolean isOpenTo(long owner) {
-      Answers known = answers;
+      DeduplicationCache known = answers;
       return known == null || known.owner == owner;
     }
 
@@ -158,12 +158,12 @@ public final class LeaseTable {
     }
 
     long answerBytes() {
-      Answers known = answers;
+      DeduplicationCache known = answers;
       return known == null ? 0 : known.bytes();
     }
 
     long digest() {
-      Answers known = answers;
+      DeduplicationCache known = answers;
       return Stored.digest(id, ttl, deadline) + (known == null ? 0 : known.digest());
     }
   }
@@ -310,9 +310,9 @@ public final class LeaseTable {
     if (!write.isWrite()) {
       return EncodedCommand.malformed(revision, "no write has this number");
     }
-    if (write.answered() > Answers.HIGHEST) {
+    if (write.answered() > DeduplicationCache.HIGHEST) {
       return new InvalidRequestException(
-          "number of the last answer", write.answered(), "0 to " + Answers.HIGHEST);
+          "number of the last answer", write.answered(), "0 to " + DeduplicationCache.HIGHEST);
     }
     Lease session = live(write.session(), time, store);
     // Whoever could use the numbers of another user would have those writes acknowledged, and lost.
@@ -323,9 +323,9 @@ public final class LeaseTable {
       move(session, time + session.ttl);
     }
     changed(session.id);
-    Answers answers = session.answers;
+    DeduplicationCache answers = session.answers;
     if (answers == null) {
-      answers = new Answers(write.owner());
+      answers = new DeduplicationCache(write.owner());
       digest += answers.digest();
       session.answers = answers;
       answerBytes += answers.bytes();
@@ -335,14 +335,14 @@ public final class LeaseTable {
     digest += answers.digest();
     if (!answers.isExpected(write.number())) {
       return new InvalidRequestException(
-          "number of a write", write.number(), "the " + Answers.MOST + " after the last answer");
+          "number of a write", write.number(), "the " + DeduplicationCache.MOST + " after the last answer");
     }
     Object known = answers.find(write.number());
     if (known != null) {
       return known instanceof ForgottenReads part ? reads.recall(part) : known;
     }
     Object answer = execute.apply(write.command());
-    if (answer instanceof TransactionResult result && Answers.hasRead(result)) {
+    if (answer instanceof TransactionResult result && DeduplicationCache.hasRead(result)) {
       reads.remember(result);
     }
     digest -= answers.digest();
@@ -356,7 +356,7 @@ public final class LeaseTable {
   /// The most bytes by which a write enlarges its session. Any thread.
   long growthOfSession(long id, long unanswered) {
     Lease session = leases.get(id);
-    return session == null ? 0 : Math.max(0, Answers.bytesFor(unanswered) - session.answerBytes());
+    return session == null ? 0 : Math.max(0, DeduplicationCache.bytesFor(unanswered) - session.answerBytes());
   }
 
   private Object grant(long id, long ttl, long time, Keys store) {
@@ -455,7 +455,7 @@ public final class LeaseTable {
   /// Adds a lease from a snapshot, or from the store's disk.
   public void load(Stored stored) {
     Lease lease = new Lease(stored.id, stored.ttl, stored.deadline);
-    lease.answers = stored.answers.length == 0 ? null : Answers.decode(stored.answers);
+    lease.answers = stored.answers.length == 0 ? null : DeduplicationCache.decode(stored.answers);
     add(lease);
   }
 

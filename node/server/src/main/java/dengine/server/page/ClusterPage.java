@@ -50,7 +50,7 @@ public final class ClusterPage {
 
   private final EmbeddedEngine engine;
   private final Supplier<ServiceActivity> activity;
-  private final Visitors visitors;
+  private final PageAccess visitors;
   private final MemberTable members;
 
   /// @param statuses asks the other members; the caller closes it
@@ -64,7 +64,7 @@ public final class ClusterPage {
       boolean certificatesDecide) {
     this.engine = engine;
     this.activity = activity;
-    this.visitors = new Visitors(engine, callers, certificatesDecide);
+    this.visitors = new PageAccess(engine, callers, certificatesDecide);
     this.members = new MemberTable(engine, statuses);
   }
 

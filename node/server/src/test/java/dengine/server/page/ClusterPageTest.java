@@ -189,7 +189,7 @@ final class ClusterPageTest {
             InetAddress.getLoopbackAddress());
 
     HttpAnswer answer =
-        new Visitors(server.engine(), callers, true)
+        new PageAccess(server.engine(), callers, true)
             .admit(
                 query, visitor -> HttpAnswer.text(200, visitor.name() + " " + visitor.seesKeys()));
 

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 /// Remembers on disk at which revision this node last heard of a change of users and roles. After a
 /// restart the state in memory is older than that for a while, or for long if the node reaches no
 /// other: it must not serve anybody by the rules of that time, which may ask nobody to sign in.
-final class AccessMark {
+final class AuthRevisionFile {
 
   /// There is no mark: the node has never known the rules of its cluster.
   static final long NONE = -1;
@@ -21,7 +21,7 @@ final class AccessMark {
   private final Path file;
   private long written;
 
-  AccessMark(Path directory) {
+  AuthRevisionFile(Path directory) {
     this.file = directory.resolve(NAME);
     // Replaying the log after a restart repeats earlier changes. A damaged mark is replaced.
     long found = read();

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-final class LeaderLogTest {
+final class LeaderChangeLoggerTest {
 
   @Test
   void engineInAClusterReportsItsLeader(@TempDir Path folder) {
     List<MemberAddress> alone = List.of(MemberAddress.voter(1, "127.0.0.1:0"));
 
-    try (LoggedLines log = new LoggedLines(LeaderLog.class);
+    try (LoggedLines log = new LoggedLines(LeaderChangeLogger.class);
         var unused = EmbeddedEngine.start(EngineConfig.of(1, alone, folder))) {
       await().until(() -> !log.lines().isEmpty());
 

@@ -6,12 +6,12 @@ import dengine.engine.spi.Capacity;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-final class FullnessReporterTest {
+final class QuotaWarnerTest {
 
   @Test
   void itWarnsFromEightyPercentOnAndNotAtEveryLook() {
     AtomicLong used = new AtomicLong(79);
-    FullnessReporter reporter = new FullnessReporter(1, () -> new Capacity(used.get(), 100));
+    QuotaWarner reporter = new QuotaWarner(1, () -> new Capacity(used.get(), 100));
 
     assertThat(reporter.check()).isFalse();
     used.set(80);

@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
 /// @param number of a write that may come more than once; null for others
 /// @param delivery where the futures of the asynchronous client complete
 /// @param largeQueries whether queries may exceed the usual size of a response
-record CallerStore(
+record AuthorizedStore(
     GuardedStore store,
     Node node,
     Watches watches,
@@ -83,26 +83,26 @@ record CallerStore(
   private static final int RECENT_REVISIONS = 4096;
 
   /// The same store for a write that may come more than once.
-  CallerStore numbered(WriteNumber which) {
-    return new CallerStore(
+  AuthorizedStore numbered(WriteNumber which) {
+    return new AuthorizedStore(
         store, node, watches, gate, rangeReads, caller, route, which, delivery, largeQueries);
   }
 
   /// The same store for another caller.
-  CallerStore as(Caller other) {
-    return new CallerStore(
+  AuthorizedStore as(Caller other) {
+    return new AuthorizedStore(
         store, node, watches, gate, rangeReads, other, route, null, delivery, largeQueries);
   }
 
   /// The same store with futures that complete on other threads.
-  CallerStore withDelivery(Delivery other) {
-    return new CallerStore(
+  AuthorizedStore withDelivery(Delivery other) {
+    return new AuthorizedStore(
         store, node, watches, gate, rangeReads, caller, route, number, other, largeQueries);
   }
 
   /// The same store with commands that the leader gets, whichever node that is.
-  CallerStore viaLeader() {
-    return new CallerStore(
+  AuthorizedStore viaLeader() {
+    return new AuthorizedStore(
         store,
         node,
         watches,
@@ -115,8 +115,8 @@ record CallerStore(
         largeQueries);
   }
 
-  CallerStore withLargeQueries() {
-    return new CallerStore(
+  AuthorizedStore withLargeQueries() {
+    return new AuthorizedStore(
         store, node, watches, gate, rangeReads, caller, route, number, delivery, true);
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// A swap that found another value is here too: a delayed attempt must not succeed after the client
 /// was told that it did not. An answer is a revision and its kind, in one number. Errors are not
 /// kept, nor what a transaction has read.
-final class Answers {
+final class DeduplicationCache {
 
   /// Most numbers from the oldest that is still needed to the newest.
   static final int MOST = 4096;
@@ -45,7 +45,7 @@ final class Answers {
   /// Whose writes these are, see [NumberedCommand#owner].
   final long owner;
 
-  Answers(long owner) {
+  DeduplicationCache(long owner) {
     this.owner = owner;
   }
 
@@ -177,10 +177,10 @@ final class Answers {
   /// Reads what [#encode] wrote.
   ///
   /// @return null if these bytes are not exactly that
-  static @Nullable Answers decode(byte[] encoded) {
+  static @Nullable DeduplicationCache decode(byte[] encoded) {
     ByteBuffer in = ByteBuffer.wrap(encoded);
     boolean hasOwner = encoded.length > 0 && encoded.length % (2 * Long.BYTES) == 0;
-    Answers read = new Answers(hasOwner ? in.getLong() : 0);
+    DeduplicationCache read = new DeduplicationCache(hasOwner ? in.getLong() : 0);
     try {
       read.answered = in.getLong();
       if (read.answered < 0 || read.answered > HIGHEST || (hasOwner && read.owner == 0)) {

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /// Where clients need certificates no browser sees keys: a password must not stand in for one.
 ///
 /// @param certificatesDecide whether clients need a certificate, which browsers are not asked for
-record Visitors(EmbeddedEngine engine, HttpCallers callers, boolean certificatesDecide) {
+record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificatesDecide) {
 
   /// How a browser on this machine calls a server here. Any other name may be one that a foreign
   /// page has led to this address, to read what only this machine may see.

@@ -6,9 +6,9 @@ import java.util.function.Supplier;
 
 /// Warns in the server's log when the data of this node comes near its limit: once when it reaches
 /// 80 %, and again with every further 2 %.
-final class FullnessReporter implements BackgroundTasks.Task {
+final class QuotaWarner implements BackgroundTasks.Task {
 
-  private static final System.Logger LOG = System.getLogger(FullnessReporter.class.getName());
+  private static final System.Logger LOG = System.getLogger(QuotaWarner.class.getName());
   private static final Duration PAUSE = Duration.ofSeconds(10);
   private static final double MEBIBYTE = 1 << 20;
 
@@ -21,7 +21,7 @@ final class FullnessReporter implements BackgroundTasks.Task {
   /// Percent of the last warning; 0 if the data has shrunk since.
   private int warnedAt;
 
-  FullnessReporter(int nodeId, Supplier<Capacity> capacity) {
+  QuotaWarner(int nodeId, Supplier<Capacity> capacity) {
     this.nodeId = nodeId;
     this.capacity = capacity;
   }

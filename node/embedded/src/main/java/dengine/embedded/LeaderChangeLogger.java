@@ -8,16 +8,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a line to the log for each change of the leader that a node sees.
-final class LeaderLog {
+final class LeaderChangeLogger {
 
-  private static final System.Logger LOG = System.getLogger(LeaderLog.class.getName());
+  private static final System.Logger LOG = System.getLogger(LeaderChangeLogger.class.getName());
 
   private final int node;
 
   /// The leader of the last line; only the lifecycle's listener uses it.
   private Optional<Leader> reported = Optional.empty();
 
-  private LeaderLog(int node) {
+  private LeaderChangeLogger(int node) {
     this.node = node;
   }
 
@@ -26,7 +26,7 @@ final class LeaderLog {
   /// @param network over which the node reaches others; null without any
   static void follow(EmbeddedNode engine, @Nullable Transport network) {
     if (network instanceof GrpcTransport) {
-      var unused = engine.lifecycle().watch(new LeaderLog(engine.nodeId())::report);
+      var unused = engine.lifecycle().watch(new LeaderChangeLogger(engine.nodeId())::report);
     }
   }
 
