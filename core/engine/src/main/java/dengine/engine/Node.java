@@ -559,7 +559,7 @@ public final class Node implements AutoCloseable {
     Condition met =
         await(now -> now.phase() == Condition.Phase.SERVING || now.isEnding(), timeout, "leader");
     if (met.isEnding()) {
-      throw new NodeException.Stopped("the node stops", met.cause().orElse(null));
+      throw new NodeException.Stopped("the node is stopping", met.cause().orElse(null));
     }
     return met;
   }
@@ -571,7 +571,7 @@ public final class Node implements AutoCloseable {
   /// @throws NodeException.Stopped if the node has stopped and that condition does not satisfy
   ///     `wanted`
   public Condition await(Predicate<Condition> wanted, Duration timeout) {
-    return await(wanted, timeout, "such condition");
+    return await(wanted, timeout, "matching condition");
   }
 
   private Condition await(Predicate<Condition> wanted, Duration timeout, String what) {
@@ -590,7 +590,7 @@ public final class Node implements AutoCloseable {
   ///     within an election timeout
   public void transferLeadership(int to, Duration timeout) {
     checkMayBlock();
-    join(transferLeadership(to), timeout, "transfer of leadership");
+    join(transferLeadership(to), timeout, "leadership transfer");
   }
 
   /// Hands leadership to another voter; completes when this node has stepped down, or with why it
@@ -615,13 +615,13 @@ public final class Node implements AutoCloseable {
     PendingMembershipChange call = new PendingMembershipChange();
     loop.post(new Event.MembershipAsked(call, change), true);
     try {
-      return join(call.done(), timeout, "change of the members");
+      return join(call.done(), timeout, "membership change");
     } catch (NodeException.DeadlinePassed late) {
       if (call.giveUp()) {
         throw late;
       }
       throw new NodeException.OutcomeUnknown(
-          "the change of the members was not over within " + timeout.toMillis() + " ms");
+          "the membership change did not complete within " + timeout.toMillis() + " ms");
     }
   }
 
@@ -728,7 +728,7 @@ public final class Node implements AutoCloseable {
   public void checkMayBlock() {
     if (loop.runsHere()) {
       throw new IllegalStateException(
-          "a blocking call in a callback of the engine would wait for itself: use another thread");
+          "a blocking call in an engine callback would deadlock: use another thread");
     }
   }
 

@@ -53,7 +53,7 @@ public final class NodeBuilder {
     this.identity = identity;
     this.membership = initial;
     if (initial.isJoint()) {
-      throw new IllegalArgumentException("a cluster is not founded by a joint configuration");
+      throw new IllegalArgumentException("the initial members must not be a joint configuration");
     }
     if (!initial.equals(Membership.NONE) && !initial.members().contains(identity.nodeId())) {
       throw new IllegalArgumentException(

@@ -141,7 +141,7 @@ final class NodeLifecycle {
     } catch (Throwable failure) {
       if (closing.compareAndSet(false, true)) {
         NodeException.Stopped why =
-            new NodeException.Stopped("the transport does not start", failure);
+            new NodeException.Stopped("the transport failed to start", failure);
         release(loop, shutdown(), why);
       }
       awaitRelease();
@@ -283,7 +283,7 @@ final class NodeLifecycle {
       throw new IllegalStateException(
           "the state machine did not return within "
               + parts.options().closeTimeout()
-              + "; it is not closed, and what it holds stays held until the process ends");
+              + "; it was not closed, so it keeps its resources until the process exits");
     }
     parts.stateMachine().close();
   }

@@ -29,11 +29,11 @@ public sealed interface SnapshotPolicy {
   ///
   /// @param age at least 1 ms, at most 10 years
   record Age(Duration age) implements SnapshotPolicy {
-    private static final Duration MOST = Duration.ofDays(3650);
+    private static final Duration MAX_AGE = Duration.ofDays(3650);
 
     public Age {
       require(
-          age.compareTo(Duration.ofMillis(1)) >= 0 && age.compareTo(MOST) <= 0,
+          age.compareTo(Duration.ofMillis(1)) >= 0 && age.compareTo(MAX_AGE) <= 0,
           "age",
           age,
           "1 ms to 10 years");

@@ -187,7 +187,7 @@ final class NodeCallsTest extends NodesFixture {
 
     assertThatThrownBy(() -> nested.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("blocking call in a callback");
+        .hasMessageContaining("blocking call in an engine callback");
     assertThat(journals.get(1).lines).containsExactly("a");
   }
 

@@ -28,7 +28,7 @@ final class ShutdownUnderLoadTest extends NodesFixture {
   private static final int BROKEN_NODES = 25;
 
   private static final int CALLERS = 6;
-  private static final int MOST_UNDER_WAY = 8;
+  private static final int MAX_IN_FLIGHT = 8;
 
   private static final NodeOptions HASTY =
       new NodeOptions(
@@ -136,7 +136,7 @@ final class ShutdownUnderLoadTest extends NodesFixture {
       } catch (NodeException refused) {
         return false;
       }
-      if (underWay.size() > MOST_UNDER_WAY) {
+      if (underWay.size() > MAX_IN_FLIGHT) {
         awaitEnd(underWay.remove());
       }
       return node.terminated().isDone();

@@ -70,7 +70,7 @@ final class JointConsensus {
               + id
               + " cannot replace node "
               + member.replaces()
-              + ", which is no other member");
+              + ", which is not another member of the cluster");
     }
     Optional<Integer> other = holderOf(member.address(), id);
     if (other.isPresent()) {

@@ -247,16 +247,16 @@ final class LeaderLogic {
 
   private String explainRefusedTransfer(int target) {
     if (target == state.id()) {
-      return "node " + target + " leads already";
+      return "node " + target + " is already the leader";
     }
     if (target == 0) {
-      return "node " + state.id() + " is the only voter, no other node can lead";
+      return "node " + state.id() + " is the only voter, so no other node can lead";
     }
     boolean member = state.membership().isMember(target);
     return "node %d %s; the voters are %s"
         .formatted(
             target,
-            member ? "has no vote" : "is no member of the cluster",
+            member ? "is not a voter" : "is not a member of the cluster",
             state.membership().voters().stream()
                 .map(String::valueOf)
                 .collect(Collectors.joining(", ")));

@@ -69,7 +69,7 @@ public record Membership(
     }
     for (int id : demoted) {
       if (voters.contains(id) || !outgoing.contains(id)) {
-        throw new IllegalArgumentException("node " + id + " is demoted, but not on its way out");
+        throw new IllegalArgumentException("node " + id + " is demoted, but not leaving the voters");
       }
     }
     TreeSet<Integer> members = new TreeSet<>(voters);
@@ -236,7 +236,7 @@ public record Membership(
       return new Membership(
           voters, outgoing, learners, demoted, new VersionedDetails(details, version));
     } catch (java.nio.BufferUnderflowException e) {
-      throw new IllegalArgumentException("a membership that ends early", e);
+      throw new IllegalArgumentException("the encoded membership is truncated", e);
     }
   }
 
@@ -246,7 +246,7 @@ public record Membership(
       return ClusterVersion.OLDEST;
     }
     if (encoding != VERSIONED_ENCODING) {
-      throw new IllegalArgumentException("membership of version " + encoding);
+      throw new IllegalArgumentException("unknown membership encoding " + encoding);
     }
     ClusterVersion version = new ClusterVersion(in.getInt(), in.getInt());
     if (version.equals(ClusterVersion.OLDEST)) {

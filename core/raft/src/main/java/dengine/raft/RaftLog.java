@@ -150,13 +150,13 @@ final class RaftLog {
   List<Entry> verified(long from, List<Entry> entries) {
     if (entries.isEmpty()) {
       throw new IllegalStateException(
-          "the disk gave back no entry from " + from + " on, of " + last());
+          "the disk returned no entries from index " + from + "; the log ends at " + last());
     }
     long index = from;
     for (Entry entry : entries) {
       if (entry.index() != index || !holds(entry.position())) {
         throw new IllegalStateException(
-            "the disk gave back " + entry + ", at index " + index + " is term " + termAt(index));
+            "the disk returned " + entry + ", but index " + index + " has term " + termAt(index));
       }
       index++;
     }

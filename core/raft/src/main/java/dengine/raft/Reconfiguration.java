@@ -90,7 +90,7 @@ final class Reconfiguration {
     if (state.membership().isJoint() || state.membershipState().effectiveIndex() > state.commit()) {
       return Optional.of(
           new Refusal.ChangeInProgress(
-              "the configuration of index " + state.membershipState().effectiveIndex()));
+              "the configuration at index " + state.membershipState().effectiveIndex()));
     }
     // While this leader's own disk hangs, the other nodes may still commit changes, so something
     // must limit them. The limit is above that for commands, so that commands do not keep changes
@@ -115,7 +115,7 @@ final class Reconfiguration {
       return wanted.address().isEmpty() || wanted.address().equals(known.address())
           ? Optional.empty()
           : Optional.of(
-              new Refusal.Invalid(member + " is a member already; if it has moved, readdress it"));
+              new Refusal.Invalid(member + " is already a member; if it has moved, readdress it"));
     }
     boolean sameDisk = known.incarnation() == 0 || known.incarnation() == wanted.incarnation();
     return sameDisk || !isAtAnotherAddress(known, wanted.address()) || !isResponsive(leader, id)
@@ -123,8 +123,8 @@ final class Reconfiguration {
         : Optional.of(
             new Refusal.ChangeInProgress(
                 member
-                    + " has this id and answers; only the id of a silent member can be taken"
-                    + " over"));
+                    + " has this id and is responding; only an unresponsive member's id can be"
+                    + " taken over"));
   }
 
   private static boolean isAtAnotherAddress(Membership.Member known, String address) {
@@ -174,13 +174,13 @@ final class Reconfiguration {
       // The joint configuration could not be committed, and so not be left, before they come back.
       return Optional.of(
           new Refusal.WouldLoseQuorum(
-              "of the present voters %s, %s do not answer".formatted(present.voters(), silent)));
+              "of the current voters %s, %s are not responding".formatted(present.voters(), silent)));
     }
     return there >= next.voters().size() / 2 + 1
         ? Optional.empty()
         : Optional.of(
             new Refusal.WouldLoseQuorum(
-                "of the new voters %s, %s do not answer or are far behind"
+                "of the new voters %s, %s are not responding or are far behind"
                     .formatted(next.voters(), missing)));
   }
 
@@ -222,10 +222,10 @@ final class Reconfiguration {
   private String explainLag(Role.Leader leader, int id) {
     Progress peer = leader.peers.get(id);
     if (peer == null || !isHeardFrom(peer)) {
-      return "node " + id + " does not answer";
+      return "node " + id + " is not responding";
     }
     if (lag(peer) <= state.options().promotionLag()) {
-      return "node %d does not hold the configuration of index %d yet"
+      return "node %d does not have the configuration at index %d yet"
           .formatted(id, state.membershipState().effectiveIndex());
     }
     return "node %d is %d entries behind, at most %d are permitted"

@@ -68,7 +68,7 @@ final class PromotionTest {
     }
     s.effects();
     s.asksFor(1, new MembershipChange.Promote(List.of(4)));
-    assertThat(refusal(s)).contains(new Refusal.WouldLoseQuorum("node 4 does not answer"));
+    assertThat(refusal(s)).contains(new Refusal.WouldLoseQuorum("node 4 is not responding"));
     settles(s.heals()).holdsDisk(4).proposes(1, "a", "b").deliversAll().effects();
 
     s.asksFor(1, new MembershipChange.Promote(List.of(4)));
@@ -94,7 +94,7 @@ final class PromotionTest {
 
     assertThat(refusal(s))
         .contains(
-            new Refusal.WouldLoseQuorum("node 4 does not hold the configuration of index 4 yet"));
+            new Refusal.WouldLoseQuorum("node 4 does not have the configuration at index 4 yet"));
     assertThat(voters(s)).containsExactly(1, 2, 3);
     s.releasesDisk(4).deliversAll().beats(1);
     s.asksFor(1, new MembershipChange.Promote(List.of(4))).deliversAll();

@@ -113,18 +113,18 @@ final class ReconfigurationTest {
     s.effects();
 
     s.transfers(1, 1);
-    assertThat(refusal(s)).contains(new Refusal.Invalid("node 1 leads already"));
+    assertThat(refusal(s)).contains(new Refusal.Invalid("node 1 is already the leader"));
     s.transfers(1, 4);
     assertThat(refusal(s))
-        .contains(new Refusal.Invalid("node 4 has no vote; the voters are 1, 2, 3"));
+        .contains(new Refusal.Invalid("node 4 is not a voter; the voters are 1, 2, 3"));
     s.transfers(1, 9);
     assertThat(refusal(s))
         .contains(
-            new Refusal.Invalid("node 9 is no member of the cluster; the voters are 1, 2, 3"));
+            new Refusal.Invalid("node 9 is not a member of the cluster; the voters are 1, 2, 3"));
     Scenario alone = ledByNode1(1);
     alone.transfers(1, 0);
     assertThat(refusal(alone))
-        .contains(new Refusal.Invalid("node 1 is the only voter, no other node can lead"));
+        .contains(new Refusal.Invalid("node 1 is the only voter, so no other node can lead"));
   }
 
   @Test
@@ -274,7 +274,7 @@ final class ReconfigurationTest {
     assertThat(refusal(s))
         .contains(
             new Refusal.WouldLoseQuorum(
-                "of the new voters [1, 3], [3] do not answer or are far behind"));
+                "of the new voters [1, 3], [3] are not responding or are far behind"));
     s.asksFor(1, remove(3));
     assertThat(refusal(s)).as("the other two are enough").isEmpty();
   }
@@ -398,7 +398,7 @@ final class ReconfigurationTest {
     assertThat(refusal(s, add(2, "x:2", ANOTHER_DISK)))
         .isInstanceOfSatisfying(
             Refusal.ChangeInProgress.class,
-            why -> assertThat(why.what()).contains("node 2 at h:2", "answers"));
+            why -> assertThat(why.what()).contains("node 2 at h:2", "is responding"));
     assertThat(refusal(s, add(1, "x:1", ANOTHER_DISK)))
         .isInstanceOf(Refusal.ChangeInProgress.class);
     introduces(s, 2, "x:2");

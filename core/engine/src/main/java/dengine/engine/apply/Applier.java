@@ -652,7 +652,7 @@ public final class Applier {
 
     private void check() throws IOException {
       if (aborted.getAsBoolean()) {
-        throw new IOException("the snapshot is not wanted any more: the node is closing");
+        throw new IOException("the snapshot restore was cancelled: the node is closing");
       }
     }
   }

@@ -220,7 +220,7 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
 
     @Override
     NodeException interrupted() {
-      return new NodeException.OutcomeUnknown("interrupted while the command was on its way");
+      return new NodeException.OutcomeUnknown("interrupted while the command was in flight");
     }
 
     @Override

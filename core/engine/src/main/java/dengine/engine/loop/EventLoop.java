@@ -426,9 +426,9 @@ public final class EventLoop implements EventQueue {
       }
       case Message.Forward.Refused refusal -> forwarded.refused(asking, refusal);
       case Message.Forward.Propose unused ->
-          throw new IllegalArgumentException("no answer: " + answer);
+          throw new IllegalArgumentException("not a response: " + answer);
       case Message.Forward.AskReadIndex unused ->
-          throw new IllegalArgumentException("no answer: " + answer);
+          throw new IllegalArgumentException("not a response: " + answer);
     }
   }
 

@@ -38,7 +38,7 @@ public final class ForwardedCalls {
 
   /// Most bytes of commands that wait for the leader's answer: the transport drops what a slow
   /// connection cannot take, and then the outcome of all of them is unknown.
-  private static final long MOST_BYTES = 8L << 20;
+  private static final long MAX_BYTES = 8L << 20;
 
   /// What the leader was asked.
   ///
@@ -207,10 +207,10 @@ public final class ForwardedCalls {
 
   private void ask(int leader, long term, PendingCall.Write write, Consumer<Effect.Send> send) {
     byte[] command = write.command();
-    if (bytes > 0 && bytes + command.length > MOST_BYTES) {
+    if (bytes > 0 && bytes + command.length > MAX_BYTES) {
       dropEnded();
     }
-    if (bytes > 0 && bytes + command.length > MOST_BYTES) {
+    if (bytes > 0 && bytes + command.length > MAX_BYTES) {
       write.fail(new NodeException.Refused(new Refusal.Overloaded("forwardedBytes")));
       return;
     }

@@ -23,11 +23,11 @@ public final class MembershipView {
 
   private static final class LatestAddresses extends LinkedHashMap<Integer, String> {
     private static final long serialVersionUID = 1;
-    private static final int MOST = 256;
+    private static final int MAX_ENTRIES = 256;
 
     @Override
     protected boolean removeEldestEntry(Map.Entry<Integer, String> eldest) {
-      return size() > MOST;
+      return size() > MAX_ENTRIES;
     }
   }
 

@@ -18,11 +18,11 @@ final class PendingCalls {
   private static final long SWEEP_NANOS = 20_000_000;
 
   private static final String REPLACED =
-      "the node lost its leadership, and its log has another entry in the command's place";
+      "the node lost its leadership, and another entry replaced the command in its log";
   private static final String LATE =
-      "the command may have been applied before the leader's answer arrived";
+      "the command may have been applied before the leader's response arrived";
   private static final String SKIPPED =
-      "the node lost its leadership, and got a snapshot instead of the entries since then";
+      "the node lost its leadership, and received a snapshot instead of the later log entries";
 
   /// Writes whose command is in the log and not yet handed to the state machine, by index.
   private final ArrayDeque<PendingCall.Write> accepted = new ArrayDeque<>();
@@ -161,7 +161,7 @@ final class PendingCalls {
     if (changesLost) {
       changesLost = false;
       failChanges(
-          new NodeException.OutcomeUnknown("lost"), "the node lost its leadership with the change");
+          new NodeException.OutcomeUnknown("lost"), "the node lost its leadership during the membership change");
     }
     answerTransferred();
     sweep(now);
@@ -214,7 +214,7 @@ final class PendingCalls {
     }
     outstanding.clear();
     sweepDue = Long.MAX_VALUE;
-    failChanges(why, "the node stopped with the change");
+    failChanges(why, "the node stopped during the membership change");
     transfers.forEach(transfer -> transfer.failed(why));
     transfers.clear();
   }

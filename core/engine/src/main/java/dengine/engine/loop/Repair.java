@@ -351,7 +351,7 @@ final class Repair {
       return "no healthy member has confirmed the new state yet";
     }
     if (leader == 0 || leader == self) {
-      return "no healthy node leads";
+      return "there is no healthy leader";
     }
     if (healthOf(leader) == Health.DISPUTED) {
       return "the leader's state is disputed; start the missing voters";

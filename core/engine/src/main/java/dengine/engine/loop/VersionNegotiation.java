@@ -154,7 +154,7 @@ final class VersionNegotiation {
       if (report.isEmpty()) {
         obstacles.add("node " + peer + " is unreachable or runs release 0.2.0 or earlier");
       } else if (!report.get().newest().isAtLeast(versions.newest())) {
-        obstacles.add("node " + peer + " runs at most " + report.get().newest());
+        obstacles.add("node " + peer + " supports at most " + report.get().newest());
       }
     }
     return obstacles.isEmpty()

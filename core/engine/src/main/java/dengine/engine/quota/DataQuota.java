@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataQuota {
 
   private static final String BUSY =
-      "maxDataBytes, as long as writes are under way and old values in use";
+      "maxDataBytes, counting writes in flight and old values that are still in use";
 
   /// The default limit of a request: with less free space than this, valid writes fail.
   private static final long LARGE_WRITE_BYTES = 3 << 19;

@@ -62,9 +62,10 @@ public record NodeRecovery(
     Position at = newest.map(SnapshotPoint::position).orElse(Position.ORIGIN);
     if (base.index() > at.index()) {
       throw new StorageException.Inconsistent(
-          ("the log begins after %s, and the newest snapshot ends at %s: what is between is lost."
+          ("the log begins after %s, but the newest snapshot ends at %s: the entries in"
+                  + " between are lost."
                   + " Keep a copy of the directory; if the other nodes are healthy, replace this"
-                  + " node by an empty one")
+                  + " node with an empty one")
               .formatted(base, at));
     }
   }

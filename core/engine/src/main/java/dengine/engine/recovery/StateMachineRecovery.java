@@ -81,7 +81,7 @@ final class StateMachineRecovery {
     long last = NodeRecovery.holds(log, snapshotAt) ? log.lastIndex() : snapshotAt.index();
     if (applied > last) {
       return Optional.of(
-          new Mismatch(false, "it has applied up to " + applied + ", and the log ends at " + last));
+          new Mismatch(false, "it has applied up to " + applied + ", but the log ends at " + last));
     }
     return applied == snapshotAt.index()
         ? difference(snapshotAt.term(), newest.orElseThrow().time())
@@ -102,7 +102,7 @@ final class StateMachineRecovery {
     return Optional.of(
         new Mismatch(
             false,
-            "the entry %d that it has applied has term %d and time %d, and here it has %d and %d"
+            "it applied entry %d with term %d and time %d, but this node has term %d and time %d"
                 .formatted(machine.appliedIndex(), appliedTerm, appliedTime, term, time)));
   }
 
@@ -110,32 +110,33 @@ final class StateMachineRecovery {
     if (!mismatch.foreign && parts.options().persistence() instanceof Persistence.DiskFirst) {
       throw refusal(
           mismatch,
-          "With DiskFirst no crash does that: the log has lost what was synced, or was put back to"
-              + " what it was before, and this node may have forgotten what it promised. If the"
-              + " other nodes are healthy, replace it by an empty one. If you know why this is so,"
-              + " as when the node ran with MemFirst until the power failed,");
+          "With DiskFirst, a crash cannot cause this: the log lost synced writes or was replaced"
+              + " with an older copy, so this node may have lost votes and acknowledged entries."
+              + " If the"
+              + " other nodes are healthy, replace it with an empty one. If you know the cause,"
+              + " such as a power failure while the node ran with MemFirst,");
     }
     // Before the state is discarded, the snapshot that replaces it must be readable.
     newest.ifPresent(this::verify);
     if (!machine.discard()) {
-      throw refusal(mismatch, "The state machine cannot discard it by itself:");
+      throw refusal(mismatch, "The state machine cannot discard its state automatically:");
     }
     LOG.log(
         Logger.Level.WARNING,
         () ->
-            "node=%d event=state-discarded detail=\"%s; it is built again from %s\""
+            "node=%d event=state-discarded detail=\"%s; it is rebuilt from %s\""
                 .formatted(parts.identity().nodeId(), contradiction(mismatch), source()));
   }
 
   private StorageException refusal(Mismatch mismatch, String why) {
     return new StorageException.Inconsistent(
-        ("%s. %s move the directory of the state away (not the log's) while the node is stopped,"
-                + " and start it again: the state is built again from %s")
+        ("%s. %s move the state directory (not the log directory) aside while the node is stopped,"
+                + " and start it again: the state is rebuilt from %s")
             .formatted(contradiction(mismatch), why, source()));
   }
 
   private String contradiction(Mismatch mismatch) {
-    return "the state of %s does not go with the log of %s: %s"
+    return "the state of %s does not match the log of %s: %s"
         .formatted(machine, parts.identity(), mismatch.what);
   }
 
@@ -168,8 +169,8 @@ final class StateMachineRecovery {
             + point.position()
             + " cannot be restored: "
             + failure.getMessage()
-            + ". Keep a copy of the directory; if the other nodes are healthy, replace this node by"
-            + " an empty one",
+            + ". Keep a copy of the directory; if the other nodes are healthy, replace this node"
+            + " with an empty one",
         failure);
   }
 }

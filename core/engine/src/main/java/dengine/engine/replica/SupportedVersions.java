@@ -66,7 +66,7 @@ public final class SupportedVersions {
   public void requireKnown(ClusterVersion version) {
     if (!newest.isAtLeast(version)) {
       throw new StorageException.Inconsistent(
-          ("the cluster version is %s, but this node runs at most %s (release %s); upgrade the node"
+          ("the cluster version is %s, but this node supports at most %s (release %s); upgrade the node"
                   + " or its application")
               .formatted(version, newest, RELEASE));
     }

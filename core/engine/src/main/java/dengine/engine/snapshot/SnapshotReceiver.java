@@ -135,7 +135,7 @@ final class SnapshotReceiver {
     }
     long over = present.heardAt + node.options().idleTimeout().toNanos();
     if (now - over >= 0) {
-      String why = "nothing came for " + node.options().idleTimeout();
+      String why = "no data received for " + node.options().idleTimeout();
       // Otherwise the sender would offer the same snapshot for ever.
       sendEnd(present.from, present.offer, false, why);
       giveUp(present, why);

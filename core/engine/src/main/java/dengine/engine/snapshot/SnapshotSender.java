@@ -85,7 +85,7 @@ final class SnapshotSender {
       transport.send(
           from,
           new Message.Transfer.End(
-              ask.term(), ask.session(), ask.position(), false, "it is not being sent"));
+              ask.term(), ask.session(), ask.position(), false, "the snapshot is not being sent"));
       return;
     }
     present.asked(ask, node.clock().nanoTime());
@@ -119,7 +119,7 @@ final class SnapshotSender {
   long work(long now) {
     for (OutgoingSnapshot present : List.copyOf(active.values())) {
       if (present.isIdle(now, node.options().idleTimeout().toNanos())) {
-        fail(present, "the peer is silent");
+        fail(present, "the peer is not responding");
       }
     }
     begin(now);
@@ -204,7 +204,7 @@ final class SnapshotSender {
       }
     }
     if (all.isEmpty()) {
-      throw new IllegalStateException("a peer needs a snapshot, and there is none");
+      throw new IllegalStateException("a peer needs a snapshot, but there is none");
     }
     return all.getLast();
   }

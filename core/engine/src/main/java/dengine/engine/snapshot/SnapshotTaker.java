@@ -122,7 +122,7 @@ public final class SnapshotTaker implements Applier.Progress {
       waitingRequests.decrementAndGet();
       answer.completeExceptionally(
           new NodeException.Refused(
-              new Refusal.Overloaded(MAX_REQUESTS + " snapshots are asked for already")));
+              new Refusal.Overloaded(MAX_REQUESTS + " snapshot requests are already pending")));
       return answer;
     }
     requests.add(answer);
@@ -356,7 +356,7 @@ public final class SnapshotTaker implements Applier.Progress {
       case Applier.ViewResult.Failed(Throwable cause) -> failed(cause);
       case Applier.ViewResult.Taken taken when taken.view().isEmpty() -> {
         unsupported = true;
-        refuse("this state machine takes no snapshots");
+        refuse("this state machine does not support snapshots");
       }
       case Applier.ViewResult.Taken taken -> {
         try (StateMachine.View state = taken.view().orElseThrow()) {
@@ -375,7 +375,7 @@ public final class SnapshotTaker implements Applier.Progress {
         // Not a failure, but checking all the time would be useless.
         backoff.failed(node.clock().nanoTime());
       }
-      refuse("nothing that a snapshot could hold has been applied");
+      refuse("nothing has been applied yet that a snapshot could contain");
       return;
     }
     Optional<Snapshot> newest = node.store().latest();

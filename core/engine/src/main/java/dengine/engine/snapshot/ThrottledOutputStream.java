@@ -74,7 +74,7 @@ final class ThrottledOutputStream extends FilterOutputStream {
       case THROTTLED -> true;
       case FULL_SPEED -> false;
       case ABORTED ->
-          throw new IOException("the snapshot is not wanted any more: the node is closing");
+          throw new IOException("the snapshot was cancelled: the node is closing");
     };
   }
 }

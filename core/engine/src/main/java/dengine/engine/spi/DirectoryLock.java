@@ -101,7 +101,7 @@ public final class DirectoryLock implements Closeable {
   private static Object keyOfDirectory(Path file) throws IOException {
     Path directory = file.toAbsolutePath().normalize().getParent();
     if (directory == null) {
-      throw new IOException("no directory above " + file);
+      throw new IOException("no parent directory for " + file);
     }
     Object key = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
     return key != null ? key : directory.toRealPath();

@@ -63,7 +63,7 @@ public interface MetaStore {
   /// @param incarnation not 0
   /// @throws StorageException when the disk refuses
   default void reincarnate(long incarnation) throws StorageException {
-    throw new IllegalStateException("nothing was restored here");
+    throw new IllegalStateException("this data directory was not restored from a backup");
   }
 
   /// Stores the founding members durably. Called at most once, by the node's log thread, before the

@@ -136,7 +136,7 @@ public interface StateMachine extends AutoCloseable {
   /// @param time cluster time of that entry in milliseconds
   /// @throws IOException if reading fails; the node stops, and tries again at its next start
   default void restore(InputStream snapshot, long index, long time) throws IOException {
-    throw new IOException("this state machine takes no snapshots");
+    throw new IOException("this state machine does not support snapshots");
   }
 
   /// The same with the term of that entry, for a machine that stores [#appliedTerm]. The engine

@@ -33,7 +33,7 @@ public sealed class StorageException extends RuntimeException {
     private static String reason(Throwable cause) {
       return switch (cause) {
         case NoSuchFileException e -> e.getFile() + " does not exist";
-        case FileAlreadyExistsException e -> e.getFile() + " exists already";
+        case FileAlreadyExistsException e -> e.getFile() + " already exists";
         case NotDirectoryException e -> e.getFile() + " is not a directory: choose another path";
         case AccessDeniedException e -> "no permission for " + e.getFile();
         default -> String.valueOf(cause.getMessage());
@@ -51,7 +51,7 @@ public sealed class StorageException extends RuntimeException {
               + neededBytes
               + " bytes at "
               + where
-              + ": free space there and start the node again, nothing is lost",
+              + ": free up space there and restart the node; no data was lost",
           cause);
     }
   }
@@ -99,7 +99,7 @@ public sealed class StorageException extends RuntimeException {
               + ": "
               + what
               + "; the node refuses to start on it. Keep a copy of the directory; if the other"
-              + " nodes are healthy, replace this node by an empty one");
+              + " nodes are healthy, replace this node with an empty one");
       this.file = file;
       this.offset = offset;
       this.what = what;
@@ -131,7 +131,7 @@ public sealed class StorageException extends RuntimeException {
           file
               + " has format "
               + found
-              + ", this version reads "
+              + ", but this version reads "
               + supported
               + ": use the version that wrote it, or another file or directory");
     }
@@ -219,7 +219,7 @@ public sealed class StorageException extends RuntimeException {
       super(
           "directory "
               + directory
-              + " is not empty, it has "
+              + " is not empty; it contains "
               + found.getFileName()
               + ": choose one that does not exist");
     }

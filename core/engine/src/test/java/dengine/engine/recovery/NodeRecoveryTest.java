@@ -302,7 +302,7 @@ final class NodeRecoveryTest {
 
     assertThatThrownBy(() -> begin(THREE))
         .isInstanceOf(StorageException.Inconsistent.class)
-        .hasMessageContaining("what is between is lost");
+        .hasMessageContaining("the entries in between are lost");
   }
 
   @Test

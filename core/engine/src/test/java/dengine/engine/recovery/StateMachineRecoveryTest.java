@@ -36,10 +36,10 @@ final class StateMachineRecoveryTest {
 
     assertThatThrownBy(() -> begin(THREE))
         .isInstanceOf(StorageException.Inconsistent.class)
-        .hasMessageContaining("the state of a machine does not go with the log of node 1")
-        .hasMessageContaining("applied up to 5, and the log ends at 0")
-        .hasMessageContaining("cannot discard it by itself: move the directory of the state away")
-        .hasMessageContaining("built again from the log");
+        .hasMessageContaining("the state of a machine does not match the log of node 1")
+        .hasMessageContaining("applied up to 5, but the log ends at 0")
+        .hasMessageContaining("cannot discard its state automatically: move the state directory")
+        .hasMessageContaining("rebuilt from the log");
   }
 
   @Test
@@ -204,10 +204,10 @@ final class StateMachineRecoveryTest {
 
     assertThatThrownBy(() -> begin(THREE))
         .isInstanceOf(StorageException.Inconsistent.class)
-        .hasMessageContaining("a machine does not go with the log of node 1 of cluster 7")
-        .hasMessageContaining("applied up to 5, and the log ends at 2")
-        .hasMessageContaining("replace it by an empty one")
-        .hasMessageContaining("move the directory of the state away (not the log's)");
+        .hasMessageContaining("a machine does not match the log of node 1 of cluster 7")
+        .hasMessageContaining("applied up to 5, but the log ends at 2")
+        .hasMessageContaining("replace it with an empty one")
+        .hasMessageContaining("move the state directory (not the log directory) aside");
     assertThat(machine.discarded).isZero();
   }
 
@@ -221,7 +221,7 @@ final class StateMachineRecoveryTest {
 
     assertThatThrownBy(() -> begin(THREE))
         .isInstanceOf(StorageException.Inconsistent.class)
-        .hasMessageContaining("the entry 2 that it has applied has term 4");
+        .hasMessageContaining("it applied entry 2 with term 4");
     assertThat(machine.discarded).isZero();
   }
 

@@ -285,7 +285,7 @@ final class SnapshotTakerTest {
         .remove()
         .accept(new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), 1, 0));
     threads.settle();
-    assertThatThrownBy(answer::join).hasMessageContaining("takes no snapshots");
+    assertThatThrownBy(answer::join).hasMessageContaining("does not support snapshots");
   }
 
   @Test

@@ -40,7 +40,7 @@ public final class Scenario {
     }
   }
 
-  private static final int MOST_DELIVERIES = 10_000;
+  private static final int MAX_DELIVERIES = 10_000;
 
   /// No randomness: every timeout is the shortest one, and the test decides which node times out.
   private static final RandomGenerator LEAST = () -> 0;
@@ -207,7 +207,7 @@ public final class Scenario {
     transcript.act(now, "all messages arrive");
     int count = 0;
     while (!mail.isEmpty()) {
-      if (count++ > MOST_DELIVERIES) {
+      if (count++ > MAX_DELIVERIES) {
         throw new AssertionError("messages without end: " + mail);
       }
       arrive(mail.next());
