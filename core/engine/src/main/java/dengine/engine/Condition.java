@@ -3,10 +3,11 @@ package dengine.engine;
 import dengine.raft.RoleChange;
 import java.util.Optional;
 
-/// The state of a node at one moment, as callers wait for it and subscribers receive it.
+/// A node's lifecycle state and role at one point in time. Callers can wait for a condition or
+/// subscribe to changes.
 ///
-/// @param number counts the conditions of this node from 1, without gaps
-/// @param phase whether the node serves
+/// @param number the sequence number of this condition on this node; starts at 1 and has no gaps
+/// @param phase whether the node is serving requests
 /// @param role its role; empty once it has stopped taking part. An elected node is shown as a
 ///     candidate until it has applied everything up to the entry that opened its term: only then
 ///     may it act as a leader. A node in a pre-vote is shown as the follower that it still is,
@@ -16,10 +17,10 @@ import java.util.Optional;
 ///     `role` is LEADER
 /// @param leaderAddress the leader's address in the effective configuration; empty if that names
 ///     none, or if there is no leader
-/// @param firstCommit index of the first entry of `term`, once this node has applied it; 0 before.
-///     From then on the node has everything that earlier leaders committed. If the log does not
-///     hold that entry any more, or never did because of a snapshot, a later entry of the same term
-/// @param cause why the node stops, if it stopped itself
+/// @param firstCommit index of the first entry of `term`, or 0 until this node has applied it. From
+///     then on the node has everything that earlier leaders committed. If that entry was compacted
+///     or skipped by a snapshot, this is a later entry of the same term
+/// @param cause the failure, if the node stopped itself
 public record Condition(
     long number,
     Phase phase,
@@ -30,14 +31,14 @@ public record Condition(
     long firstCommit,
     Optional<Throwable> cause) {
 
-  /// Whether a node serves. It may change between the first two at any time, and never returns from
-  /// the others.
+  /// The lifecycle phase. A node may switch between `WAITING` and `SERVING` at any time, but never
+  /// returns to them once it is stopping.
   public enum Phase {
-    /// The node knows no leader that serves: it has just started, or an election is in progress.
+    /// No active leader is known: the node has just started, or an election is in progress.
     WAITING,
-    /// The node knows a leader. If it leads itself, it has applied what its predecessors committed.
+    /// A leader is known. If it is this node, it has applied all that earlier leaders committed.
     SERVING,
-    /// The node takes no new calls and will stop.
+    /// The node is shutting down and accepts no new calls.
     STOPPING,
     /// The node has released its files, ports and threads.
     STOPPED
@@ -48,7 +49,7 @@ public record Condition(
     return phase.compareTo(Phase.STOPPING) >= 0;
   }
 
-  /// Whether the node leads and may act as a leader.
+  /// Whether the node is the leader and is ready to act as one.
   public boolean isLeading() {
     return role.isPresent() && role.get() == RoleChange.Kind.LEADER;
   }

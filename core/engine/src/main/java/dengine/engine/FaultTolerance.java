@@ -19,7 +19,7 @@ public record FaultTolerance(int failures, List<String> criticalZones) {
     criticalZones = List.copyOf(criticalZones);
   }
 
-  /// Evaluates a configuration. During a change of members, both sets of voters need a quorum.
+  /// Evaluates a configuration. During a membership change, both sets of voters need a quorum.
   public static FaultTolerance of(
       Membership members, Predicate<Integer> isHealthy, Map<Integer, Placement> placements) {
     IntFunction<String> zoneOf = id -> placements.getOrDefault(id, Placement.DEFAULT).zone();

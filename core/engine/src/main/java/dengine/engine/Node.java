@@ -47,10 +47,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// One member of a Raft cluster: replicates commands and applies them to a
-/// [dengine.engine.spi.StateMachine]. [NodeBuilder] makes it. The node owns what it was built with
-/// and closes it.
+/// [dengine.engine.spi.StateMachine]. Create one with [NodeBuilder]. The node owns the components
+/// that it was built with and closes them.
 ///
-/// Safe for any number of threads. Callbacks run on engine threads and must not block.
+/// Thread-safe. Callbacks run on engine threads and must not block.
 ///
 /// When its disk fails or an invariant is broken, the node stops itself and completes [#terminated]
 /// with the cause. It never exits the process.
@@ -166,8 +166,8 @@ public final class Node implements AutoCloseable {
     };
   }
 
-  /// Whether this node has, at any time since its start, led the cluster or applied all that was
-  /// committed when it heard from a leader.
+  /// Whether this node has caught up at least once since it started: it has been the leader, or has
+  /// applied everything that was committed when it heard from a leader.
   public boolean hasCaughtUp() {
     return readiness.hasCaughtUp();
   }
@@ -196,7 +196,7 @@ public final class Node implements AutoCloseable {
     return identity.nodeId();
   }
 
-  /// Cluster and id of this node.
+  /// This node's cluster id and node id.
   public MetaStore.Identity identity() {
     return identity;
   }
@@ -208,11 +208,12 @@ public final class Node implements AutoCloseable {
 
   /// Replicates a command and waits for its result.
   ///
-  /// @param command belongs to the node from now on: do not change it. At most
-  ///     [#maxCommandBytes], or the node refuses it
-  /// @param timeout longest wait
-  /// @return the result that the state machine gave for the command; null if it gave none
-  /// @throws NodeException if there is no result; its type says what the caller may conclude
+  /// @param command the node takes ownership, so do not modify it. It is rejected if it is larger
+  ///     than [#maxCommandBytes]
+  /// @param timeout the maximum time to wait
+  /// @return the state machine's result for the command, or null if it set none
+  /// @throws NodeException if there is no result; its type says whether the command may have taken
+  ///     effect
   public @Nullable Object propose(byte[] command, Duration timeout) {
     checkMayBlock();
     PendingCall.Write call = write(command, timeout, null);
@@ -225,16 +226,17 @@ public final class Node implements AutoCloseable {
     submit(write(command, timeout, completion));
   }
 
-  /// Replicates a command, whichever node leads: this one passes it on, and waits for a leader if
-  /// there is none. Calls back with the result of this node's state machine, which has then applied
-  /// the command; so a node that is far behind answers late.
+  /// Replicates a command, forwarding it to the leader if necessary. Waits for a leader if there is
+  /// none. Calls back with the result once this node's state machine has applied the command, so a
+  /// lagging node responds late.
   public void proposeViaLeader(byte[] command, Duration timeout, Completion completion) {
     submit(writeForAnyNode(command, timeout, completion));
   }
 
-  /// Replicates a command, whichever node leads, and waits for its result.
+  /// Replicates a command, forwarding it to the leader if necessary, and waits for its result.
   ///
-  /// @throws NodeException if there is no result; its type says what the caller may conclude
+  /// @throws NodeException if there is no result; its type says whether the command may have taken
+  ///     effect
   public @Nullable Object proposeViaLeader(byte[] command, Duration timeout) {
     checkMayBlock();
     PendingCall.Write call = writeForAnyNode(command, timeout, null);
@@ -249,7 +251,7 @@ public final class Node implements AutoCloseable {
     return call;
   }
 
-  /// Completes with whether this leader has taken over the renewal. Internal.
+  /// Completes with true if this leader has accepted the renewal to append it later. Internal.
   public CompletableFuture<Boolean> defer(Renewal renewal) {
     return loop.defer(renewal);
   }
@@ -260,7 +262,7 @@ public final class Node implements AutoCloseable {
     return maxCommandBytes;
   }
 
-  /// A write that has yet to be submitted. It has failed already if there is no room for it.
+  /// Creates a write without submitting it. If it exceeds a limit, it has already failed.
   PendingCall.Write write(byte[] command, Duration timeout, @Nullable Completion completion) {
     long deadline = clock.nanoTime() + timeout.toNanos();
     // Only the leader decides: any other node refuses the write anyway, and says who leads.
@@ -284,7 +286,7 @@ public final class Node implements AutoCloseable {
   }
 
   /// Waits until reading the state machine is a linearizable read: a quorum has confirmed that this
-  /// node leads, and the node has applied everything that was acknowledged before this call
+  /// node is the leader, and the node has applied everything that was acknowledged before this call
   /// (ReadIndex, thesis §6.4).
   ///
   /// @throws NodeException if that cannot be confirmed in time
@@ -300,9 +302,10 @@ public final class Node implements AutoCloseable {
     submit(new PendingCall.Read(clock.nanoTime() + timeout.toNanos(), completion));
   }
 
-  /// Makes a linearizable read of this node's state machine.
+  /// Performs a linearizable read of this node's state machine.
   ///
-  /// @param viaLeader whether this node asks the leader if it is another one; otherwise it refuses
+  /// @param viaLeader whether a follower asks the leader for a read index instead of rejecting the
+  ///     read
   /// @param read may run more than once
   /// @throws NodeException if the read is not confirmed in time
   public <T> T read(boolean viaLeader, Supplier<T> read, Duration timeout) {
@@ -310,8 +313,7 @@ public final class Node implements AutoCloseable {
     return confirmedRead(viaLeader, read, timeout).await();
   }
 
-  /// Makes a linearizable read of this node's state machine, as [#read(boolean, Supplier,
-  /// Duration)].
+  /// The asynchronous form of [#read(boolean, Supplier, Duration)].
   ///
   /// @param where runs `read`; it must not delay the engine
   /// @return the result of `read`, or a [NodeException] if the read is not confirmed in time
@@ -327,9 +329,9 @@ public final class Node implements AutoCloseable {
     return new ConfirmedRead<>(this, viaLeader, read, clock.nanoTime() + timeout.toNanos());
   }
 
-  /// Waits until this node has applied an entry, for instance that of a write on another node.
+  /// Waits until this node has applied an entry, such as a write made through another node.
   ///
-  /// @throws NodeException if it does not get so far in time
+  /// @throws NodeException if the entry is not applied in time
   public void awaitApplied(long index, Duration timeout) {
     if (appliedIndex() < index) {
       checkMayBlock();
@@ -348,7 +350,7 @@ public final class Node implements AutoCloseable {
   /// Reads under the leader's lease, on the calling thread, if this node holds the lease **from the
   /// beginning to the end** of the read.
   ///
-  /// @param read reads the state machine; it may run although its result is discarded
+  /// @param read reads the state machine; it may run even if its result is then discarded
   /// @return the result of `read`, or empty if the node held no lease before or after it
   public <T> Optional<T> readWithLease(Supplier<T> read) {
     long term = leaseTerm();
@@ -377,24 +379,24 @@ public final class Node implements AutoCloseable {
     return loop.leadership().holdsLease(term);
   }
 
-  /// Runs a task soon that reads the state machine and takes too long for a callback. It may wait
-  /// for the machine's disk, but must not block otherwise.
+  /// Schedules a task that reads the state machine and is too slow for a callback. The task may
+  /// wait for the state machine's disk, but must not block otherwise.
   public void execute(Runnable task) {
     carrier.execute(task);
   }
 
-  /// Runs the application's code soon. It may block without delaying the node. [#close] waits up
-  /// to a second for it.
+  /// Runs application code asynchronously. It may block without delaying the node. [#close] waits
+  /// up to a second for it.
   public void executeCallback(Runnable task) {
     life.executeCallback(task);
   }
 
-  /// The memory that this node sizes its limits for.
+  /// The memory budget from which this node derives its limits.
   public MemoryBudget memory() {
     return memory;
   }
 
-  /// The clock by which deadlines pass.
+  /// The clock that is used for deadlines.
   public Clock clock() {
     return clock;
   }
@@ -404,7 +406,7 @@ public final class Node implements AutoCloseable {
     return loop.leadership().role();
   }
 
-  /// Whether this node leads and has applied everything that was committed before its term.
+  /// Whether this node is the leader and has applied everything that was committed before its term.
   public boolean isLeading() {
     return loop.leadership().isLeading();
   }
@@ -416,21 +418,20 @@ public final class Node implements AutoCloseable {
 
   /// The node's status for operators, read on the event loop.
   ///
-  /// @throws NodeException.DeadlinePassed if the loop does not answer within a second
+  /// @throws NodeException.DeadlinePassed if the event loop does not respond within a second
   public NodeStatus status() {
     checkMayBlock();
     return join(statusSoon(), Duration.ofSeconds(1), "status");
   }
 
-  /// The node's status for operators, as soon as the event loop runs; also of a node that has
-  /// stopped.
+  /// The asynchronous form of [#status]. It also works after the node has stopped.
   public CompletableFuture<NodeStatus> statusSoon() {
     CompletableFuture<NodeStatus> answer = new CompletableFuture<>();
     loop.requestStatus(answer);
     return answer;
   }
 
-  /// How large the replicated state is on this node, and how large it may become.
+  /// The size and the quota of the replicated state on this node.
   public Capacity capacity() {
     return stateMachine.capacity();
   }
@@ -446,15 +447,16 @@ public final class Node implements AutoCloseable {
     return loop.replicas().feed().present();
   }
 
-  /// Makes this node hand its leadership to any voter that is not drained, or ends that. Takes
-  /// effect at once. The future completes once it is stored, or never if the node stops first.
+  /// Starts or ends a drain. A drained node transfers leadership to any voter that is not drained.
+  /// The change takes effect immediately. The future completes once the change is stored, and never
+  /// completes if the node stops first.
   ///
   /// @param persist whether the drain survives restarts
   public CompletableFuture<Void> drain(boolean drained, boolean persist) {
     return loop.replicas().placement().drain(drained, persist);
   }
 
-  /// Whether the disk says that this node is drained, or is about to.
+  /// Whether the drain is stored on disk, or is about to be.
   public boolean isDrainPersistent() {
     return loop.replicas().placement().isPersistent();
   }
@@ -464,9 +466,10 @@ public final class Node implements AutoCloseable {
     return loop.replicas().placement().isDrained();
   }
 
-  /// Passes [#replicas] to the callback about once a second, one at a time, on tasks of their own.
+  /// Passes [#replicas] to the callback about once a second. Calls are asynchronous and never
+  /// overlap.
   ///
-  /// @return ends it
+  /// @return the subscription; close it to unsubscribe
   public Watching watchReplicas(Consumer<ReplicaStatus> callback) {
     return loop.replicas().feed().watch(callback);
   }
@@ -477,7 +480,7 @@ public final class Node implements AutoCloseable {
   /// version.
   ///
   /// @return the cluster's version
-  /// @throws NodeException.Refused if this node does not lead, or if a member is too old or
+  /// @throws NodeException.Refused if this node is not the leader, or if a member is too old or
   ///     unreachable; the message names it
   /// @throws NodeException.OutcomeUnknown if the timeout passed or this node lost its leadership
   public ClusterVersion upgrade(Duration timeout) {
@@ -490,7 +493,7 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /// The same without waiting. Cancel the result to give up.
+  /// The asynchronous form of [#upgrade(Duration)]. Cancel the future to stop waiting.
   public CompletableFuture<ClusterVersion> upgrade() {
     CompletableFuture<ClusterVersion> done = loop.replicas().upgrade();
     Watching ending =
@@ -519,7 +522,7 @@ public final class Node implements AutoCloseable {
     return true;
   }
 
-  /// Calls that this node has passed on to a leader so far.
+  /// The number of calls that this node has forwarded to a leader.
   public long passedOnCalls() {
     return loop.passedOnCalls();
   }
@@ -529,32 +532,32 @@ public final class Node implements AutoCloseable {
     return loop.writeStages();
   }
 
-  /// What this node's storage has done so far.
+  /// This node's storage statistics.
   public StorageActivity storageActivity() {
     LogWriter writer = loop.components().writer();
     return new StorageActivity(writer.forces(), writer.forceNanos(), storage.disposalBytes());
   }
 
-  /// The present condition of this node. A subscriber of [#watchCondition] never receives a
+  /// The current condition of this node. A subscriber of [#watchCondition] never receives a
   /// condition before it is visible here.
   public Condition condition() {
     return loop.lifecycle().present();
   }
 
-  /// Passes the present condition to the callback, and then each new one, in order and one at a
-  /// time, on tasks of their own. Up to 64 conditions wait for a slow callback. When there are
-  /// more, it gets the newest next; the number of a condition shows how many were skipped.
+  /// Passes the current condition to the callback, followed by each new one. Calls are
+  /// asynchronous, in order, and never overlap. Up to 64 conditions are queued for a slow callback.
+  /// Beyond that it skips to the newest, and [Condition#number] shows how many were skipped.
   ///
-  /// @return ends it
+  /// @return the subscription; close it to unsubscribe
   public Watching watchCondition(Consumer<Condition> callback) {
     return loop.lifecycle().watch(callback);
   }
 
-  /// Waits until the cluster serves: a leader is known, and if it is this node, it has applied
+  /// Waits until the cluster is ready: a leader is known, and if it is this node, it has applied
   /// everything its predecessors committed.
   ///
-  /// @throws NodeException.DeadlinePassed if that takes longer
-  /// @throws NodeException.Stopped if the node stops before that
+  /// @throws NodeException.DeadlinePassed if the timeout expires
+  /// @throws NodeException.Stopped if the node stops first
   public Condition waitReady(Duration timeout) {
     Condition met =
         await(now -> now.phase() == Condition.Phase.SERVING || now.isEnding(), timeout, "leader");
@@ -566,9 +569,9 @@ public final class Node implements AutoCloseable {
 
   /// Waits until this node's condition satisfies a predicate.
   ///
-  /// @param wanted tested with the present condition and with each later one
-  /// @throws NodeException.DeadlinePassed if that takes longer
-  /// @throws NodeException.Stopped if the node has stopped and that condition does not satisfy
+  /// @param wanted tested with the current condition and with each later one
+  /// @throws NodeException.DeadlinePassed if the timeout expires
+  /// @throws NodeException.Stopped if the node has stopped and its final condition does not satisfy
   ///     `wanted`
   public Condition await(Predicate<Condition> wanted, Duration timeout) {
     return await(wanted, timeout, "matching condition");
@@ -583,18 +586,18 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /// Hands leadership to another voter and waits until this node has stepped down.
+  /// Transfers leadership to another voter and waits until this node has stepped down.
   ///
   /// @param to the voter, or 0 for the healthy one with the highest priority and the longest log
-  /// @throws NodeException.Refused if this node does not lead, or the target does not take over
+  /// @throws NodeException.Refused if this node is not the leader, or the target does not take over
   ///     within an election timeout
   public void transferLeadership(int to, Duration timeout) {
     checkMayBlock();
     join(transferLeadership(to), timeout, "leadership transfer");
   }
 
-  /// Hands leadership to another voter; completes when this node has stepped down, or with why it
-  /// did not, within about an election timeout.
+  /// Transfers leadership to another voter. Within about an election timeout, the future completes
+  /// because this node has stepped down, or fails with the reason why it has not.
   ///
   /// @param to the voter, or 0 for the healthy one with the highest priority and the longest log
   public CompletableFuture<Void> transferLeadership(int to) {
@@ -603,11 +606,11 @@ public final class Node implements AutoCloseable {
     return done;
   }
 
-  /// Changes the members and waits until the change is complete: a configuration that is not joint
-  /// is committed, at or after the first one that this change appends.
+  /// Changes the membership and waits for the change to complete. It is complete when a non-joint
+  /// configuration is committed at or after the first entry that this change appends.
   ///
   /// @return index of that configuration
-  /// @throws NodeException.Refused if the change is not allowed now, or this node does not lead
+  /// @throws NodeException.Refused if the change is not allowed now, or this node is not the leader
   /// @throws NodeException.OutcomeUnknown if the change is in the log, and this node lost its
   ///     leadership or the timeout passed: an appended configuration may still be committed
   public long changeMembership(MembershipChange change, Duration timeout) {
@@ -625,7 +628,7 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /// Changes the members. Completes like [#changeMembership(MembershipChange, Duration)], but
+  /// Changes the membership. Completes like [#changeMembership(MembershipChange, Duration)], but
   /// without a deadline: when the change is complete, or when this node loses its leadership.
   public CompletableFuture<Long> changeMembership(MembershipChange change) {
     PendingMembershipChange call = new PendingMembershipChange();
@@ -643,24 +646,23 @@ public final class Node implements AutoCloseable {
     return loop.components().membership().committed();
   }
 
-  /// Passes the present committed configuration to the callback, and then each new one, in order
-  /// and one at a time, on tasks of their own. A slow callback skips configurations and gets the
-  /// newest. On a node that has yet to join or to found a cluster, the present one is
-  /// [dengine.raft.Membership#NONE].
+  /// Passes the current committed configuration to the callback, followed by each new one. Calls
+  /// are asynchronous, in order, and never overlap. A slow callback skips to the newest. Until the
+  /// node has joined or bootstrapped a cluster, the membership is [dengine.raft.Membership#NONE].
   ///
-  /// @return ends it
+  /// @return the subscription; close it to unsubscribe
   public Watching watchMembership(Consumer<Configuration> callback) {
     return loop.components().membership().watch(callback);
   }
 
   /// Takes a snapshot, unless the newest one already covers everything applied. Completes with the
-  /// snapshot when it is durable, or with the reason why there is none. Requests made at the same
-  /// time may share one snapshot.
+  /// snapshot when it is durable, or fails with the reason. Concurrent requests may share one
+  /// snapshot.
   public CompletableFuture<SnapshotStore.Snapshot> snapshot() {
     return loop.components().snapshots().taker().request();
   }
 
-  /// Like [#snapshot], which writes at full speed, but at the configured write rate.
+  /// Like [#snapshot], but writes at the configured rate instead of at full speed.
   public CompletableFuture<SnapshotStore.Snapshot> throttledSnapshot() {
     return loop.components().snapshots().taker().requestThrottled();
   }
@@ -682,7 +684,7 @@ public final class Node implements AutoCloseable {
     return loop.components().snapshots().taker().policy();
   }
 
-  /// What this node has done with snapshots so far.
+  /// This node's snapshot statistics.
   public SnapshotActivity snapshotActivity() {
     return loop.components().snapshots().activity();
   }
@@ -693,13 +695,14 @@ public final class Node implements AutoCloseable {
     return life.terminated();
   }
 
-  /// Runs a short task as the last step of the shutdown, or now if that is over. Unlike a callback
-  /// of [#terminated], it never waits for another callback, and [#close] waits for it.
+  /// Runs a short task as the last step of the shutdown, or immediately if the shutdown is
+  /// complete. Unlike a callback of [#terminated], it never waits for another callback, and
+  /// [#close] waits for it.
   public void beforeTermination(Runnable cleanup) {
     life.beforeTermination(cleanup);
   }
 
-  /// Stops gracefully: refuses new calls, lets calls in flight finish, transfers leadership, syncs
+  /// Stops gracefully: rejects new calls, lets calls in flight finish, transfers leadership, syncs
   /// the log and releases files, ports and threads. Waits until that is done; a second call only
   /// waits.
   @Override
@@ -716,15 +719,15 @@ public final class Node implements AutoCloseable {
     loop.publishPhase(Condition.Phase.STOPPING, null);
   }
 
-  /// Begins what [#close] does and returns at once. [#terminated] completes when it is done.
+  /// Starts a graceful shutdown like [#close], without waiting. [#terminated] signals its end.
   public void stop() {
     life.stop(loop);
   }
 
-  /// Guards a call that blocks until this node has done something.
+  /// Checks that the current thread may block while it waits for this node.
   ///
-  /// @throws IllegalStateException on the event loop and in the state machine, which the node needs
-  ///     for that
+  /// @throws IllegalStateException on the event loop or inside the state machine, where blocking
+  ///     would deadlock
   public void checkMayBlock() {
     if (loop.runsHere()) {
       throw new IllegalStateException(

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Puts a [Node] together:
+/// Builds and starts a [Node]:
 ///
 /// ```java
 /// Node node = new NodeBuilder(identity, Membership.of(1, 2, 3))
@@ -43,11 +43,12 @@ public final class NodeBuilder {
   private boolean autoUpgrade = true;
   private boolean autoRepair = true;
 
-  /// A node that founds a cluster, with others or alone. Once the cluster is founded, or the node
-  /// has joined another way, the members on its disk replace the ones given here.
+  /// Creates a builder for a node that bootstraps a cluster, alone or with others. Once the cluster
+  /// is bootstrapped, or the node has joined in another way, the membership on its disk overrides
+  /// the one given here.
   ///
-  /// @param identity cluster and id of the node
-  /// @param initial all founding members with their addresses, this node included; the same on each
+  /// @param identity the cluster id and node id
+  /// @param initial all initial members with their addresses, this node included; the same on each
   ///     of them. [Membership#NONE] for a node that joins an existing cluster
   public NodeBuilder(MetaStore.Identity identity, Membership initial) {
     this.identity = identity;
@@ -61,7 +62,7 @@ public final class NodeBuilder {
     }
   }
 
-  /// A node that joins an existing cluster: it takes part once a member has added it.
+  /// Creates a builder for a node that joins an existing cluster once a member has added it.
   public static NodeBuilder joining(MetaStore.Identity identity) {
     return new NodeBuilder(identity, Membership.NONE);
   }
@@ -97,8 +98,8 @@ public final class NodeBuilder {
     return this;
   }
 
-  /// The memory that limits the commands waiting in this node. Default: the whole heap. The state
-  /// machine and the limits in [#options] are sized by the caller.
+  /// The memory budget that limits this node's pending commands. Default: the whole heap. The
+  /// caller is responsible for sizing the state machine and the limits in [#options].
   public NodeBuilder memory(MemoryBudget budget) {
     this.memory = Objects.requireNonNull(budget, "budget");
     return this;
@@ -119,19 +120,19 @@ public final class NodeBuilder {
     return this;
   }
 
-  /// This node's priority as the leader, and its zone. Default: [Placement#DEFAULT].
+  /// This node's leader priority and zone. Default: [Placement#DEFAULT].
   public NodeBuilder placement(Placement wanted) {
     this.placement = Objects.requireNonNull(wanted, "placement");
     return this;
   }
 
-  /// The source of time. Default: the clock of this machine.
+  /// The source of time. Default: the system clock.
   public NodeBuilder clock(Clock source) {
     this.clock = source;
     return this;
   }
 
-  /// Runs the node's tasks and workers. Default: threads of this machine.
+  /// Runs the node's tasks and workers. Default: [Execution#THREADS].
   public NodeBuilder execution(Execution runs) {
     this.execution = runs;
     return this;
@@ -145,11 +146,12 @@ public final class NodeBuilder {
 
   /// Starts the node. On a new data directory it stores its identity first. Otherwise it restores
   /// the newest snapshot if the state machine is behind it, which takes as long as reading the
-  /// snapshot. A state that contradicts the log, because it is ahead of it or of another history,
-  /// is discarded and rebuilt if the state machine supports that ([StateMachine#discard]). If this
-  /// method throws, the caller still has to close storage, state machine and transport.
+  /// snapshot. A state that contradicts the log, because it is ahead of it or belongs to a
+  /// different history, is discarded and rebuilt if the state machine supports that
+  /// ([StateMachine#discard]). If this method throws, the caller still has to close storage, state
+  /// machine and transport.
   ///
-  /// @throws StorageException if the storage fails, is damaged, or contradicts the state machine
+  /// @throws StorageException if the storage fails, is corrupt, or contradicts the state machine
   /// @throws IllegalStateException if the storage belongs to another node or cluster
   public Node start() {
     StorageEngine engine = Objects.requireNonNull(storage, "storage is required");

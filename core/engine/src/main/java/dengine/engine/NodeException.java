@@ -4,7 +4,7 @@ import dengine.engine.spi.Capacity;
 import dengine.raft.Refusal;
 import org.jspecify.annotations.Nullable;
 
-/// Why a request to a [Node] has no result. Each type says what the caller may conclude.
+/// A request to a [Node] failed. The subtype says whether the request may have taken effect.
 public abstract sealed class NodeException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -13,7 +13,7 @@ public abstract sealed class NodeException extends RuntimeException {
     super(message, cause, false, false); // thrown in large numbers under overload: no stack traces
   }
 
-  /// The node refused the request. Certainly nothing was written.
+  /// The node rejected the request. Nothing was written.
   public static sealed class Refused extends NodeException permits QuotaExceeded {
     private static final long serialVersionUID = 1L;
     private final transient Refusal refusal;
@@ -33,8 +33,8 @@ public abstract sealed class NodeException extends RuntimeException {
     }
   }
 
-  /// The state is full on this node or on another voter, and the command would make it larger.
-  /// Certainly nothing was written.
+  /// The data quota is reached on this node or on another voter, and the command would add data.
+  /// Nothing was written.
   public static final class QuotaExceeded extends Refused {
 
     private static final long serialVersionUID = 1L;
@@ -42,8 +42,8 @@ public abstract sealed class NodeException extends RuntimeException {
     private final int node;
     private final transient Capacity capacity;
 
-    /// @param node the one whose state is full
-    /// @param capacity how full it is
+    /// @param node the node whose state is full
+    /// @param capacity that node's usage and quota
     public QuotaExceeded(int node, Capacity capacity) {
       super(
           new Refusal.Overloaded("capacity"),
@@ -63,13 +63,13 @@ public abstract sealed class NodeException extends RuntimeException {
       return node;
     }
 
-    /// How full it is.
+    /// That node's usage and quota.
     public Capacity capacity() {
       return capacity;
     }
   }
 
-  /// The command is in this node's log, or was; it may or may not be applied.
+  /// The command is or was in this node's log. It may or may not take effect.
   public static final class OutcomeUnknown extends NodeException {
     private static final long serialVersionUID = 1L;
 
@@ -78,7 +78,7 @@ public abstract sealed class NodeException extends RuntimeException {
     }
   }
 
-  /// The deadline passed; certainly nothing was written.
+  /// The request timed out. Nothing was written.
   public static final class DeadlinePassed extends NodeException {
     private static final long serialVersionUID = 1L;
 
@@ -87,7 +87,7 @@ public abstract sealed class NodeException extends RuntimeException {
     }
   }
 
-  /// The node has stopped. Certainly nothing was written.
+  /// The node has stopped. Nothing was written.
   public static final class Stopped extends NodeException {
     private static final long serialVersionUID = 1L;
 

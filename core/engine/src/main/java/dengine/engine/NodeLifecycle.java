@@ -31,8 +31,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes and starts the parts of a node, and releases them in order. The node ends once: either its
-/// owner stops it, or it stops itself because something in it broke.
+/// Creates and starts the components of a node, and closes them in order. A node shuts down only
+/// once: either its owner stops it, or it stops itself after an internal failure.
 final class NodeLifecycle {
   private static final Logger LOG = System.getLogger(NodeLifecycle.class.getName());
 

@@ -3,14 +3,14 @@ package dengine.engine;
 import dengine.raft.RaftOptions;
 import java.time.Duration;
 
-/// How a node runs.
+/// The settings of a node.
 ///
 /// @param raft timing and limits of the algorithm
-/// @param persistence what must have happened to an entry before it is acknowledged
-/// @param maxPendingCalls most calls that wait for the event loop; further ones are refused. At
-///     least 1
-/// @param maxLogBatchBytes most bytes of entries in one write to the log. At least 1
-/// @param closeTimeout longest wait for calls in flight when the node is closed
+/// @param persistence how durable an entry must be before it is acknowledged
+/// @param maxPendingCalls the maximum number of calls queued for the event loop; further calls are
+///     rejected. At least 1
+/// @param maxLogBatchBytes the maximum bytes of entries in one write to the log. At least 1
+/// @param closeTimeout the maximum time to wait for calls in flight when the node is closed
 /// @param snapshots when the node takes snapshots, how much of the log it keeps, and how it sends
 ///     snapshots
 public record NodeOptions(
@@ -61,24 +61,24 @@ public record NodeOptions(
     }
   }
 
-  /// A copy with other timing and limits of the algorithm.
+  /// A copy with the given Raft timing and limits.
   public NodeOptions withRaft(RaftOptions other) {
     return new NodeOptions(
         other, persistence, maxPendingCalls, maxLogBatchBytes, closeTimeout, snapshots);
   }
 
-  /// A copy with another persistence mode.
+  /// A copy with the given persistence mode.
   public NodeOptions withPersistence(Persistence other) {
     return new NodeOptions(raft, other, maxPendingCalls, maxLogBatchBytes, closeTimeout, snapshots);
   }
 
-  /// A copy with other snapshot options.
+  /// A copy with the given snapshot options.
   public NodeOptions withSnapshots(SnapshotOptions other) {
     return new NodeOptions(
         raft, persistence, maxPendingCalls, maxLogBatchBytes, closeTimeout, other);
   }
 
-  /// A copy with another wait for calls in flight when the node is closed.
+  /// A copy with the given timeout for calls in flight when the node is closed.
   public NodeOptions withCloseTimeout(Duration other) {
     return new NodeOptions(raft, persistence, maxPendingCalls, maxLogBatchBytes, other, snapshots);
   }

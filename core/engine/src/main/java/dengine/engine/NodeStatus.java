@@ -18,12 +18,12 @@ import java.util.Optional;
 /// @param commitIndex last index that it knows to be committed
 /// @param appliedIndex last index that its state machine has applied
 /// @param peers on a leader one per other member, otherwise empty
-/// @param load what waits in the node
+/// @param load the node's pending work
 /// @param configuration the effective configuration: the newest in its log, committed or not
-/// @param removed whether the node knows that it is no longer a member: it runs on as a learner
-///     that receives nothing, and may be stopped
-/// @param history what the node keeps of the past
-/// @param capacity how large the replicated state is on this node, and how large it may become
+/// @param removed whether the node knows that it is no longer a member: it keeps running as a
+///     learner that receives nothing, and may be stopped
+/// @param history the node's retained log, latest snapshot and snapshot transfers
+/// @param capacity the size and the quota of the replicated state on this node
 public record NodeStatus(
     int id,
     long clusterId,
@@ -72,30 +72,27 @@ public record NodeStatus(
         Capacity.UNLIMITED);
   }
 
-  /// A leader's knowledge of a peer.
+  /// The leader's view of a peer.
   ///
-  /// @param matchIndex last index up to which the peer's log is known to agree with the leader's,
-  ///     durably
-  /// @param lastContactMillis milliseconds since the peer last answered. Before its first answer:
-  ///     since this node began to lead or added the peer, because a new peer counts as just heard
-  ///     from (rule M9)
+  /// @param matchIndex the last index up to which the peer is known to have durably stored the
+  ///     leader's log
+  /// @param lastContactMillis milliseconds since the peer last responded. Until its first response,
+  ///     the time counts from when this node became leader or added the peer (rule M9)
   public record Peer(int id, long matchIndex, long lastContactMillis) {}
 
-  /// What waits in a node. Calls and bytes are bounded; near a bound the node refuses calls.
+  /// A node's pending work. Calls and bytes are limited, and near a limit the node rejects calls.
   ///
-  /// @param events calls and messages that wait for the event loop. Beyond
-  ///     [NodeOptions#maxPendingCalls] no call is added; messages are few unless the node was
-  ///     suspended
+  /// @param events calls and messages queued for the event loop. Calls are rejected beyond
+  ///     [NodeOptions#maxPendingCalls]. There are few messages unless the node was suspended
   /// @param calls calls without an outcome yet
-  /// @param readers readers that wait for the state machine. Beyond [NodeOptions#maxPendingCalls]
-  ///     none is added
-  /// @param core what waits in the algorithm
+  /// @param readers reads waiting for the state machine; limited by [NodeOptions#maxPendingCalls]
+  /// @param core pending work in the Raft core
   public record Load(int events, int calls, int readers, Raft.Load core) {}
 
-  /// What a node keeps of the past.
+  /// A node's retained log, latest snapshot and snapshot transfers.
   ///
-  /// @param firstIndex of the first entry in its log; one more than the last index if the log is
-  ///     empty
+  /// @param firstIndex the index of the first entry in its log; one more than the last index if the
+  ///     log is empty
   /// @param snapshot the newest snapshot, if there is one
   /// @param transfers snapshots that are being sent or received
   public record History(long firstIndex, Optional<Kept> snapshot, List<Transfer> transfers) {
@@ -106,7 +103,7 @@ public record NodeStatus(
 
   /// A snapshot on disk.
   ///
-  /// @param position of the last entry it includes
+  /// @param position the position of the last entry it includes
   /// @param bytes length of its file
   /// @param ageMillis milliseconds since it was taken, by the wall clock
   public record Kept(Position position, long bytes, long ageMillis) {}
@@ -115,7 +112,7 @@ public record NodeStatus(
   ///
   /// @param peer the other node
   /// @param sending true if this node sends, false if it receives
-  /// @param position of the last entry it includes
+  /// @param position the position of the last entry it includes
   /// @param doneBytes bytes transferred so far
   /// @param bytes length of its file
   public record Transfer(

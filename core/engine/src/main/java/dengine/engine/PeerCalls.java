@@ -10,8 +10,8 @@ import dengine.raft.RoleChange;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// Answers the calls that other nodes pass on to this one, which leads as far as they know. On the
-/// transport's threads.
+/// Handles the calls that other nodes forward to this one because they believe it is the leader.
+/// Runs on the transport's threads.
 record PeerCalls(Node node, EventLoop loop) {
 
   /// A longer wait is none that a caller asked for.

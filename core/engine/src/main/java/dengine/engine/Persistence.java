@@ -2,15 +2,15 @@ package dengine.engine;
 
 import java.time.Duration;
 
-/// What must have happened to an entry before the node acknowledges it.
+/// The durability mode: how safely an entry must be stored before the node acknowledges it.
 public sealed interface Persistence {
 
-  /// The entry is synced to disk: it survives a power cut of every node at once. The default.
+  /// The entry is synced to disk: it survives a power failure of every node at once. The default.
   record DiskFirst() implements Persistence {}
 
-  /// The entry is handed to the operating system: it survives the death of every process, but not a
-  /// power cut. It is synced within `flushInterval`. Term and vote are synced before any answer in
-  /// this mode, too.
+  /// The entry is handed to the operating system, and synced within `flushInterval`. It survives a
+  /// crash of every process, but not a power failure. The term and vote are still synced before any
+  /// response is sent.
   ///
   /// @param flushInterval 1 ms to 1 minute
   record MemFirst(Duration flushInterval) implements Persistence {

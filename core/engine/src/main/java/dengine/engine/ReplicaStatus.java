@@ -8,16 +8,16 @@ import java.util.Optional;
 
 /// What one node knows about the versions of all members and about whether their states agree.
 ///
-/// @param version the cluster's version, by the newest configuration in this node's log
+/// @param version the cluster's version, according to the newest configuration in this node's log
 /// @param supported the highest version that every member is known to run. If it is higher than
 ///     `version`, an upgrade is being held back or is about to happen
 /// @param agreedIndex the last log index at which this node's state was found equal to that of a
 ///     majority of the voters; 0 if there is none yet
-/// @param divergences how often this node has found that the state of a member, including its own,
-///     differs or is corrupt, since its start
+/// @param divergences how many times since it started this node has found a member's state,
+///     including its own, to be divergent or corrupt
 /// @param members this node and all members, ascending by id
-/// @param placements by id, of the members that have reported since this node started
-/// @param tolerance empty unless this node leads
+/// @param placements the placement, by id, of each member that has reported since this node started
+/// @param tolerance empty unless this node is the leader
 public record ReplicaStatus(
     ClusterVersion version,
     ClusterVersion supported,
@@ -42,7 +42,7 @@ public record ReplicaStatus(
     /// It has stopped serving, and is replacing its state with a healthy member's.
     REPAIRING;
 
-    /// Whether an operator should know about it.
+    /// Whether this state needs an operator's attention.
     public boolean isAlarming() {
       return this != NOT_COMPARED && this != AGREES;
     }

@@ -1,11 +1,11 @@
 package dengine.engine;
 
-/// What a node has done with snapshots since it started.
+/// A node's snapshot statistics since it started.
 ///
 /// @param taken snapshots taken
 /// @param failed attempts to take a snapshot that failed
 /// @param lastBytes length of the last snapshot taken; 0 if there is none
-/// @param lastMillis milliseconds that writing it took
+/// @param lastMillis how long it took to write the last snapshot, in milliseconds
 /// @param sent transfers to peers that completed
 /// @param received transfers from peers that completed
 /// @param resumed transfers from peers that resumed a partly received file

@@ -2,26 +2,25 @@ package dengine.engine;
 
 import java.time.Duration;
 
-/// When a node takes snapshots, how much of the log it keeps before them, and how it sends them to
-/// peers.
+/// Settings for taking snapshots, compacting the log, and sending snapshots to peers.
 ///
-/// @param policy when the node takes a snapshot without a request
+/// @param policy when the node takes a snapshot automatically
 /// @param retainCount how many snapshots are kept; at least 1
-/// @param retainedLogEntries most entries before a snapshot that the log keeps, so that a follower
-///     that was unreachable for a while needs no snapshot; at least 0
-/// @param retainedLogBytes about how many bytes of such entries the log keeps at most; at least 0
+/// @param retainedLogEntries the maximum number of log entries kept before a snapshot, so that a
+///     briefly unreachable follower can catch up without one; at least 0
+/// @param retainedLogBytes the approximate maximum size of those entries in bytes; at least 0
 /// @param writeBytesPerSecond how fast a snapshot is written as long as the next one is not due;
 ///     after that, or on request, it is written as fast as the disk allows. At least 64 KiB
 /// @param transferBytesPerSecond how fast this node sends snapshots, to all peers together; at
 ///     least 64 KiB, or 0 for no limit
-/// @param pieceBytes bytes per piece that a receiver requests and a sender sends; 1 to 1 MiB
-/// @param piecesInFlight pieces that a receiver requests ahead; 1 to 64
-/// @param concurrentSends peers that receive snapshots at the same time, the others wait; at least
-///     1
-/// @param pieceTimeout silence after which a receiver requests missing pieces again, and a sender
-///     offers its snapshot again; 1 ms to 1 minute
-/// @param idleTimeout silence after which a transfer ends; the next offer resumes it. More than
-///     `pieceTimeout`, at most 1 hour
+/// @param pieceBytes the size of each transferred chunk; 1 byte to 1 MiB
+/// @param piecesInFlight the number of chunks that a receiver requests in advance; 1 to 64
+/// @param concurrentSends the maximum number of peers that are sent a snapshot concurrently; other
+///     peers wait. At least 1
+/// @param pieceTimeout the idle time after which a receiver requests missing chunks again, and a
+///     sender offers its snapshot again; 1 ms to 1 minute
+/// @param idleTimeout the idle time after which a transfer ends; the next offer resumes it. More
+///     than `pieceTimeout`, at most 1 hour
 public record SnapshotOptions(
     SnapshotPolicy policy,
     int retainCount,
@@ -97,7 +96,7 @@ public record SnapshotOptions(
         "more than pieceTimeout (" + pieceTimeout + "), at most 1 hour");
   }
 
-  /// A copy with another policy.
+  /// A copy with the given policy.
   public SnapshotOptions withPolicy(SnapshotPolicy other) {
     return new SnapshotOptions(
         other,
@@ -113,8 +112,7 @@ public record SnapshotOptions(
         idleTimeout);
   }
 
-  /// A copy that keeps another number of snapshots, and another length of the log before the
-  /// newest.
+  /// A copy with the given number of retained snapshots and the given log retention.
   public SnapshotOptions withRetention(int snapshots, long logEntries, long logBytes) {
     return new SnapshotOptions(
         policy,
@@ -130,7 +128,7 @@ public record SnapshotOptions(
         idleTimeout);
   }
 
-  /// A copy with another rate of writing, in bytes per second.
+  /// A copy with the given write rate, in bytes per second.
   public SnapshotOptions withWriting(long bytesPerSecond) {
     return new SnapshotOptions(
         policy,
@@ -146,7 +144,7 @@ public record SnapshotOptions(
         idleTimeout);
   }
 
-  /// A copy with another rate of sending and other pieces.
+  /// A copy with the given transfer rate, chunk size and number of chunks in flight.
   public SnapshotOptions withTransfer(long bytesPerSecond, int bytesOfPiece, int inFlight) {
     return new SnapshotOptions(
         policy,
@@ -162,7 +160,7 @@ public record SnapshotOptions(
         idleTimeout);
   }
 
-  /// A copy with other timeouts of a transfer.
+  /// A copy with the given transfer timeouts.
   public SnapshotOptions withTimeouts(Duration piece, Duration idle) {
     return new SnapshotOptions(
         policy,

@@ -3,11 +3,11 @@ package dengine.engine;
 import java.time.Duration;
 import java.util.List;
 
-/// When a node takes a snapshot without a request. Under every policy, the node takes none if it
-/// has applied nothing since the last one.
+/// Decides when a node takes a snapshot automatically. No policy triggers a snapshot if nothing has
+/// been applied since the last one.
 public sealed interface SnapshotPolicy {
 
-  /// After this many entries.
+  /// Triggers a snapshot after this many entries.
   ///
   /// @param count at least 1
   record Entries(long count) implements SnapshotPolicy {
@@ -16,7 +16,7 @@ public sealed interface SnapshotPolicy {
     }
   }
 
-  /// After this many bytes of entries.
+  /// Triggers a snapshot after this many bytes of entries.
   ///
   /// @param bytes at least 1
   record Bytes(long bytes) implements SnapshotPolicy {
@@ -25,7 +25,7 @@ public sealed interface SnapshotPolicy {
     }
   }
 
-  /// After this much time.
+  /// Triggers a snapshot after this much time.
   ///
   /// @param age at least 1 ms, at most 10 years
   record Age(Duration age) implements SnapshotPolicy {
@@ -40,21 +40,21 @@ public sealed interface SnapshotPolicy {
     }
   }
 
-  /// As soon as one of these says so.
+  /// Triggers a snapshot as soon as any of the given policies does.
   ///
-  /// @param policies an empty list means: only on request
+  /// @param policies if empty, snapshots are taken only on request
   record FirstOf(List<SnapshotPolicy> policies) implements SnapshotPolicy {
     public FirstOf {
       policies = List.copyOf(policies);
     }
   }
 
-  /// As soon as one of these says so.
+  /// A policy that triggers a snapshot as soon as any of the given policies does.
   static SnapshotPolicy firstOf(SnapshotPolicy... policies) {
     return new FirstOf(List.of(policies));
   }
 
-  /// Only on request.
+  /// A policy that takes snapshots only on request.
   static SnapshotPolicy onDemand() {
     return new FirstOf(List.of());
   }
@@ -69,8 +69,7 @@ public sealed interface SnapshotPolicy {
         && (entries >= maxEntries() || bytes >= maxBytes() || nanos >= maxAgeNanos());
   }
 
-  /// Entries after which a snapshot is due at the latest; [Long#MAX_VALUE] if their number does not
-  /// matter.
+  /// The number of entries that triggers a snapshot; [Long#MAX_VALUE] for no limit.
   default long maxEntries() {
     return switch (this) {
       case Entries(long count) -> count;
@@ -81,8 +80,7 @@ public sealed interface SnapshotPolicy {
     };
   }
 
-  /// Bytes after which a snapshot is due at the latest; [Long#MAX_VALUE] if their number does not
-  /// matter.
+  /// The number of bytes that triggers a snapshot; [Long#MAX_VALUE] for no limit.
   default long maxBytes() {
     return switch (this) {
       case Bytes(long bytes) -> bytes;
@@ -93,8 +91,7 @@ public sealed interface SnapshotPolicy {
     };
   }
 
-  /// Nanoseconds after which a snapshot is due at the latest; [Long#MAX_VALUE] if time does not
-  /// matter.
+  /// The age in nanoseconds that triggers a snapshot; [Long#MAX_VALUE] for no limit.
   default long maxAgeNanos() {
     return switch (this) {
       case Age(Duration age) -> age.toNanos();

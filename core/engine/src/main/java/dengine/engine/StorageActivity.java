@@ -1,6 +1,6 @@
 package dengine.engine;
 
-/// What a node's storage has done since the node started, and has yet to do.
+/// A node's storage statistics since it started.
 ///
 /// @param forces number of syncs of the log
 /// @param forceNanos nanoseconds that these syncs took in total

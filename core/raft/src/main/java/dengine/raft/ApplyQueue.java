@@ -8,7 +8,7 @@ import java.util.Optional;
 /// ahead of what it has reported as applied.
 ///
 /// An entry is handed out only when it is durable on this node as well (D9): a single voter would
-/// otherwise acknowledge writes that a crash takes back.
+/// otherwise acknowledge writes that a crash could lose.
 final class ApplyQueue {
 
   private record Batch(long lastIndex, long bytes, boolean fromMemory) {}

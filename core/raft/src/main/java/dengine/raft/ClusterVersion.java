@@ -22,13 +22,13 @@ public record ClusterVersion(int engine, int stateMachine) {
     return engine >= other.engine && stateMachine >= other.stateMachine;
   }
 
-  /// The lower engine version with the lower state machine version.
+  /// The component-wise minimum of the two versions.
   public ClusterVersion min(ClusterVersion other) {
     return new ClusterVersion(
         Math.min(engine, other.engine), Math.min(stateMachine, other.stateMachine));
   }
 
-  /// The higher engine version with the higher state machine version.
+  /// The component-wise maximum of the two versions.
   public ClusterVersion max(ClusterVersion other) {
     return new ClusterVersion(
         Math.max(engine, other.engine), Math.max(stateMachine, other.stateMachine));

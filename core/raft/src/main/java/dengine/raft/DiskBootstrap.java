@@ -4,29 +4,29 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Admission of nodes with new disks: founding a cluster, and rejoining after the loss of a disk
-/// (rule L16).
+/// Admits nodes with new disks, both when a cluster is bootstrapped and when a node rejoins after
+/// losing its disk (rule L16).
 ///
 /// A wiped disk has forgotten votes and entries that others rely on, so the node must not act with
 /// it as if nothing had happened. Only the other nodes can tell the two disks apart: by the
 /// *incarnation*, a random number that each disk gets when it is set up. So a node with a new disk
 /// introduces itself, and takes part only once the cluster has recognised the disk.
 ///
-/// **Founding.** The configured founders tell each other which incarnations they have heard of. A
-/// node that has heard from all founders, and from each of them the same list, writes the list down
-/// and takes part. So nodes that could form a quorum write down at most one list. For a second
-/// list, a founder of the first would have to confirm something else than it wrote down, or a
-/// majority would have to lose their disks; a founder that wrote the list down alone may lose its
-/// disk, because no other node has taken part yet.
+/// **Bootstrap.** The initial members tell each other which incarnations they have heard of. Once a
+/// node has received the same list from all of them, it persists the list and takes part. Nodes
+/// that could form a quorum therefore persist at most one list. For a second list, a member of the
+/// first would have to confirm a list other than the one it persisted, or a majority would have to
+/// lose their disks. If only one member has persisted the list, it may safely lose its disk,
+/// because no other node has taken part yet.
 ///
-/// Members restored from a backup found their cluster in the same way: the backup says who they
-/// are, but not on which disks. If their cluster has moved on, the restored log is as good as none.
-/// Raft assumes that what a snapshot covers is the same on all nodes, so a founder stops if it
-/// hears from one that starts from another backup, or from none.
+/// Members restored from a backup bootstrap their cluster in the same way: the backup says who they
+/// are, but not on which disks. If their cluster has moved on, the restored log is no better than
+/// an empty one. Raft assumes that what a snapshot covers is the same on all nodes, so an initial
+/// member stops if it hears from one that starts from another backup, or from none.
 ///
-/// **Later.** A member answers an introduction by its committed configuration, which cannot be
-/// taken back. The new node takes on the term of the answer, so that no leader without that
-/// configuration can count it: such a leader would be of an earlier term.
+/// **Joining later.** A member responds to an introduction based on its committed configuration,
+/// which cannot be rolled back. The new node adopts the term of the response. A leader without that
+/// configuration has an earlier term, so it cannot count the new node.
 final class DiskBootstrap {
 
   private final RaftState state;

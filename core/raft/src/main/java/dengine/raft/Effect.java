@@ -42,28 +42,29 @@ public sealed interface Effect {
   record Apply(List<Entry> entries) implements Effect {}
 
   /// Read entries from the durable log: from `from` up to at most `upTo`, at most `maxBytes` but at
-  /// least one entry. The answer is [Event.EntriesRead].
+  /// least one entry. The response is [Event.EntriesRead].
   ///
-  /// @param reader the peer that needs the entries, or [Raft#APPLIER]; it comes back in the answer
+  /// @param reader the peer that needs the entries, or [Raft#APPLIER]; it comes back in the
+  ///     response
   record ReadEntries(int reader, long from, long upTo, long maxBytes) implements Effect {}
 
   /// Serve these reads as soon as the state machine has applied `index`, their read index.
   record ServeReads(List<Ticket> tickets, long index) implements Effect {}
 
   /// A proposal was appended to the leader's log at this position; it is committed there or never.
-  /// Also the answer to a successful [Event.TransferAsked] or [Event.MembershipAsked].
+  /// Also the response to a successful [Event.TransferAsked] or [Event.MembershipAsked].
   record Accept(Ticket ticket, Position position) implements Effect {}
 
-  /// The request was refused. Nothing of it is in the log.
+  /// The request was rejected. Nothing of it is in the log.
   record Refuse(Ticket ticket, Refusal refusal) implements Effect {}
 
   /// The term, the role of this node, or the leader that it knows has changed.
   record Announce(RoleChange change) implements Effect {}
 
-  /// Another configuration is effective, because one was appended or truncated; or a configuration
-  /// is committed.
+  /// The effective configuration has changed because an entry was appended or truncated, or a
+  /// configuration has been committed.
   ///
-  /// @param index index of its entry; 0 for the founding configuration
+  /// @param index index of its entry; 0 for the initial configuration
   /// @param committed whether it is committed, and can no longer be truncated
   record Configured(long index, Membership membership, boolean committed) implements Effect {}
 
@@ -72,22 +73,23 @@ public sealed interface Effect {
   record Compact(Position upTo) implements Effect {}
 
   /// Send a snapshot to a peer: offer it the newest one ([Message.OfferSnapshot] with this term and
-  /// session), send the pieces that the peer asks for, and report the end with
+  /// session), send the chunks that the peer asks for, and report the end with
   /// [Event.SnapshotSent]. A later effect for the same peer replaces this one.
   record SendSnapshot(int to, long term, long session) implements Effect {}
 
-  /// Fetch the offered snapshot; the answer is [Event.SnapshotFetched] or [Event.FetchFailed]. A
+  /// Fetch the offered snapshot; the response is [Event.SnapshotFetched] or [Event.FetchFailed]. A
   /// later effect replaces this one. If it is for the same file, the transfer continues from the
   /// new sender.
   record FetchSnapshot(int from, Message.OfferSnapshot offer) implements Effect {}
 
   /// Install the newest snapshot into the state machine: after all entries of earlier [Apply]s and
-  /// before those of later ones. The answer is [Event.Installed].
+  /// before those of later ones. The response is [Event.Installed].
   record Install(SnapshotPoint point) implements Effect {}
 
-  /// Write the founding configuration to the disk. The answer is [Event.Founded].
+  /// Bootstrap the cluster: write the initial configuration to disk. The response is
+  /// [Event.Founded].
   record Found(Membership membership) implements Effect {}
 
-  /// An invariant is broken or the log failed, and the node must stop. Later requests are refused.
+  /// An invariant is broken or the log failed, and the node must stop. Later requests are rejected.
   record Fatal(Throwable cause) implements Effect {}
 }

@@ -12,7 +12,7 @@ import java.util.Arrays;
 /// @param payload opaque bytes for [Kind#COMMAND]; empty for [Kind#NOOP]
 public record Entry(long index, long term, long time, Kind kind, byte[] payload) {
 
-  /// Bytes that each entry counts for beyond its payload, wherever a limit is in bytes.
+  /// The overhead per entry that every byte limit counts in addition to the payload.
   public static final int OVERHEAD_BYTES = 48;
 
   /// The largest payload of an entry in bytes. It cannot be configured: every disk must be able to
@@ -71,7 +71,7 @@ public record Entry(long index, long term, long time, Kind kind, byte[] payload)
     return new Position(index, term);
   }
 
-  /// The bytes that this entry counts for in windows, batches and caches.
+  /// This entry's size in bytes, as counted by windows, batches and caches.
   public int size() {
     return OVERHEAD_BYTES + payload.length;
   }

@@ -10,7 +10,7 @@ public sealed interface Event {
   /// tick is due; more ticks do no harm.
   record Tick() implements Event {}
 
-  /// A message of a peer arrived. The transport has checked the identity of the sender.
+  /// A message from a peer arrived. The transport has checked the identity of the sender.
   ///
   /// @param from id of the sender
   record Received(int from, Message message) implements Event {}
@@ -22,7 +22,7 @@ public sealed interface Event {
     }
   }
 
-  /// One command, and the ticket that comes back with the answer.
+  /// One command, and the ticket that comes back with the response.
   record Proposal(Ticket ticket, byte[] payload) {}
 
   /// Linearizable reads ask for their read index.
@@ -33,10 +33,10 @@ public sealed interface Event {
   }
 
   /// Everything up to and including the [Effect.Persist] with this number is as durable as the
-  /// configured strategy promises. The numbers ascend; some may be left out.
+  /// configured strategy promises. Sequence numbers increase, but may have gaps.
   record Persisted(long sequence) implements Event {}
 
-  /// The answer to [Effect.ReadEntries].
+  /// The response to [Effect.ReadEntries].
   ///
   /// @param from the first requested index
   /// @param entries consecutive entries from `from` on, at least one
@@ -48,28 +48,28 @@ public sealed interface Event {
   /// The connection to a peer broke: unanswered messages may be lost.
   record Unreachable(int peer) implements Event {}
 
-  /// A request to transfer the leadership to another node. The answer is [Effect.Accept] when this
-  /// node has stepped down, or [Effect.Refuse].
+  /// A request to transfer the leadership to another node. The response is [Effect.Accept] when
+  /// this node has stepped down, or [Effect.Refuse].
   ///
-  /// @param to the voter that shall lead, or 0 for the one with the most complete log
+  /// @param to the target voter, or 0 for the one with the most complete log
   record TransferAsked(Ticket ticket, int to) implements Event {}
 
-  /// A request to change the membership. The answer is [Effect.Accept] with the position of the
+  /// A request to change the membership. The response is [Effect.Accept] with the position of the
   /// first configuration entry, or [Effect.Refuse]. The change is complete when a configuration
   /// that is not joint is committed at or after that position, see [Effect.Configured].
   record MembershipAsked(Ticket ticket, MembershipChange change) implements Event {}
 
   /// This node has taken a snapshot, which is durable under its final name (rule C5).
   ///
-  /// @param keepFrom the first entry that the log shall keep; earlier ones may be dropped as soon
-  ///     as no read on this node needs them
+  /// @param keepFrom the first entry that the log must keep; earlier ones may be dropped as soon as
+  ///     no read on this node needs them
   record SnapshotTaken(SnapshotPoint point, long keepFrom) implements Event {}
 
-  /// The answer to [Effect.FetchSnapshot]: the file is complete, verified, and durable under its
+  /// The response to [Effect.FetchSnapshot]: the file is complete, verified, and durable under its
   /// final name.
   record SnapshotFetched(SnapshotPoint point) implements Event {}
 
-  /// The answer to [Effect.FetchSnapshot] if the transfer has failed.
+  /// The response to [Effect.FetchSnapshot] if the transfer has failed.
   record FetchFailed(Position position) implements Event {}
 
   /// The transfer of a snapshot to a peer has ended, successfully or not (rule C8).
@@ -78,18 +78,18 @@ public sealed interface Event {
   /// The state machine has installed the snapshot of [Effect.Install].
   record Installed(long index) implements Event {}
 
-  /// The founding configuration of [Effect.Found] is durable.
+  /// The initial configuration of [Effect.Found] is durable.
   record Founded() implements Event {}
 
   /// The next deadline of the state machine, such as the expiry of a key. The leader appends an
-  /// entry soon after that time, so that all nodes expire the key at the same index. The latest
-  /// event of this kind counts.
+  /// entry soon after that time, so that all nodes expire the key at the same index. Each event of
+  /// this kind replaces the previous one.
   ///
   /// @param clusterTime the deadline in milliseconds of cluster time; [Long#MAX_VALUE] for none
-  /// @param isOverdue whether the deadline has passed, and more is to expire than one entry may
+  /// @param isOverdue whether the deadline has passed and more is due to expire than one entry may
   ///     remove; the leader then appends further entries
   record Due(long clusterTime, boolean isOverdue) implements Event {}
 
-  /// The log failed to write, sync or read. The node stops for good (rule S1).
+  /// The log failed to write, sync or read. The node stops permanently (rule S1).
   record StorageFailed(Throwable cause) implements Event {}
 }

@@ -1,7 +1,7 @@
 package dengine.raft;
 
 /// Term and vote: the persistent state of Figure 2 of the paper (currentTerm, votedFor). Both are
-/// written as one atomic record, before any answer that depends on them leaves the node.
+/// written as one atomic record, before any response that depends on them leaves the node.
 ///
 /// @param term the latest term this node has seen
 /// @param vote the candidate that this node voted for in `term`, or 0 for none

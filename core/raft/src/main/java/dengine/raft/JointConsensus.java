@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Joint consensus (§6; thesis §4.3) as arithmetic on configurations: which configuration a change
-/// leads to, and how a joint one is left. [Reconfiguration] checks whether enough members are alive
-/// for it.
+/// Computes configurations for joint consensus (§6; thesis §4.3): the one that a change leads to,
+/// and the one that follows a joint configuration. [Reconfiguration] checks whether enough members
+/// are alive for the change.
 final class JointConsensus {
 
   /// The configuration to append for a change, or why the change is refused.

@@ -44,8 +44,8 @@ public record Membership(
   ///
   /// @param address its address, `host:port`; empty if not known. The core passes it on and
   ///     compares it, but does not interpret it
-  /// @param incarnation the random number that its disk got when it was set up, by which the
-  ///     cluster notices a wiped disk; 0 if not known
+  /// @param incarnation the random id assigned when its disk was initialised, which lets the
+  ///     cluster detect a wiped disk; 0 if unknown
   /// @param readOnly whether the leader never promotes it to a voter
   /// @param replaces the member that leaves when this learner is promoted; 0 for none
   public record Member(String address, long incarnation, boolean readOnly, int replaces) {
@@ -118,8 +118,8 @@ public record Membership(
     return Objects.requireNonNull(details.getOrDefault(id, Member.UNKNOWN));
   }
 
-  /// Whether it has members and no incarnation of any disk, like the configuration in a restored
-  /// backup. No node may conclude from it that the cluster knows its disk.
+  /// Whether the configuration has members but no disk incarnations, as in a restored backup. A
+  /// node must not conclude from such a configuration that the cluster knows its disk.
   public boolean namesNoDisk() {
     return !voters.isEmpty()
         && details.values().stream().allMatch(member -> member.incarnation == 0);
@@ -142,7 +142,7 @@ public record Membership(
     return List.copyOf(all);
   }
 
-  /// The same configuration with other details, which may contain members only.
+  /// A copy with the given details, which may only refer to members.
   public Membership withDetails(Map<Integer, Member> others) {
     return with(others, version());
   }

@@ -15,14 +15,14 @@ public sealed interface MembershipChange {
   ///     which this one is promoted
   record Add(int id, Membership.Member member) implements MembershipChange {}
 
-  /// Makes learners voters, all in one step.
+  /// Promotes learners to voters in a single step.
   record Promote(List<Integer> ids) implements MembershipChange {
     public Promote {
       ids = List.copyOf(ids);
     }
   }
 
-  /// Makes a voter a learner.
+  /// Demotes a voter to a learner.
   record Demote(int id) implements MembershipChange {}
 
   /// Removes members, all in one step.

@@ -12,12 +12,12 @@ import java.util.TreeMap;
 /// the receiver.
 ///
 /// A `session` is one period of replication from a leader to one peer within a term (rule L8); the
-/// leader ignores answers of another session. `sentAt` is the leader's own monotonic clock at the
-/// time of the request. The peer returns it unchanged, and the leader's lease counts from it (rule
-/// R4).
+/// leader ignores responses from another session. `sentAt` is the leader's own monotonic clock at
+/// the time of the request. The peer returns it unchanged, and the leader's lease counts from it
+/// (rule R4).
 public sealed interface Message {
 
-  /// The `sentAt` of an answer to a request without a time. It renews no lease.
+  /// The `sentAt` of a response to a request without a time. It renews no lease.
   long NEVER = Long.MIN_VALUE / 2;
 
   /// The sender's current term; for a pre-vote the term that the sender would start.
@@ -27,11 +27,11 @@ public sealed interface Message {
   /// whether it would get the vote (thesis §9.6).
   ///
   /// @param last position of the last entry in the candidate's log
-  /// @param transfer whether the leader itself asked for this election, so that voters need not
-  ///     protect it
+  /// @param transfer whether the leader itself asked for this election, so that voters may vote
+  ///     even though they have a leader
   record AskVote(long term, Position last, boolean pre, boolean transfer) implements Message {}
 
-  /// RequestVote response, the answer to [AskVote].
+  /// RequestVote response, the response to [AskVote].
   ///
   /// @param term for a granted pre-vote the term of the request, otherwise the voter's own
   record Vote(long term, boolean granted, boolean pre) implements Message {}
@@ -66,7 +66,7 @@ public sealed interface Message {
 
   /// AppendEntries response, failure: the follower's log does not contain the previous position.
   ///
-  /// @param previous index of the request's previous position. 0 in the answer to a heartbeat:
+  /// @param previous index of the request's previous position. 0 in the response to a heartbeat:
   ///     since its start the follower has received no entries in this term, so it cannot tell what
   ///     is committed
   /// @param hint the follower's last position at or before `previous` that may agree with the
@@ -79,10 +79,10 @@ public sealed interface Message {
   record Heartbeat(long term, long session, long commit, long round, long sentAt)
       implements Message {}
 
-  /// The answer to [Heartbeat]. It acknowledges no entries (rule L3).
+  /// The response to [Heartbeat]. It acknowledges no entries (rule L3).
   record HeartbeatAck(long term, long session, long round, long sentAt) implements Message {}
 
-  /// The answer to a message of a leader with an old term: the sender knows a newer one.
+  /// The response to a leader with a stale term: the sender knows a newer term.
   record Outdated(long term) implements Message {}
 
   /// TimeoutNow: the leader transfers its leadership, and asks the receiver to start an election at
@@ -93,20 +93,20 @@ public sealed interface Message {
   /// and can fetch this snapshot instead. The host creates this message, since it has the file.
   ///
   /// @param bytes length of the file
-  /// @param fingerprint of its contents: two files with the same position and fingerprint are
-  ///     equal, even if different nodes wrote them
+  /// @param fingerprint the fingerprint of its contents: two files with the same position and
+  ///     fingerprint are equal, even if different nodes wrote them
   record OfferSnapshot(long term, long session, SnapshotPoint point, long bytes, long fingerprint)
       implements Message {}
 
-  /// The sender has a new disk and asks whether the cluster knows it. Founders of a new cluster
-  /// also report which disks they have heard of.
+  /// The sender has a new disk and asks whether the cluster knows it. The initial members of a new
+  /// cluster also report which disks they have heard of.
   ///
-  /// @param term not a term: the fingerprint of the backup that a founder was restored from, and
-  ///     otherwise 0. Earlier releases ignore it
+  /// @param term not a term: the fingerprint of the backup that an initial member was restored
+  ///     from, and otherwise 0. Earlier releases ignore it
   /// @param incarnation the random number of the sender's disk
-  /// @param heard incarnations of the founders that the sender knows, with its own; empty if it
-  ///     joins an existing cluster
-  /// @param founded whether the cluster is founded, and `heard` final
+  /// @param heard incarnations of the initial members that the sender knows, with its own; empty if
+  ///     it joins an existing cluster
+  /// @param founded whether the cluster is bootstrapped, in which case `heard` is final
   /// @param address configured address of the sender; may be empty
   record Introduce(
       long term, long incarnation, SortedMap<Integer, Long> heard, boolean founded, String address)
@@ -116,9 +116,9 @@ public sealed interface Message {
     }
   }
 
-  /// The answer to [Introduce] by a member of the cluster.
+  /// The response to [Introduce] by a member of the cluster.
   ///
-  /// @param incarnation that of the request
+  /// @param incarnation the incarnation from the request
   /// @param member whether the committed configuration contains the asking node with that
   ///     incarnation
   record Recognize(long term, long incarnation, boolean member) implements Message {}
@@ -128,35 +128,35 @@ public sealed interface Message {
   record NotMember(long term, long index) implements Message {}
 
   /// InstallSnapshot, second step: the transfer of the file between two hosts. The core does not
-  /// see these messages. The receiver asks for one piece after the other, so it can resume an
+  /// see these messages. The receiver asks for one chunk after the other, so it can resume an
   /// interrupted transfer and never gets more than it can write.
   sealed interface Transfer extends Message {
 
-    /// Asks for a piece of the offered file.
+    /// Asks for a chunk of the offered file.
     ///
-    /// @param length the most bytes to send; the sender may send fewer
+    /// @param length the maximum number of bytes to send
     record Ask(
         long term, long session, Position position, long fingerprint, long offset, int length)
         implements Transfer {}
 
-    /// A piece of the file.
+    /// A chunk of the file.
     record Piece(long term, Position position, long fingerprint, long offset, byte[] bytes)
         implements Transfer {}
 
-    /// Either side ends the transfer: the file no longer exists, there is no room for it, or it is
-    /// complete.
+    /// Either side ends the transfer: the file no longer exists, there is no disk space for it, or
+    /// it is complete.
     record End(long term, long session, Position position, boolean complete, String reason)
         implements Transfer {}
   }
 
-  /// Requests that a node passes on to the leader, and the answers, between two hosts. The core
-  /// does not see these messages. `call` is the number that the asking node gave the request.
+  /// Requests that a node forwards to the leader, and their responses. The hosts exchange them
+  /// without involving the core. `call` is the request id that the forwarding node assigned.
   sealed interface Forward extends Message {
 
-    /// The asking node's number.
+    /// The request id that the forwarding node assigned.
     long call();
 
-    /// Asks the leader to replicate a command. The answer is [Appended] or [Refused].
+    /// Asks the leader to replicate a command. The response is [Appended] or [Refused].
     ///
     /// @param timeoutNanos how much longer the caller waits
     record Propose(long term, long call, long timeoutNanos, byte[] command) implements Forward {}
@@ -165,20 +165,22 @@ public sealed interface Message {
     /// precedes everything that tells the receiver that the entry is committed.
     record Appended(long term, long call, Position position) implements Forward {}
 
-    /// Asks the leader for a read index (thesis §6.4). The answer is [ReadIndex] or [Refused].
+    /// Asks the leader for a read index (thesis §6.4). The response is [ReadIndex] or [Refused].
     ///
     /// @param timeoutNanos how much longer the callers wait
     record AskReadIndex(long term, long call, long timeoutNanos) implements Forward {}
 
-    /// A quorum has confirmed the leader since it was asked. Who has applied this index may read.
+    /// A quorum has confirmed the leader since the request arrived. A node may serve the read once
+    /// it has applied this index.
     record ReadIndex(long term, long call, long index) implements Forward {}
 
-    /// The leader has written nothing.
+    /// The leader rejected the request and wrote nothing.
     ///
-    /// @param limit the limit that is reached; empty if the receiver does not lead, or is too late
+    /// @param limit the limit that is reached; empty if the receiver is not the leader, or is too
+    ///     late
     /// @param full id of the node whose state is full, or 0
-    /// @param usedBytes how full it is; 0 if none is
-    /// @param limitBytes how full it may be, or the largest size of a command; otherwise 0
+    /// @param usedBytes the size of that node's state; 0 if no node is full
+    /// @param limitBytes that node's quota, or the maximum command size; otherwise 0
     record Refused(long term, long call, String limit, int full, long usedBytes, long limitBytes)
         implements Forward {}
   }

@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/// The Raft algorithm of one node, as a deterministic state machine: it takes [Event]s and answers
-/// with [Effect]s. It has no clock, thread, disk or random source of its own; the same events with
-/// the same times and the same random generator give the same effects.
+/// The Raft algorithm of one node, as a deterministic state machine: it takes [Event]s and returns
+/// [Effect]s. It has no clock, thread, disk or random source of its own; the same events with the
+/// same times and the same random generator give the same effects.
 ///
 /// It implements leader election with pre-vote and check-quorum, pipelined log replication,
 /// linearizable reads (ReadIndex), the leader's lease, leadership transfer, learners, membership
 /// changes by joint consensus, and log compaction by snapshots.
 ///
 /// One thread at a time may call it. [#on] throws nothing: a broken invariant becomes
-/// [Effect.Fatal], and the core refuses every request after that.
+/// [Effect.Fatal], and the core rejects every request after that.
 ///
 /// Sources: the Raft paper ("§") and Ongaro's thesis ("thesis"), both of 2014.
 public final class Raft {
@@ -40,9 +40,9 @@ public final class Raft {
 
   /// Whether a node may take part in elections and replication as soon as it starts.
   public enum Bootstrap {
-    /// It may: its disk has taken part before, or it forms a cluster alone.
+    /// The node may take part immediately: its disk has done so before, or it is the only member.
     DONE,
-    /// Its disk is new, and it founds a cluster together with other configured members. After a
+    /// Its disk is new, and it bootstraps a cluster together with other configured members. After a
     /// restore the disk holds the snapshot from the backup and nothing else.
     FOUND,
     /// Its disk is new, and it joins an existing cluster.
@@ -52,12 +52,12 @@ public final class Raft {
   /// The recovered state with which a node starts.
   ///
   /// @param id id of this node, at least 1
-  /// @param incarnation the random number that the disk got when it was set up, by which the
-  ///     cluster notices a lost disk; 0 turns that check off
+  /// @param incarnation the random id assigned when the disk was initialised, which lets the
+  ///     cluster detect a lost disk; 0 disables that check
   /// @param address address at which other nodes reach this one; may be empty
   /// @param bootstrap whether the node may take part at once
   /// @param membership the configuration of the newest snapshot; without a snapshot that of the
-  ///     founders, and [Membership#NONE] on a node that joins
+  ///     initial members, and [Membership#NONE] on a node that joins
   /// @param membershipIndex index of the log entry with that configuration; 0 if there is none
   /// @param memberships the membership entries of the log, ascending; the core ignores those up to
   ///     `membershipIndex`
@@ -95,8 +95,8 @@ public final class Raft {
   }
 
   /// @param random source of the randomised election timeouts
-  /// @param now the time in nanoseconds, by any monotonic clock; all later times are by the same
-  ///     one
+  /// @param now the time in nanoseconds from any monotonic clock; later calls must use the same
+  ///     clock
   public Raft(Start start, RaftOptions options, RandomGenerator random, long now) {
     this.state = new RaftState(start, options, random, now);
     state.commitTo(start.appliedIndex());
@@ -116,7 +116,7 @@ public final class Raft {
   /// @param now the time, never before that of an earlier call. Read the clock **after** the event
   ///     has left its queue: with an older time a follower's promise to its leader could end before
   ///     the leader's lease
-  /// @param effects receives, during the call, what the host has to do
+  /// @param effects receives the effects for the host to carry out, before this call returns
   public void on(long now, Event event, Consumer<Effect> effects) {
     if (stopped) {
       refuseStopped(event, effects);
@@ -134,7 +134,7 @@ public final class Raft {
     }
   }
 
-  /// Has a leader append a renewal later. If this returns false, nothing has changed, and the
+  /// Asks a leader to append a renewal later. If this returns false, nothing has changed, and the
   /// caller proposes the renewal like any other command. [#nextDeadline] may be earlier afterwards.
   public boolean defer(long now, Renewal renewal) {
     return !stopped
@@ -147,7 +147,7 @@ public final class Raft {
   /// Sets the highest version that every member of the effective configuration can run. A leader
   /// raises the cluster's version to it with one of the next events.
   ///
-  /// @param held whether to keep the current version all the same, unless the cluster is new
+  /// @param held whether to keep the current version anyway, unless the cluster is new
   public void permitVersion(ClusterVersion supported, boolean held) {
     reconfiguration.permitVersion(supported, held);
   }
@@ -160,13 +160,14 @@ public final class Raft {
     state.setQuarantined(quarantined);
   }
 
-  /// Has a leader whose log ends right before this index append a no-op with its next tick.
+  /// Makes a leader append a no-op at its next tick if its log ends just before this index.
   public void requireLogUpTo(long index) {
     leaderLogic.requireLogUpTo(index);
   }
 
-  /// Has a leader forget what a peer has acknowledged, and find the end of its log again. For a
-  /// peer that acknowledges entries before it syncs them, and has lost some in a power cut.
+  /// Makes a leader forget what a peer has acknowledged and probe for the end of the peer's log
+  /// again. Used when a peer that acknowledges entries before syncing them has lost some in a power
+  /// failure.
   public void restartReplication(int peer) {
     if (state.role() instanceof Role.Leader leader && leader.peers.remove(peer) != null) {
       reconfiguration.updatePeers(leader);
@@ -214,7 +215,7 @@ public final class Raft {
     return state.roleChange();
   }
 
-  /// Whether this node leads and has applied everything that earlier leaders committed.
+  /// Whether this node is the leader and has applied everything that earlier leaders committed.
   public boolean leadsAndHasCaughtUp() {
     return state.role() instanceof Role.Leader leader && state.applied() >= leader.firstOfTerm;
   }
@@ -279,7 +280,7 @@ public final class Raft {
   /// @param lastContact time of the peer's last answer, by the clock of [#on]
   public record PeerProgress(int id, long match, long lastContact) {}
 
-  /// On a leader one per other member, ascending by id; on other nodes empty.
+  /// The replication progress of each other member, ordered by id. Empty unless this is the leader.
   public List<PeerProgress> peers() {
     List<PeerProgress> peers = new ArrayList<>();
     if (state.role() instanceof Role.Leader leader) {
@@ -290,8 +291,8 @@ public final class Raft {
     return peers;
   }
 
-  /// What the core currently keeps in memory or waits for. Every number has a bound. While a disk
-  /// hangs, `unwritten` still grows, but only by one term change per election attempt.
+  /// The core's memory use and pending work. Every value is bounded. While a disk hangs,
+  /// `unwritten` still grows, but only by one term change per election attempt.
   ///
   /// @param pendingReads reads that wait for a confirmation of leadership; at most
   ///     [RaftOptions#maxPendingReads]
@@ -313,7 +314,7 @@ public final class Raft {
       int unwritten,
       int held) {}
 
-  /// What the core currently keeps in memory or waits for.
+  /// The core's current memory use and pending work.
   public Load load() {
     return new Load(
         state.role() instanceof Role.Leader leader

@@ -11,23 +11,26 @@ import java.time.Duration;
 ///     `electionTimeout`
 /// @param clockDriftBound by how much the clock of one node may run faster than that of another, as
 ///     a fraction in `[0, 0.5)`; the lease is shorter than `electionTimeout` by this fraction
-/// @param maxMessageBytes most bytes of entries in one message; a single entry may be larger
-/// @param maxInflightMessages most unanswered [Message.Replicate] per peer
-/// @param maxInflightBytes most bytes of unanswered entries per peer
-/// @param maxUnappliedBytes a leader refuses proposals while this many bytes of entries are not yet
+/// @param maxMessageBytes the maximum bytes of entries in one message; a single entry may be larger
+/// @param maxInflightMessages the maximum number of unacknowledged [Message.Replicate] messages per
+///     peer
+/// @param maxInflightBytes the maximum bytes of unacknowledged entries per peer
+/// @param maxUnappliedBytes a leader rejects proposals while this many bytes of entries are not yet
 ///     applied, and membership changes while twice as many are. A follower keeps up to this many
-///     bytes of unapplied entries in memory, beside `maxTailBytes`, and the rest on disk only. It
-///     accepts no further entries while its disk is so slow that twice as many bytes are in memory,
-///     or its state machine so slow that committed entries are on disk only
+///     bytes of unapplied entries in memory, in addition to `maxTailBytes`, and the rest on disk
+///     only. It accepts no further entries while its disk is so slow that twice as many bytes are
+///     in memory, or its state machine so slow that committed entries are on disk only
 /// @param maxTailBytes bytes of recent entries that stay in memory for replication
-/// @param maxApplyBytes most bytes handed to the state machine and not yet reported as applied
-/// @param maxPendingReads most reads that wait for a confirmation of leadership
-/// @param promotionLag by how many entries a learner may be behind to become a voter; at least 0
-/// @param oddVoters whether the leader promotes learners only in such numbers that the number of
-///     voters is odd afterwards; a learner that replaces a voter is always promoted
-/// @param leaderPatience for how many election timeouts a leader and its voters may hear nothing
-///     from each other before they give up, as long as their connection stands: a busy machine is
-///     slow, not dead. A broken connection ends the patience at once
+/// @param maxApplyBytes the maximum bytes handed to the state machine and not yet reported as
+///     applied
+/// @param maxPendingReads the maximum number of reads that wait for a confirmation of leadership
+/// @param promotionLag the maximum number of entries by which a learner may lag and still be
+///     promoted; at least 0
+/// @param oddVoters whether the leader promotes learners only if that leaves an odd number of
+///     voters; a learner that replaces a voter is always promoted
+/// @param leaderPatience the number of election timeouts for which a leader and its voters tolerate
+///     silence while their connection stays open, because a busy machine may only be slow. This
+///     grace period ends as soon as the connection breaks
 public record RaftOptions(
     Duration electionTimeout,
     Duration heartbeatInterval,
@@ -62,7 +65,7 @@ public record RaftOptions(
           true,
           DEFAULT_PATIENCE);
 
-  /// Options with the default patience.
+  /// Options with the default `leaderPatience`.
   public RaftOptions(
       Duration electionTimeout,
       Duration heartbeatInterval,
@@ -143,18 +146,18 @@ public record RaftOptions(
         leaderPatience >= 1 && leaderPatience <= 100, "leaderPatience", leaderPatience, "[1, 100]");
   }
 
-  /// How long a lease lasts from the send time of the heartbeat that a quorum answered.
+  /// The duration of the leader lease, from the send time of a heartbeat that a quorum
+  /// acknowledged.
   public Duration leaseDuration() {
     return Duration.ofNanos((long) (electionTimeout.toNanos() * (1 - clockDriftBound)));
   }
 
-  /// For how long a leader and a voter may hear nothing from each other while their connection
-  /// stands.
+  /// The grace period for which a leader and a voter tolerate silence on an open connection.
   Duration patience() {
     return Duration.ofNanos(Math.multiplyExact(electionTimeout.toNanos(), leaderPatience));
   }
 
-  /// These options with other timing.
+  /// A copy with the given election timeout and heartbeat interval.
   public RaftOptions withTiming(Duration election, Duration heartbeat) {
     return new RaftOptions(
         election,
@@ -172,7 +175,7 @@ public record RaftOptions(
         leaderPatience);
   }
 
-  /// These options with other rules for the promotion of learners.
+  /// A copy with the given rules for promoting learners.
   public RaftOptions withPromotion(long lag, boolean odd) {
     return new RaftOptions(
         electionTimeout,
@@ -190,7 +193,7 @@ public record RaftOptions(
         leaderPatience);
   }
 
-  /// These options with other patience for a silent leader.
+  /// A copy with the given `leaderPatience`.
   public RaftOptions withLeaderPatience(int timeouts) {
     return new RaftOptions(
         electionTimeout,

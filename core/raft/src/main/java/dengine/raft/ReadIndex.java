@@ -7,7 +7,7 @@ import java.util.List;
 ///
 /// One round of heartbeats confirms the leadership for all reads that wait. Reads that arrive
 /// during a round wait for the next one, which starts as soon as this one is confirmed. A round
-/// number is never used twice, and an answer counts only for its own term (rule R2).
+/// number is never used twice, and a response counts only for its own term (rule R2).
 ///
 /// Rounds in quick succession ask only the majority that answered first. That halves the messages,
 /// and changes nothing about what confirms a round.

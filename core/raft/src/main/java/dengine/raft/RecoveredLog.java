@@ -2,7 +2,7 @@ package dengine.raft;
 
 import java.util.List;
 
-/// Summary of the log on disk, which the core needs at its start: no entries, only where each term
+/// Summary of the log on disk, which the core needs at startup: no entries, only where each term
 /// begins.
 ///
 /// @param base the position just before the first entry; [Position#ORIGIN] if the log was never

@@ -1,9 +1,9 @@
 package dengine.raft;
 
-/// Why the core refused a request. In every case it has written nothing to the log.
+/// Why the core rejected a request. In every case it has written nothing to the log.
 public sealed interface Refusal {
 
-  /// This node does not lead.
+  /// This node is not the leader.
   ///
   /// @param leader id of the leader as far as known, or 0
   record NotLeader(int leader) implements Refusal {}
@@ -17,13 +17,13 @@ public sealed interface Refusal {
   record Transferring(int to) implements Refusal {}
 
   /// Another membership change is in progress, or the leader does not know yet whether there is one
-  /// (rule M1). The request may be repeated in a moment.
+  /// (rule M1). The request may be retried shortly.
   record ChangeInProgress(String what) implements Refusal {}
 
   /// After the change the cluster would have no quorum, or might lose it at once.
   record WouldLoseQuorum(String why) implements Refusal {}
 
-  /// The command is larger than an entry may be.
+  /// The command exceeds the maximum entry size.
   ///
   /// @param bytes its size
   /// @param most the limit, at most [Entry#MAX_PAYLOAD_BYTES]

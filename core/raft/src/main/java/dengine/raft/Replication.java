@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The leader's side of log replication (§5.3): keeps the window of every peer full and processes
-/// the answers.
+/// the responses.
 final class Replication {
 
   private final RaftState state;

@@ -3,7 +3,7 @@ package dengine.raft;
 /// The role of a node in a term, and the leader it knows.
 ///
 /// @param term the current term
-/// @param role the present role of this node
+/// @param role the current role of this node
 /// @param leader id of the leader of `term` as far as known, or 0
 public record RoleChange(long term, Kind role, int leader) {
 

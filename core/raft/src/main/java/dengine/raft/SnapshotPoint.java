@@ -6,7 +6,7 @@ package dengine.raft;
 /// @param position position of the last entry that the snapshot includes
 /// @param time cluster time of that entry in milliseconds
 /// @param membership the last configuration at or before `position`
-/// @param membershipIndex index of its entry; 0 for the founding configuration
+/// @param membershipIndex index of its entry; 0 for the initial configuration
 public record SnapshotPoint(
     Position position, long time, Membership membership, long membershipIndex) {
   public SnapshotPoint {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// The unmodifiable details of a [Membership], together with its [ClusterVersion].
 ///
 /// The version cannot be a component of that record, because a new component would break the record
-/// patterns of released programs. Here it also survives when a program copies a configuration
-/// through the canonical constructor.
+/// patterns of existing applications. Here it also survives when an application copies a
+/// configuration through the canonical constructor.
 @SuppressWarnings("JdkObsolete") // the released component has this type
 final class VersionedDetails extends AbstractMap<Integer, Member>
     implements SortedMap<Integer, Member> {

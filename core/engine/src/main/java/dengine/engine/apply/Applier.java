@@ -34,8 +34,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Owns the state machine. Applies committed entries in order, then completes the calls that wait
-/// for them. Between two batches it takes views of the state for snapshots, or restores one. One
-/// task at a time, on the thread that runs its [SerialExecutor].
+/// for them. Between two batches it takes views of the state for snapshots, or restores one. It
+/// runs one task at a time, on the thread that runs its [SerialExecutor].
 ///
 /// While the state is known to be wrong, the applier is *paused*: it holds entries back until it
 /// has restored a healthy snapshot, and then skips those that the snapshot covers.

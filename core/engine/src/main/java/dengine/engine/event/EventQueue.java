@@ -2,8 +2,8 @@ package dengine.engine.event;
 
 import dengine.raft.Event;
 
-/// The entrance to the event loop, for the log writer, the applier and all other components that
-/// report to it. Any thread.
+/// The input queue of the event loop, used by the log writer, the applier and all other components
+/// that report to it. Thread-safe.
 public interface EventQueue {
 
   /// Queues an event for the core.

@@ -8,8 +8,8 @@ import dengine.raft.Renewal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What arrives at the event loop: events for the core, the application's calls, and requests to
-/// the loop itself.
+/// An input to the event loop: an event for the core, an application call, or a request to the loop
+/// itself.
 public sealed interface LoopEvent
     permits PendingCall,
         LoopEvent.CoreEvent,

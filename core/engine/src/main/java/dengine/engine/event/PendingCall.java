@@ -11,8 +11,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// A write or a linearizable read that waits for its outcome. The caller blocks in [#await] or is
-/// called back; the engine completes it once. One object and no future: the cheapest way for a
-/// caller that blocks.
+/// called back; the engine completes it once. It is a single object without a future, which is
+/// cheapest for a blocking caller.
 ///
 /// The outcome is set once, by compare-and-set, from any thread. Only the event loop knows whether
 /// a write is in the log, so the event loop also decides what a passed deadline means.

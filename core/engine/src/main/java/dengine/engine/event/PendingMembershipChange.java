@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// A membership change that waits for its end. Only the event loop uses `position`.
+/// A membership change in progress. Only the event loop uses `position`.
 public final class PendingMembershipChange implements Ticket {
 
   private final CompletableFuture<Long> done = new CompletableFuture<>();

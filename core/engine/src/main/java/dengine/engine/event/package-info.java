@@ -1,5 +1,4 @@
-/// What arrives at the event loop: events for the core, and the calls of the application that wait
-/// for an answer.
+/// The inputs to the event loop: events for the core, and pending application calls.
 @NullMarked
 package dengine.engine.event;
 

@@ -32,14 +32,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/// File operations as storage needs them, on POSIX systems and as far as possible on Windows with
-/// NTFS; see `docs/platforms.md`. Any thread.
+/// File operations for the storage layer. They work on POSIX systems and, as far as possible, on
+/// Windows with NTFS; see `docs/platforms.md`. Thread-safe.
 public final class PortableFiles {
 
   /// Whether this process runs on Windows.
   public static final boolean WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
-  /// Ends the name of a file that is no longer needed. A crash may leave such files behind.
+  /// The suffix of a file that is no longer needed. A crash may leave such files behind.
   public static final String GARBAGE_SUFFIX = ".gone";
 
   /// About 10 s in all, which is also how long PostgreSQL waits.

@@ -1,5 +1,5 @@
-/// File operations that differ between operating systems. Internal: it is exported only for the
-/// modules above.
+/// File operations that differ between operating systems. Internal: it is exported only for
+/// d-engine's own modules.
 @NullMarked
 package dengine.engine.file;
 

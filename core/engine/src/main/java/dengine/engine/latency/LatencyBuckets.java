@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.stream.LongStream;
 
-/// The buckets of all latency histograms. They are the same, so that percentiles can be compared.
+/// The buckets that all latency histograms share, so that their percentiles are comparable.
 public final class LatencyBuckets {
   private LatencyBuckets() {}
 

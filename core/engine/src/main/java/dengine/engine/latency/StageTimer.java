@@ -13,9 +13,9 @@ public final class StageTimer {
   private static final long MIN_RECENT_NANOS = 1_000_000;
   private static final int MAX_RECENT = 256;
 
-  /// How much of a period a stage took.
+  /// The time spent in a stage during a period.
   ///
-  /// @param longestNanos the most that a single operation took of it
+  /// @param longestNanos the longest time spent in a single operation during that period
   public record Share(long totalNanos, long longestNanos) {}
 
   private final Clock clock;

@@ -8,7 +8,7 @@ import dengine.raft.Effect;
 import dengine.raft.Event;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Reads older entries from disk, on a thread of its own instead of the event loop's. The core
+/// Reads older entries from disk, on a dedicated thread instead of the event loop's. The core
 /// requests at most one read per peer and one for the state machine at a time, so the queue needs
 /// no bound of its own.
 public final class LogReader {

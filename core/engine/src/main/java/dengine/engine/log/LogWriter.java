@@ -23,10 +23,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/// Writes the log to disk, on a platform thread of its own: *group commit* without a timer. It
-/// takes all changes that wait, writes them at once, syncs once, and reports. While a sync runs,
-/// the next batch gathers. The core bounds the queue by what it keeps in memory. Compaction and
-/// founding change the same files, so they run on this thread too, between two batches.
+/// Writes the log to disk on a dedicated platform thread, using *group commit* without a timer. It
+/// takes all queued changes, writes them together, syncs once, and reports completion. The next
+/// batch accumulates during the sync. The core's memory limits bound the queue. Log compaction and
+/// bootstrapping change the same files, so they also run on this thread, between batches.
 ///
 /// No code may interrupt this thread: an interrupt during a write closes the file (`FileChannel`).
 public final class LogWriter {

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The effects of one turn of the event loop that reach outside the loop. They are carried out at
-/// the end of the turn, the disk's first. Owned by the event loop.
+/// Collects the external effects of one turn of the event loop. They are carried out at the end of
+/// the turn, disk effects first. Owned by the event loop.
 final class EffectBatch {
 
   private final List<Effect.Persist> persists = new ArrayList<>();

@@ -40,9 +40,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Owns the core, [Raft]: takes the events that have arrived, passes them to the core, carries out
-/// the effects that it answers with. One turn at a time, on the thread that runs its
-/// [SerialExecutor]; nothing in a turn blocks.
+/// The event loop, which owns the [Raft] core. Each turn passes the queued events to the core and
+/// carries out the resulting effects. Turns run one at a time on the thread that runs the loop's
+/// [SerialExecutor], and never block.
 ///
 /// A turn reads the clock **after** it has taken its batch: if a message was sent later than the
 /// time it is handled with, a follower's promise could end before the leader's lease.

@@ -18,12 +18,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Calls that any node answers, with the leader's help: a node that does not lead passes writes on,
-/// and asks for the read index. They wait here for a leader, and then for its answer. Owned by the
-/// event loop.
+/// Forwards writes and read index requests to the leader, so that any node can serve them. Calls
+/// wait here until a leader is known, and then for its response. Owned by the event loop.
 ///
-/// The leader only says where in its log a command is. From then on the call waits like one of this
-/// node's own, and this node's state machine gives the result.
+/// The leader only reports the command's position in its log. The call then waits like a local one,
+/// and this node's state machine produces the result.
 public final class ForwardedCalls {
 
   /// The limit that a leader names when it rejects a command as too large.

@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/// Decides when a leader hands over by itself: to a voter with a higher rank, or because its own
-/// state machine hangs. Elections know nothing of this, so it affects neither safety nor failover.
-/// Owned by the event loop, unless a method says otherwise.
+/// Decides when a leader transfers leadership automatically: to a voter with a higher rank, or
+/// because its own state machine hangs. Elections are not involved, so it affects neither safety
+/// nor failover. Owned by the event loop, unless a method says otherwise.
 ///
-/// Transfers by rank only go upward, so they end. A preferred node that keeps losing the leadership
-/// gets it back less and less often.
+/// Transfers by rank only go upward, so they cannot loop. A preferred node that keeps losing the
+/// leadership gets it back less and less often.
 public final class LeaderPlacement {
   private static final Logger LOG = System.getLogger(LeaderPlacement.class.getName());
   private static final long SECOND = 1_000_000_000;

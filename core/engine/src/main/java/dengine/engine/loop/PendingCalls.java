@@ -12,8 +12,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The requests that a node has taken and not yet answered: writes and reads with their deadlines,
-/// membership changes, transfers of leadership. Owned by the event loop.
+/// Tracks the requests that a node has accepted but not completed: writes and reads with their
+/// deadlines, membership changes, and leadership transfers. Owned by the event loop.
 final class PendingCalls {
   private static final long SWEEP_NANOS = 20_000_000;
 

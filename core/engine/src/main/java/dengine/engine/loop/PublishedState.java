@@ -11,9 +11,8 @@ import java.util.function.Consumer;
 
 /// A state that the event loop publishes, and that any thread may read or subscribe to.
 ///
-/// Each callback gets its states on tasks of their own: one at a time, and never an older state
-/// after a newer one. The callback may be slow: a bounded number of states waits for it. When one
-/// more arrives, only the newest is kept (*conflation*).
+/// Each callback is called asynchronously, with one state at a time and in order. A bounded number
+/// of states is queued for a slow callback. On overflow, only the newest is kept (*conflation*).
 final class PublishedState<T> {
 
   private static final System.Logger LOG = System.getLogger(PublishedState.class.getName());

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Whether a node that knows a leader also keeps up with it. Turns of the event loop update it, and
-/// any thread may read it.
+/// Tracks whether a node that knows a leader also keeps up with it. Turns of the event loop update
+/// it, and any thread may read it.
 public final class Readiness {
 
   /// A node is behind if it takes longer than this to apply an entry that it knows of.

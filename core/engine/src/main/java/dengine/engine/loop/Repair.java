@@ -22,7 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Replaces a wrong state with the leader's, on both sides. Owned by the event loop.
+/// Repairs a divergent or corrupt state by replacing it with the leader's. Implements both the
+/// repaired node's side and the leader's. Owned by the event loop.
 ///
 /// The node stops applying, stores its quarantine, and saves its state as evidence. It then asks
 /// for a snapshot that is newer than anything it has applied, so that the snapshot supersedes all

@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /// The [ReplicaStatus] of a node, for any thread to read or to subscribe to. Only turns of the
-/// event loop write it. It also names in the log each member whose state turns out to be wrong.
+/// event loop write it. It also logs each member whose state turns out to be wrong.
 public final class ReplicaFeed {
 
   private static final Logger LOG = System.getLogger(ReplicaFeed.class.getName());

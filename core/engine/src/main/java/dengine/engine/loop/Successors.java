@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// Judges which voters could take over from this node, whatever the reason for the transfer. Owned
-/// by the event loop.
+/// Determines which voters could take over leadership from this node, whatever the reason for the
+/// transfer. Owned by the event loop.
 final class Successors {
   /// The rank of a node that is drained or stopping, which is below every priority.
   static final int DRAINED = -1;

@@ -2,12 +2,12 @@ package dengine.engine.loop;
 
 import dengine.engine.spi.Clock;
 
-/// Notices that the machine stood still. While a virtual machine is suspended or migrated, its
-/// monotonic clock stops; the wall clock goes on, or is corrected afterwards. A lease that is
+/// Detects that the machine was suspended. While a virtual machine is suspended or migrated, its
+/// monotonic clock stops; the wall clock keeps running, or is corrected afterwards. A lease that is
 /// measured by the monotonic clock alone would outlive the promises of the other nodes.
 ///
-/// The sign is that the wall clock has advanced further than the monotonic one. A step of the wall
-/// clock looks the same, and only costs the reads until the next heartbeat a question to a quorum.
+/// A suspension shows as the wall clock advancing further than the monotonic clock. A wall-clock
+/// jump looks the same, but only means that reads must contact a quorum until the next heartbeat.
 ///
 /// Owned by the event loop, except [#offset].
 final class SuspensionDetector {

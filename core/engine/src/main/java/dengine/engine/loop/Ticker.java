@@ -4,7 +4,7 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import java.util.function.Consumer;
 
-/// Wakes the event loop at its next deadline. The worker is a thread of its own.
+/// Wakes the event loop at its next deadline, from a dedicated thread.
 public final class Ticker {
 
   private static final long RETRY_NANOS = 20_000_000;

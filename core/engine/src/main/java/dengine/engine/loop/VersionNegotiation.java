@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the highest version that all members can run, tells the core, and keeps commands out of
-/// the log that the cluster's version does not have yet. Owned by the event loop.
+/// Finds the highest version that all members can run, tells the core, and rejects commands that
+/// the cluster version does not support yet. Owned by the event loop.
 ///
 /// Safety does not depend on the reports. A node that cannot run a version stops before it stores
 /// the entry that raises it, and that entry precedes every command that needs the version.

@@ -90,8 +90,8 @@ public enum MemoryShare {
     return Math.max(minimum, totalBytes / denominator * numerator);
   }
 
-  /// The direct memory that goes with a budget: the same fraction as the budget is of the heap,
-  /// but at least 32 MiB if the JVM allows that much.
+  /// The direct memory limit for a budget: the same fraction as the budget is of the heap, but at
+  /// least 32 MiB if the JVM allows that much.
   ///
   /// @param jvmDirectBytes the JVM's limit for direct memory
   public static long directBytes(MemoryBudget budget, long jvmDirectBytes) {

@@ -1,4 +1,4 @@
-/// How a node divides its memory budget. Internal: it is exported only for the modules above.
+/// Divides a node's memory budget. Internal: exported only for d-engine's own modules.
 @NullMarked
 package dengine.engine.memory;
 

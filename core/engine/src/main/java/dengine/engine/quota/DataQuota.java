@@ -13,15 +13,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps the replicated state within the limit of every voter. A committed command is applied
-/// everywhere, whatever room a node has; so the leader refuses it before it is in the log, on
-/// behalf of the fullest voter.
+/// Enforces the data quota of every voter. Each node must apply a committed command even if it is
+/// full, so the leader rejects commands before appending them, based on the fullest voter.
 ///
 /// Peers report how full they are. All replicas hold the same data, so between two reports a peer's
 /// state grows as this node's does. The exception is a peer that keeps old versions for a snapshot:
 /// it grows by everything that is written.
 ///
-/// Any thread.
+/// Thread-safe.
 public final class DataQuota {
 
   private static final String BUSY =

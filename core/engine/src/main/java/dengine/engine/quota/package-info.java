@@ -1,4 +1,4 @@
-/// Admission of commands: refuses what the nodes have no room for, before it reaches the log.
+/// Admission control: rejects commands that exceed a data quota before they reach the log.
 @NullMarked
 package dengine.engine.quota;
 

@@ -10,8 +10,8 @@ import dengine.engine.spi.Transport;
 import dengine.raft.Membership;
 import java.util.random.RandomGenerator;
 
-/// Everything that a node is built from: identity, initial members, options, and the ports to its
-/// machine.
+/// Everything that a node is built from: identity, initial members, options, and the SPI
+/// implementations.
 public record NodeParts(
     MetaStore.Identity identity,
     Membership membership,

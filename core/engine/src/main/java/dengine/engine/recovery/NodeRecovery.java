@@ -63,9 +63,8 @@ public record NodeRecovery(
     if (base.index() > at.index()) {
       throw new StorageException.Inconsistent(
           ("the log begins after %s, but the newest snapshot ends at %s: the entries in"
-                  + " between are lost."
-                  + " Keep a copy of the directory; if the other nodes are healthy, replace this"
-                  + " node with an empty one")
+                  + " between are lost. Keep a copy of the directory; if the other nodes are"
+                  + " healthy, replace this node with an empty one")
               .formatted(base, at));
     }
   }

@@ -14,19 +14,19 @@ import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.util.Optional;
 
-/// Recovers the state machine at a start: restores the newest snapshot if the machine is behind it,
+/// Recovers the state machine at startup: restores the newest snapshot if the machine is behind it,
 /// and checks that the machine's own state matches the log.
 ///
-/// A state machine with storage of its own may be ahead of the log: with `MemFirst`, a power cut
-/// can remove applied entries from the log while the machine's storage keeps their effects. Its
-/// state may also belong to another history, because the log was restored from a backup or the
+/// A state machine with storage of its own may be ahead of the log: with `MemFirst`, a power
+/// failure can remove applied entries from the log while the machine's storage keeps their effects.
+/// Its state may also belong to another history, because the log was restored from a backup or the
 /// directory was copied from elsewhere. Continuing from such a state would make this node differ
 /// from all others.
 ///
 /// Such a state is discarded and rebuilt if that costs nothing but time. With `DiskFirst`, no crash
-/// removes applied entries from the log (rule D9). If the node's own state is ahead of the log all
-/// the same, it is the only evidence that the log has lost what it promised to keep, and the node
-/// refuses to start.
+/// removes applied entries from the log (rule D9). If the node's own state is ahead of the log
+/// anyway, that state is the only evidence that the log has lost what it promised to keep, and the
+/// node refuses to start.
 final class StateMachineRecovery {
 
   /// Why the node cannot continue from the state machine's state.
@@ -112,9 +112,8 @@ final class StateMachineRecovery {
           mismatch,
           "With DiskFirst, a crash cannot cause this: the log lost synced writes or was replaced"
               + " with an older copy, so this node may have lost votes and acknowledged entries."
-              + " If the"
-              + " other nodes are healthy, replace it with an empty one. If you know the cause,"
-              + " such as a power failure while the node ran with MemFirst,");
+              + " If the other nodes are healthy, replace it with an empty one. If you know the"
+              + " cause, such as a power failure while the node ran with MemFirst,");
     }
     // Before the state is discarded, the snapshot that replaces it must be readable.
     newest.ifPresent(this::verify);

@@ -1,4 +1,4 @@
-/// Crash recovery: what a node does with its disk before it starts.
+/// Crash recovery: reconciles a node's log, snapshots and state machine at startup.
 @NullMarked
 package dengine.engine.recovery;
 

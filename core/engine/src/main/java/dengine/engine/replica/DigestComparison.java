@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
-/// This node's recent checkpoints, each with the digests that peers reported for the same index.
-/// Owned by the event loop.
+/// Compares this node's recent checkpoints with the digests that peers reported for the same
+/// indexes. Owned by the event loop.
 public final class DigestComparison {
 
   /// Ten minutes or more. A node that is further behind is not compared until it has caught up.

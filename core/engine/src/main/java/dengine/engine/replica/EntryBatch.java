@@ -5,7 +5,7 @@ import dengine.raft.Entry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Log entries as a state machine gets them, from a running node and from an offline recovery.
+/// A batch of log entries for a state machine, used by running nodes and by offline recovery.
 public final class EntryBatch implements StateMachine.Batch {
 
   private static final byte[] EMPTY = {};

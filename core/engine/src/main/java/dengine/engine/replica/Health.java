@@ -1,6 +1,6 @@
 package dengine.engine.replica;
 
-/// What a node knows about its own state.
+/// The health of a node's own replicated state.
 public enum Health {
   /// It has not been compared with a majority recently.
   NOT_COMPARED,

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// What a node tells each other member about once a second.
+/// The status report that a node sends to every other member about once a second.
 ///
 /// A report travels as a chunk of a snapshot that does not exist. [Message] is sealed and released,
 /// so it cannot gain a case. In return every transport carries reports, and earlier releases drop
@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 /// @param release the name of the sender's release
 /// @param newest the highest cluster version that the sender can run
 /// @param holdsUpgrade whether the sender wants the cluster's version to stay as it is
-/// @param unconfirmedCopy whether the sender is no witness yet, see [StateOrigin]
-/// @param unreadable whether the sender is quarantined because it cannot read its state, which says
-///     nothing against its snapshots
+/// @param unconfirmedCopy whether the sender does not count as a witness yet; see [StateOrigin]
+/// @param unreadable whether the sender is quarantined because it cannot read its state, which does
+///     not imply that its snapshots are corrupt
 /// @param agreedIndex the last index at which the sender agreed with a majority; or 0
 /// @param repairs how often the sender has replaced its state since its start
 /// @param suspicion identifies the sender's current [Health#SUSPECT] period; 0 outside of one

@@ -66,8 +66,8 @@ public final class SupportedVersions {
   public void requireKnown(ClusterVersion version) {
     if (!newest.isAtLeast(version)) {
       throw new StorageException.Inconsistent(
-          ("the cluster version is %s, but this node supports at most %s (release %s); upgrade the node"
-                  + " or its application")
+          ("the cluster version is %s, but this node supports at most %s (release %s);"
+                  + " upgrade the node or its application")
               .formatted(version, newest, RELEASE));
     }
   }

@@ -1,5 +1,5 @@
-/// What nodes tell each other about their releases and their states, and how they compare them. The
-/// event loop acts on the results.
+/// The version and state reports that nodes exchange, and their comparison. The event loop acts on
+/// the results.
 @NullMarked
 package dengine.engine.replica;
 

@@ -17,8 +17,8 @@ import dengine.raft.Position;
 import dengine.raft.Refusal;
 import java.util.Optional;
 
-/// All work with snapshots on one node: taking them, sending them to peers, receiving them, and
-/// reading the newest.
+/// Coordinates a node's snapshots: taking them, sending them to peers, receiving them, and reading
+/// the newest.
 public final class NodeSnapshots {
 
   private static final int ATTEMPTS = 3;

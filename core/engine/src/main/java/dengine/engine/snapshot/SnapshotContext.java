@@ -5,7 +5,7 @@ import dengine.engine.event.EventQueue;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.SnapshotStore;
 
-/// What taking, sending and receiving snapshots share on one node.
+/// The dependencies shared by the components that take, send and receive snapshots.
 record SnapshotContext(
     int id,
     SnapshotStore store,

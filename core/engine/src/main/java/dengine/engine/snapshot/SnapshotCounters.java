@@ -3,7 +3,7 @@ package dengine.engine.snapshot;
 import dengine.engine.SnapshotActivity;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Counters of the work with snapshots. Any thread.
+/// Counters for snapshot statistics. Thread-safe.
 final class SnapshotCounters {
 
   final LongAdder taken = new LongAdder();

@@ -13,7 +13,7 @@ import java.lang.System.Logger;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Receives one snapshot at a time from a peer, piece by piece, and resumes interrupted transfers.
+/// Receives one snapshot at a time from a peer, chunk by chunk, and resumes interrupted transfers.
 /// Runs on the worker of [SnapshotTransfers].
 final class SnapshotReceiver {
 

@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// Offers snapshots to peers and sends them the pieces that they request. Serves a few peers at a
-/// time, the others wait. Runs on the worker of [SnapshotTransfers].
+/// Offers snapshots to peers and sends them the chunks that they request. Serves a few peers at a
+/// time while the others wait. Runs on the worker of [SnapshotTransfers].
 ///
-/// Every transfer ends with [Event.SnapshotSent], also a failed one (rule C8): otherwise the leader
-/// would wait for ever.
+/// Every transfer ends with [Event.SnapshotSent], even a failed one (rule C8): otherwise the leader
+/// would wait forever.
 final class SnapshotSender {
 
   private static final Logger LOG = System.getLogger(SnapshotSender.class.getName());

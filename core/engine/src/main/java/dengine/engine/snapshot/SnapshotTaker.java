@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Takes snapshots when the policy says so or on request, one at a time and in two phases: the
 /// applier takes a view of the state between two batches, and this worker writes the view to a
-/// file, on a thread of its own.
+/// file, on a dedicated thread.
 ///
 /// No failure here stops the node. It keeps its log and tries again later, with exponential
 /// backoff.

@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Sends and receives snapshots, on a thread of its own: neither the event loop nor the applier
-/// waits for a piece to be read, written or throttled. Messages from the network wait here within
-/// limits. Beyond them they are dropped, and the receiver requests the pieces again.
+/// Sends and receives snapshots, on a dedicated thread: neither the event loop nor the applier
+/// waits for a chunk to be read, written or throttled. Incoming messages wait in a bounded queue.
+/// On overflow they are dropped, and the receiver requests the chunks again.
 public final class SnapshotTransfers {
 
   private static final int MAX_MESSAGES = 1000;

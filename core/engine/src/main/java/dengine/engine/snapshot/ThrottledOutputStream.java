@@ -7,9 +7,8 @@ import java.io.OutputStream;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/// Limits the rate at which a snapshot is written, so that the log keeps its share of disk and
-/// processors. Writing fails once the node is closing: closing must not wait until gigabytes are
-/// written.
+/// Limits the rate at which a snapshot is written, so that the log keeps its share of disk and CPU.
+/// Writing fails once the node is closing: closing must not wait until gigabytes are written.
 final class ThrottledOutputStream extends FilterOutputStream {
 
   /// Longest pause in nanoseconds before the pace is checked again.

@@ -1,7 +1,7 @@
 package dengine.engine.snapshot;
 
-/// A token bucket that limits bytes per second. A single pass may take more tokens than there are:
-/// then nothing passes until the debt is paid. For use by one thread.
+/// A token bucket that limits bytes per second. One request may take more tokens than are
+/// available. Further requests then wait until the deficit is repaid. Not thread-safe.
 final class TokenBucket {
 
   private static final long SECOND = 1_000_000_000;

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The sliding window of a receiver: which pieces of a file to request next, which are requested,
-/// and which have arrived out of order. Limits the pieces in flight. Owned by the
+/// The sliding window of a receiver: which chunks of a file to request next, which are requested,
+/// and which have arrived out of order. Limits the chunks in flight. Owned by the
 /// [SnapshotReceiver].
 final class TransferWindow {
 

@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The snapshots that the disk no longer returns as they were written. Any thread may call it,
-/// except for [#readSuspected], which is the snapshot worker's.
+/// Tracks the snapshots that are corrupt or unreadable on disk. Thread-safe, except that only the
+/// snapshot worker may call [#readSuspected].
 final class UnreadableSnapshots {
 
   private static final Logger LOG = System.getLogger(UnreadableSnapshots.class.getName());

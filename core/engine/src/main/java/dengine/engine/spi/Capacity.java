@@ -1,10 +1,11 @@
 package dengine.engine.spi;
 
-/// How large a state is, and how large it may become.
+/// The size and the quota of a replicated state.
 ///
-/// @param usedBytes present size
-/// @param limitBytes beyond this size nothing may grow; [Long#MAX_VALUE] for no limit
-/// @param passingBytes part of the present size that goes away by itself, soon
+/// @param usedBytes current size
+/// @param limitBytes the quota, beyond which the state may not grow; [Long#MAX_VALUE] for no limit
+/// @param passingBytes the transient part of the current size, which will soon be freed
+///     automatically
 public record Capacity(long usedBytes, long limitBytes, long passingBytes) {
 
   /// No limit, and no known size.
@@ -21,7 +22,7 @@ public record Capacity(long usedBytes, long limitBytes, long passingBytes) {
     return limitBytes != Long.MAX_VALUE;
   }
 
-  /// What of the present size stays.
+  /// The current size without its transient part.
   public long lastingBytes() {
     return usedBytes - passingBytes;
   }
@@ -31,7 +32,7 @@ public record Capacity(long usedBytes, long limitBytes, long passingBytes) {
     return isLimited() ? (int) (100.0 * usedBytes / Math.max(1, limitBytes)) : 0;
   }
 
-  /// Whether operators should make room or raise the limit: from 80 % on.
+  /// Whether at least 80 % is in use, so that operators should free space or raise the limit.
   public boolean isNearlyFull() {
     return percent() >= WARNING_PERCENT;
   }

@@ -3,7 +3,7 @@ package dengine.engine.spi;
 /// A node's source of time.
 public interface Clock {
 
-  /// The clock of this machine.
+  /// The system clock.
   Clock SYSTEM =
       new Clock() {
         @Override

@@ -33,10 +33,10 @@ public final class DirectoryLock implements Closeable {
     this.key = key;
   }
 
-  /// Locks a directory by a file in it. The file is created if necessary, and stays.
+  /// Locks a directory using a lock file, which is created if necessary and is not deleted.
   ///
   /// @param file the lock file, in an existing directory; the same for all users of the directory
-  /// @return empty if the directory is locked already
+  /// @return empty if the directory is already locked
   public static Optional<DirectoryLock> tryLock(Path file) throws IOException {
     Object key = keyOfDirectory(file);
     if (!HELD.add(key)) {

@@ -1,14 +1,13 @@
 package dengine.engine.spi;
 
-/// Runs a node's tasks and workers: on threads of this machine, or on the single thread of a
-/// simulation.
+/// Runs a node's tasks and workers: on real threads, or on the single thread of a simulation.
 public interface Execution {
 
   /// Platform threads, which the application's virtual threads and common pool cannot starve.
   @SuppressWarnings("ClassInitializationDeadlock") // nothing else refers to the class
   Execution THREADS = new ThreadedExecution();
 
-  /// Runs a task soon, but not within this call. The task is short and does not block.
+  /// Runs a task asynchronously, never within this call. The task must be short and must not block.
   void execute(Runnable task);
 
   /// Runs a task that may block in native code, such as a read from RocksDB. It does not hold up
@@ -24,35 +23,36 @@ public interface Execution {
 
   /// Creates a worker. It does nothing until [Worker#start].
   ///
-  /// @param name of its thread
+  /// @param name the name of the worker's thread
   Worker worker(String name, Clock clock, Round round);
 
-  /// Runs the shutdown of a node: rounds, each at the time that the previous one returned, until
-  /// one returns [Round#DONE]. They close files, so their thread must not be interrupted.
+  /// Runs a node's shutdown as a series of rounds, until one returns [Round#DONE]. Each round runs
+  /// at the time that the previous one returned. The rounds close files, so their thread must not
+  /// be interrupted.
   void runLast(String name, Clock clock, Round end);
 
-  /// One round of a worker's work. Rounds never overlap.
+  /// One iteration of a worker's loop. Rounds never overlap.
   @FunctionalInterface
   interface Round {
 
     /// No round follows. Only for rounds that [Execution#runLast] runs.
     long DONE = Long.MIN_VALUE;
 
-    /// Does all work that is there. May block, must not throw.
+    /// Does all pending work. May block, but must not throw.
     ///
     /// @return the time ([Clock#nanoTime]) of the next round unless [Worker#wake] is called
     ///     earlier; [Long#MAX_VALUE] for none
     long run();
   }
 
-  /// Runs rounds on a thread of its own. That thread is never interrupted: an interrupt during a
+  /// Runs rounds on a dedicated thread. That thread is never interrupted: an interrupt during a
   /// write closes the file.
   interface Worker {
 
     /// Starts the thread and runs a first round.
     void start();
 
-    /// Makes another round follow soon, even if one is running. Any thread, cheap.
+    /// Schedules another round, even if one is running. Cheap and thread-safe.
     void wake();
 
     /// Runs one last round, stops, and returns when that is done. Does nothing if the worker never

@@ -14,9 +14,9 @@ import java.util.List;
 /// a leader with other limits may have accepted it. Larger entries are never appended.
 ///
 /// [#append], [#force] and [#compact] are called by the node's log thread only. [#read] may be
-/// called by another thread at the same time. Every failure is final: after a [StorageException]
+/// called by another thread at the same time. Every failure is fatal: after a [StorageException]
 /// the engine stops the node and calls nothing but [#close] (rule S1: a sync that failed must not
-/// be tried again).
+/// be retried).
 public interface LogStore extends AutoCloseable {
 
   /// The contents of the disk when the store was opened.
@@ -37,28 +37,28 @@ public interface LogStore extends AutoCloseable {
   /// them; only [#force] makes them durable. Each change is atomic: after a crash, recovery finds a
   /// prefix of the changes, cut between two of them.
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   void append(List<Effect.Persist> changes) throws StorageException;
 
   /// Makes everything appended so far durable.
   ///
-  /// @throws StorageException if the disk refuses; then nothing may be assumed durable
+  /// @throws StorageException if the disk operation fails; then nothing may be assumed durable
   void force() throws StorageException;
 
-  /// Consecutive entries from `from` on, up to at most `upTo`, stopping after `maxBytes`
-  /// ([Entry#size]) but with at least one entry. Every record's checksum is verified (rule S4).
+  /// Reads consecutive entries from `from` to at most `upTo`. Stops after `maxBytes`
+  /// ([Entry#size]), but returns at least one entry. Every record's checksum is verified (rule S4).
   ///
-  /// @throws StorageException when the range is not in the log or a record is damaged
+  /// @throws StorageException when the range is not in the log or a record is corrupt
   List<Entry> read(long from, long upTo, long maxBytes) throws StorageException;
 
   /// Allows the store to free the entries up to `upTo`, now or at a later call. A durable snapshot
   /// covers them (rule C5), and the engine does not read them any more. After a restart the log may
   /// begin anywhere between its old beginning and `upTo`. Called by the node's log thread.
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   void compact(Position upTo) throws StorageException;
 
-  /// Releases files. Does not sync: [#append] without [#force] promises nothing.
+  /// Closes the files without syncing them. An [#append] is not durable without [#force].
   @Override
   void close() throws StorageException;
 }

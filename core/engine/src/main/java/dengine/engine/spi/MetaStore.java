@@ -4,8 +4,8 @@ import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import java.util.Optional;
 
-/// The identity of a data directory: its cluster, its node, and the founding members. Written
-/// before the first entry. Term and vote are not here but in the log, see [LogStore#append].
+/// The identity of a data directory: its cluster, its node, and the initial members. Written before
+/// the first entry. Term and vote are not here but in the log, see [LogStore#append].
 public interface MetaStore {
 
   /// A node is identified by its cluster and its id, never by its address.
@@ -25,8 +25,8 @@ public interface MetaStore {
     }
   }
 
-  /// The finding that this node's data is wrong. It is stored so that a restart does not put the
-  /// node back into service.
+  /// Records that this node's data was found to be wrong. It is stored so that a restart does not
+  /// put the node back into service.
   ///
   /// @param index the state and snapshots up to this index cannot be trusted
   /// @param permanent whether the node must not start again, rather than be repaired
@@ -40,46 +40,46 @@ public interface MetaStore {
   /// was wiped. Never 0, except for a new data directory.
   long incarnation();
 
-  /// The founding members of the cluster. Empty until [#found], and always on a node that joined
+  /// The initial members of the cluster. Empty until [#found], and always on a node that joined
   /// later.
   Optional<Membership> founders();
 
   /// Stores the identity durably. Called for a new data directory only.
   ///
   /// @param incarnation not 0
-  /// @throws StorageException if the disk refuses, or if there is an identity already
+  /// @throws StorageException if the disk operation fails, or if there is an identity already
   void establish(Identity identity, long incarnation) throws StorageException;
 
-  /// The members of a new cluster for which a backup was restored here, until they have founded
-  /// that cluster. Empty (the default) otherwise.
+  /// The members of the new cluster if this directory was restored from a backup and that cluster
+  /// has not been bootstrapped yet. Otherwise empty, which is the default.
   default Optional<Membership> restored() {
     return Optional.empty();
   }
 
-  /// Gives a directory that is [#restored] another incarnation, durably. Called at each start until
-  /// the cluster is founded. So a copy of the directory counts as another disk, even after the
-  /// original has founded the cluster.
+  /// Durably assigns a new incarnation to a [#restored] directory. Called at each startup until the
+  /// cluster is bootstrapped. A copy of the directory therefore counts as a different disk, even
+  /// after the original has bootstrapped the cluster.
   ///
   /// @param incarnation not 0
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   default void reincarnate(long incarnation) throws StorageException {
     throw new IllegalStateException("this data directory was not restored from a backup");
   }
 
-  /// Stores the founding members durably. Called at most once, by the node's log thread, before the
-  /// first entry that was not [#restored].
+  /// Bootstraps the cluster by durably storing its initial members. Called at most once, by the
+  /// node's log thread, before the first entry that was not [#restored].
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   void found(Membership founders) throws StorageException;
 
   /// Durably marks the storage as holding data of this cluster version, so that older releases
-  /// refuse to open it. Called at the start with the highest version in the log and the newest
+  /// refuse to open it. Called at startup with the highest version in the log and the newest
   /// snapshot, and by the node's log thread before it writes a configuration with a version.
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   default void recordVersion(ClusterVersion version) throws StorageException {}
 
-  /// Whether the node is drained. Called at the start.
+  /// Whether the node is drained. Called at startup.
   default boolean isDrained() {
     return false;
   }
@@ -87,10 +87,10 @@ public interface MetaStore {
   /// Durably stores whether the node is drained. Called by the node's log thread. With the default,
   /// which stores nothing, a restart ends a drain.
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   default void setDrained(boolean drained) throws StorageException {}
 
-  /// The stored quarantine, if there is one. Called at the start.
+  /// The stored quarantine, if there is one. Called at startup.
   default Optional<Quarantine> quarantine() {
     return Optional.empty();
   }
@@ -98,6 +98,6 @@ public interface MetaStore {
   /// Stores a quarantine durably, or removes it. Called by the node's log thread. With the default,
   /// which stores nothing, a restarted node serves until it has been found to differ again.
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   default void setQuarantine(Optional<Quarantine> quarantine) throws StorageException {}
 }

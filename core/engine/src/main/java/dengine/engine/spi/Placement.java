@@ -2,7 +2,7 @@ package dengine.engine.spi;
 
 import java.util.regex.Pattern;
 
-/// Where a member runs, and how much it is preferred as the leader. It has no effect on voting.
+/// A member's leader priority and zone. Neither affects voting.
 ///
 /// @param priority 0 to [#MAX_PRIORITY]. A voter takes over from a leader with a lower priority.
 ///     One with 0 leads only until it can hand over
@@ -30,12 +30,12 @@ public record Placement(int priority, String zone) {
     }
   }
 
-  /// Whether a text is valid as [#zone].
+  /// Whether a string is a valid [#zone].
   public static boolean isZone(String text) {
     return ZONE.matcher(text).matches();
   }
 
-  /// A placement from the network, where a later release may permit other values.
+  /// Creates a placement from a peer's values, tolerating those that only a later release permits.
   public static Placement received(int priority, String zone) {
     return new Placement(Math.clamp(priority, 0, MAX_PRIORITY), isZone(zone) ? zone : "");
   }

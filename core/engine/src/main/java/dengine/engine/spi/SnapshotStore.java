@@ -12,20 +12,20 @@ import java.util.Optional;
 /// final name are durable (rule C5). A crash before that leaves a partial file, which the store
 /// deletes or completes, and never treats as a snapshot.
 ///
-/// Several threads of a node call it at the same time: one takes snapshots, one sends and receives
-/// them, one restores them, and any thread may list them. One thread at a time uses an object that
-/// a method returns. Failures are [StorageException]s and end only the operation: a node without
-/// room for a snapshot continues without one.
+/// A node calls the store from several threads concurrently: one takes snapshots, one sends and
+/// receives them, one restores them, and any thread may list them. Each returned object is used by
+/// one thread at a time. A failure is a [StorageException] and aborts only that operation: a node
+/// without disk space for a snapshot continues without one.
 public interface SnapshotStore {
 
   /// A finished snapshot.
   ///
   /// @param point where it was taken
   /// @param bytes length of its file
-  /// @param fingerprint of its contents; two files with the same position and fingerprint are the
-  ///     same
-  /// @param createdMillis wall clock when the snapshot was taken, for operators and for policies by
-  ///     age
+  /// @param fingerprint the fingerprint of its contents; two files with the same position and
+  ///     fingerprint are the same
+  /// @param createdMillis the wall-clock time when the snapshot was taken, for operators and
+  ///     age-based policies
   record Snapshot(SnapshotPoint point, long bytes, long fingerprint, long createdMillis) {}
 
   /// All snapshots, oldest first.
@@ -39,28 +39,28 @@ public interface SnapshotStore {
 
   /// Creates a snapshot under a temporary name.
   ///
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   Writing create(SnapshotPoint point) throws StorageException;
 
   /// Creates a copy of a state that was found to be wrong, for an operator to examine. It replaces
   /// the previous such copy, and is never listed as a snapshot.
   ///
   /// @return empty (the default) if this store keeps no evidence
-  /// @throws StorageException when the disk refuses
+  /// @throws StorageException if the disk operation fails
   default Optional<Writing> createEvidence(SnapshotPoint point) throws StorageException {
     return Optional.empty();
   }
 
   /// Opens a snapshot's file and checks it as far as possible without reading all of it.
   ///
-  /// @throws StorageException if there is no such snapshot, or if it is damaged
+  /// @throws StorageException if there is no such snapshot, or if it is corrupt
   Reading open(Position position) throws StorageException;
 
   /// Starts to receive a snapshot, or continues a partly received one. The received part of any
   /// other snapshot is deleted.
   ///
   /// @param wanted what the sender offers
-  /// @throws StorageException.DiskFull if there is no room for it; nothing was written
+  /// @throws StorageException.DiskFull if there is not enough free space; nothing was written
   Receiving receive(Snapshot wanted) throws StorageException;
 
   /// Deletes all but the newest snapshots. An open one stays readable until it is closed.
@@ -94,9 +94,9 @@ public interface SnapshotStore {
 
     Snapshot snapshot();
 
-    /// Bytes of the file, as they are on disk.
+    /// Reads raw bytes from the file.
     ///
-    /// @param length most bytes; fewer are returned only at the end of the file
+    /// @param length the maximum bytes; fewer are returned only at the end of the file
     byte[] read(long offset, int length) throws StorageException;
 
     /// The bytes that the state machine wrote, from the beginning. The stream verifies each block
@@ -115,8 +115,8 @@ public interface SnapshotStore {
       }
     }
 
-    /// Writes a backup: the file of this snapshot, with the state that the filter makes of
-    /// [#stream]. The default cannot rewrite a file, so it copies the file unfiltered.
+    /// Writes a backup: this snapshot's file, with its [#stream] passed through the filter. The
+    /// default implementation cannot rewrite a file, so it copies the file unfiltered.
     ///
     /// @param out not closed
     /// @return a description of the written file
@@ -143,14 +143,14 @@ public interface SnapshotStore {
   /// A snapshot that is being received.
   interface Receiving extends AutoCloseable {
 
-    /// Number of received bytes, which is the offset of the next piece. They are durable when
-    /// [#receive] returns. Of the bytes that [#write] adds later, a power cut may remove the last
-    /// few MiB.
+    /// Number of received bytes, which is the offset of the next chunk. They are durable when
+    /// [#receive] returns. Of the bytes that [#write] adds later, a power failure may remove the
+    /// last few MiB.
     long received();
 
-    /// Appends the next piece.
+    /// Appends the next chunk.
     ///
-    /// @param offset of the piece; must be [#received]
+    /// @param offset the offset of the chunk; must be [#received]
     void write(long offset, byte[] bytes) throws StorageException;
 
     /// Verifies the whole file and completes the snapshot as [Writing#finish] does.

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 /// never the local clock, random numbers, or an iteration order that differs between nodes.
 public interface StateMachine extends AutoCloseable {
 
-  /// Largest command in bytes. The node refuses larger ones before it writes anything. The limit is
+  /// Largest command in bytes. The node rejects larger ones before it writes anything. The limit is
   /// the same on every node, because each must be able to store what any leader accepted.
   int MAX_COMMAND_BYTES = Entry.MAX_PAYLOAD_BYTES;
 
@@ -28,25 +28,25 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /// Term of the entry at [#appliedIndex], stored together with it; 0 (the default) if the machine
-  /// does not store it. By term and time the engine detects a state that belongs to another history
-  /// than the log, and does not apply entries on top of it.
+  /// does not store it. The engine uses the term and time to detect a state whose history differs
+  /// from the log's, and does not apply entries on top of it.
   default long appliedTerm() {
     return 0;
   }
 
   /// Cluster time in milliseconds of the entry at [#appliedIndex], for the same purpose as
-  /// [#appliedTerm]. If a log was reset to an older copy and has grown since, the same index may
-  /// return in the same term, but hardly at the same time.
+  /// [#appliedTerm]. If a log was reset to an older copy and has grown since, the same index may be
+  /// reused in the same term, but is very unlikely to have the same time.
   default long appliedTime() {
     return 0;
   }
 
-  /// Called once, before [#apply] and [#restore], with the owner of the state. A machine with
-  /// storage of its own stores the owner together with its state.
+  /// Tells the state machine which node owns its state. Called once, before [#apply] and
+  /// [#restore]. A state machine with its own storage stores the owner together with its state.
   ///
   /// @param node the node
-  /// @param incarnation random number of the node's data directory ([MetaStore#incarnation]): a new
-  ///     directory in the place of an old one begins another history
+  /// @param incarnation the random id of the node's data directory ([MetaStore#incarnation]).
+  ///     Replacing the directory starts a new history
   /// @return whether the stored state has the same owner or is empty; true (the default) for a
   ///     machine that does not store its owner
   default boolean belongsTo(MetaStore.Identity node, long incarnation) {
@@ -54,7 +54,7 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /// Deletes the state, durably, because it is ahead of the log (possible with `MemFirst`), or
-  /// belongs to another history or another node. Called only at a start, after the newest snapshot
+  /// belongs to another history or another node. Called only at startup, after the newest snapshot
   /// has been verified. [#restore] and [#apply] follow as on a new machine.
   ///
   /// @return true if [#appliedIndex] is 0 now; false (the default) if the machine does not support
@@ -64,14 +64,14 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /// Whether [#apply] of a few entries takes microseconds and never blocks. The engine may then
-  /// apply them on the event loop's thread, which saves waking another one. A machine that promises
-  /// this and blocks costs the node its leadership.
+  /// apply them on the event loop's thread, which saves waking another one. If a state machine
+  /// returns true and then blocks, the node loses its leadership.
   default boolean neverWaits() {
     return false;
   }
 
   /// Whether this command is an exception to [#neverWaits], and must be applied on another thread.
-  /// Called on the event loop, so it must be quick, and may look at nothing but the command.
+  /// Called on the event loop, so it must be quick, and may only inspect the command.
   default boolean mayTakeLong(byte[] command) {
     return false;
   }
@@ -86,76 +86,78 @@ public interface StateMachine extends AutoCloseable {
   /// Cluster time in milliseconds at which the state has to change without a command, for example
   /// because a key expires; [Long#MAX_VALUE] (the default) for never. If no command arrives by
   /// then, the leader appends an entry that advances the time. Every replica gets it as a [Batch]
-  /// entry that is not a command, and changes its state by that entry's [Batch#time].
+  /// entry that is not a command, and changes its state according to that entry's [Batch#time].
   ///
   /// Long work can be split: while the time returned here is not after that of the last applied
-  /// entry, the leader appends one such entry after another, up to 200 per second. Any thread, at
-  /// any time; must not block.
+  /// entry, the leader appends one such entry after another, up to 200 per second. Called from any
+  /// thread at any time, and must not block.
   default long nextDeadline() {
     return Long.MAX_VALUE;
   }
 
-  /// How large the state is, and how large it may become. While it is full, the leader refuses
-  /// commands that would make it larger, see [#growth]; it does the same for every other voter
-  /// whose state is full. Any thread, often; must be cheap.
+  /// The size and the quota of the state. While the state is full on the leader or on any other
+  /// voter, the leader rejects commands that would make it larger; see [#growth]. Called often and
+  /// from any thread, so it must be cheap.
   default Capacity capacity() {
     return Capacity.UNLIMITED;
   }
 
-  /// The most bytes by which a command would enlarge the state as it is now; 0 or less if it needs
-  /// no more room, as a deletion. Only asked while the state is nearly full. Any thread.
+  /// The maximum number of bytes that a command would add to the current state; 0 or less if it
+  /// needs no extra space, such as a deletion. Called from any thread, and only while the state is
+  /// nearly full.
   default long growth(byte[] command) {
     return command.length;
   }
 
-  /// The most bytes that applying a command writes, with no credit for what it replaces. Override
-  /// this if a short command can write much, or if an open [View] keeps replaced data. The leader
-  /// counts the result against the [#capacity] while the command is in flight. Called for every
-  /// command, on any thread; must be cheap.
+  /// The maximum number of bytes that applying a command writes, with no credit for what it
+  /// replaces. Override this if a short command can write a lot of data, or if an open [View] keeps
+  /// replaced data. The leader counts the result against the [#capacity] while the command is in
+  /// flight. Called for every command, on any thread; must be cheap.
   ///
-  /// @return 0 for a deletion, and by default. The command then counts with its own length
+  /// @return 0 for a deletion, and by default. The command's own length is then counted instead
   default long bytesWritten(byte[] command) {
     return 0;
   }
 
-  /// Takes a view of the present state, between two batches. Later batches must not change the
-  /// view. Called on the thread that applies, so it must return within milliseconds. Slow work
-  /// belongs in [View#writeTo], which runs concurrently with later batches.
+  /// Captures a point-in-time view of the state for a snapshot, between two batches. Later batches
+  /// must not change the view. Called on the apply thread, so it must return within milliseconds.
+  /// Slow work belongs in [View#writeTo], which runs concurrently with later batches.
   ///
   /// @return empty (the default) if this machine does not support snapshots: then the log keeps all
-  ///     entries, and a node can join only if it can catch up by the log alone
+  ///     entries, and a node can join only if it can catch up from the log alone
   default Optional<View> view() {
     return Optional.empty();
   }
 
-  /// Replaces the state by that of a snapshot. Called on the thread that applies. Readers see the
-  /// old state or the new one, never a mixture, and the new one when this returns.
+  /// Replaces the state with the contents of a snapshot. Called on the apply thread. Readers see
+  /// the old state or the new one, never a mixture, and the new one when this returns.
   ///
   /// @param snapshot the bytes that [View#writeTo] wrote, on this node or another one; verified
-  /// @param index of the last entry the snapshot includes; the next batch begins right after it
+  /// @param index the index of the last entry the snapshot includes; the next batch begins right
+  ///     after it
   /// @param time cluster time of that entry in milliseconds
   /// @throws IOException if reading fails; the node stops, and tries again at its next start
   default void restore(InputStream snapshot, long index, long time) throws IOException {
     throw new IOException("this state machine does not support snapshots");
   }
 
-  /// The same with the term of that entry, for a machine that stores [#appliedTerm]. The engine
-  /// calls this method; the default ignores the term.
+  /// Restores a snapshot, given also the term of its last entry, for a machine that stores
+  /// [#appliedTerm]. The engine calls this method; the default ignores the term.
   default void restore(InputStream snapshot, long index, long term, long time) throws IOException {
     restore(snapshot, index, time);
   }
 
-  /// The state at one moment.
+  /// A point-in-time view of the state.
   interface View extends AutoCloseable {
 
-    /// Writes the whole state. Called once, on another thread than [StateMachine#apply] and
+    /// Writes the whole state. Called once, on a different thread from [StateMachine#apply] and
     /// concurrently with it.
     ///
     /// @throws DigestMismatchException after writing everything, if the records no longer add up to
     ///     the [StateMachine#digest] that the machine had when the view was taken
     void writeTo(OutputStream out) throws IOException;
 
-    /// Releases the view. Called exactly once, on any thread, also if [#writeTo] was not called.
+    /// Releases the view. Called exactly once, on any thread, even if [#writeTo] was not called.
     @Override
     void close();
   }
@@ -175,8 +177,8 @@ public interface StateMachine extends AutoCloseable {
     return 1;
   }
 
-  /// The lowest version that knows this command. The leader rejects the command while the cluster's
-  /// version is lower. Called on the event loop, so it must be quick.
+  /// The lowest version that supports this command. The leader rejects the command while the
+  /// cluster's version is lower. Called on the event loop, so it must be quick.
   default int requiredVersion(byte[] command) {
     return 1;
   }
@@ -188,8 +190,8 @@ public interface StateMachine extends AutoCloseable {
 
   /// A digest of the whole replicated state, which the nodes compare to find one that differs.
   /// Equal states must have equal digests on every node, however they were reached. Called on the
-  /// thread that applies, between two batches and a few times per second, so it must take constant
-  /// time: keep a sum of the hashes of all records, add new ones and subtract old ones.
+  /// apply thread, between two batches and a few times per second, so it must take constant time:
+  /// keep a sum of the hashes of all records, add new ones and subtract old ones.
   ///
   /// @return empty (the default) if the nodes should not compare their states
   default OptionalLong digest() {
@@ -205,7 +207,7 @@ public interface StateMachine extends AutoCloseable {
   /// @param report may be called from any thread, and more than once
   default void onCorruption(Consumer<Throwable> report) {}
 
-  /// Releases the machine's resources. No call follows.
+  /// Releases the machine's resources. No further calls are made.
   @Override
   default void close() {}
 
@@ -239,9 +241,9 @@ public interface StateMachine extends AutoCloseable {
     /// delivered after [StateMachine#apply] has returned.
     void complete(int i, Object result);
 
-    /// Asks to end the batch with the i-th entry, which was applied just now, because the results
-    /// or changes so far take much memory. If [#size] is `i + 1` afterwards, the others follow in
-    /// the next batch; otherwise they have to be applied now.
+    /// Asks the engine to end the batch after the i-th entry, which has just been applied. Use it
+    /// when the results or changes so far take a lot of memory. If [#size] is `i + 1` afterwards,
+    /// the remaining entries follow in the next batch. Otherwise they must be applied now.
     default void endAfter(int i) {}
   }
 }

@@ -12,8 +12,8 @@ public interface StorageEngine extends AutoCloseable {
   /// The identity.
   MetaStore meta();
 
-  /// Bytes of deleted files whose space is being freed little by little; 0 for a storage that frees
-  /// it at once. Any thread, also after [#close].
+  /// Bytes of deleted files whose space is being freed gradually; 0 if the storage frees it
+  /// immediately. May be called from any thread, even after [#close].
   default long disposalBytes() {
     return 0;
   }

@@ -7,7 +7,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
 /// The disk failed, or it holds data that this node must not use. The message says what happened,
-/// where, and what to do. No data was lost by refusing.
+/// where, and what to do. The rejection itself loses no data.
 public sealed class StorageException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -83,7 +83,7 @@ public sealed class StorageException extends RuntimeException {
     }
   }
 
-  /// The disk returned other bytes than were written. The node refuses to serve them.
+  /// The data read from disk differs from what was written. The node refuses to serve it.
   public static final class Corrupt extends StorageException {
     private static final long serialVersionUID = 1L;
     private final transient Path file;
@@ -105,17 +105,17 @@ public sealed class StorageException extends RuntimeException {
       this.what = what;
     }
 
-    /// The damaged file.
+    /// The corrupt file.
     public Path file() {
       return file;
     }
 
-    /// Offset of the damaged record in bytes.
+    /// Offset of the corrupt record in bytes.
     public long offset() {
       return offset;
     }
 
-    /// What is wrong there, without advice: that depends on the kind of file.
+    /// Describes the corruption. It gives no advice, because that depends on the kind of file.
     public String what() {
       return what;
     }
@@ -182,7 +182,7 @@ public sealed class StorageException extends RuntimeException {
     }
   }
 
-  /// A directory that is to be given up cannot be marked as such.
+  /// A directory that is being retired cannot be marked as fenced.
   public static final class CannotBeFenced extends StorageException {
     private static final long serialVersionUID = 1L;
 
@@ -197,8 +197,8 @@ public sealed class StorageException extends RuntimeException {
     }
   }
 
-  /// Log, snapshots and state machine of a node do not go together, and what is there does not
-  /// allow to make them.
+  /// A node's log, snapshots and state machine are inconsistent, and cannot be reconciled from the
+  /// data on disk.
   public static final class Inconsistent extends StorageException {
     private static final long serialVersionUID = 1L;
 
@@ -211,7 +211,7 @@ public sealed class StorageException extends RuntimeException {
     }
   }
 
-  /// A directory that is to be made already has something in it.
+  /// The directory to be created already exists and is not empty.
   public static final class NotEmpty extends StorageException {
     private static final long serialVersionUID = 1L;
 
@@ -225,7 +225,7 @@ public sealed class StorageException extends RuntimeException {
     }
   }
 
-  /// The log does not contain the requested range: a defect of the caller.
+  /// The log does not contain the requested range. This is a bug in the caller.
   public static final class OutOfRange extends StorageException {
     private static final long serialVersionUID = 1L;
 

@@ -3,7 +3,7 @@ package dengine.engine.spi;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/// Runs a node on threads of this machine.
+/// The [Execution] that runs a node on platform threads.
 final class ThreadedExecution implements Execution {
 
   private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();

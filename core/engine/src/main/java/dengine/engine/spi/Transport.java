@@ -21,16 +21,16 @@ public interface Transport extends AutoCloseable {
   /// @param address the address in the configuration; empty if it has none
   default void peer(int id, String address) {}
 
-  /// Has the transport tell peers how full this node's state is, about once a second, so that the
-  /// leader can refuse writes for which this node has no room. Called once, before [#start]. A
-  /// transport that does not support this ignores it: then each node only knows its own limit.
+  /// Makes the transport report this node's quota usage to its peers about once a second, so that
+  /// the leader can reject writes that would not fit here. Called once, before [#start]. A
+  /// transport may ignore this, in which case each node knows only its own limit.
   ///
-  /// @param own the present capacity; cheap, any thread
+  /// @param own supplies the current capacity; cheap and thread-safe
   default void announce(Supplier<Capacity> own) {}
 
   /// The largest command that this transport can deliver to a peer, in bytes. The node rejects
-  /// larger ones, because an entry that cannot be replicated would block all writes after it. Asked
-  /// once, before [#start].
+  /// larger ones, because an entry that cannot be replicated would block all writes after it.
+  /// Called once, before [#start].
   default int maxCommandBytes() {
     return StateMachine.MAX_COMMAND_BYTES;
   }
@@ -40,12 +40,12 @@ public interface Transport extends AutoCloseable {
   default void forget(int id) {}
 
   /// Queues a message; never blocks. Messages to one peer keep their order, and none arrives twice:
-  /// a [Message.Forward] would be done twice. The queue of a peer has a limit in bytes. Beyond it
-  /// the transport drops messages and reports the peer as unreachable.
+  /// a [Message.Forward] would be executed twice. The queue of a peer has a limit in bytes. Beyond
+  /// it the transport drops messages and reports the peer as unreachable.
   void send(int to, Message message);
 
-  /// As [#send], for all that the node has for a peer at present: nothing is gained by waiting for
-  /// more.
+  /// Like [#send], for all messages that the node currently has for a peer. The transport gains
+  /// nothing by waiting for more.
   ///
   /// @param messages valid during the call only
   default void sendAll(int to, List<Message> messages) {
@@ -54,13 +54,13 @@ public interface Transport extends AutoCloseable {
     }
   }
 
-  /// The thread on which messages and calls arrive, if the node is to do its short work there too.
-  /// That pays where no processor is free for another thread. Asked once, before [#start].
+  /// The thread on which messages and calls arrive, if the node should run its short tasks there
+  /// too. This is faster when no CPU is free for another thread. Called once, before [#start].
   default Optional<Executor> sharedThread() {
     return Optional.empty();
   }
 
-  /// Closes connections and releases ports. No call follows.
+  /// Closes connections and releases ports. No further calls are made.
   @Override
   void close();
 
@@ -74,7 +74,7 @@ public interface Transport extends AutoCloseable {
     /// The connection to the peer broke, or messages to it were dropped.
     void unreachable(int peer);
 
-    /// How full the peer's state is, see [Transport#announce].
+    /// Reports a peer's quota usage; see [Transport#announce].
     default void capacity(int peer, Capacity capacity) {}
   }
 }

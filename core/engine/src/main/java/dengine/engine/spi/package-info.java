@@ -1,4 +1,4 @@
-/// What a storage engine, a transport or a state machine has to provide to run under a node.
+/// The service provider interfaces that storage engines, transports and state machines implement.
 @NullMarked
 package dengine.engine.spi;
 
