@@ -5,7 +5,7 @@ import dengine.engine.spi.MemoryBudget;
 /// The table of every limit that is derived from a node's [MemoryBudget]. Each row is a numerator,
 /// a denominator and, for some, a minimum.
 ///
-/// The shares are independent upper limits, not reservations. `docs/limits-and-security.md` says
+/// The shares are independent upper limits, not reservations. `docs/limits.md` says
 /// what happens when each is reached.
 public enum MemoryShare {
 
