@@ -12,7 +12,7 @@
 
   <artifactId>dengine-examples</artifactId>
   <name>dengine-examples</name>
-  <description>Programs that show the use of the interfaces; their tests run them. Not published.</description>
+  <description>Example applications for the public API, with tests that run them. Not published.</description>
 
   <properties>
     <!-- Users copy the examples into applications on any supported Java. -->

@@ -16,7 +16,7 @@ public final class Counter implements StateMachine {
     return ByteBuffer.allocate(Long.BYTES).putLong(amount).array();
   }
 
-  /// The present value on this node.
+  /// The current value on this node.
   public long total() {
     return total;
   }

@@ -6,7 +6,7 @@ import dengine.embedded.EmbeddedEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// The engine inside an application.
+/// Embeds a single node, writes a key and reads it back.
 final class EmbeddedExample {
 
   private EmbeddedExample() {}

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
-/// An application that works only while its node leads.
+/// An application that does its work only while its node is the leader.
 final class LifecycleExample {
 
   private final CountDownLatch over = new CountDownLatch(1);
@@ -15,7 +15,7 @@ final class LifecycleExample {
 
   private LifecycleExample() {}
 
-  /// Receives the present state first, then each later one; one call at a time.
+  /// Receives the current state first, and then every later state. Calls never overlap.
   private void onState(NodeState now) {
     switch (now.phase()) {
       case SERVING -> work(now.isLeader());
@@ -27,7 +27,7 @@ final class LifecycleExample {
   private void work(boolean should) {
     if (works != should) {
       works = should;
-      System.out.println(should ? "works" : "rests");
+      System.out.println(should ? "working" : "idle");
     }
   }
 

@@ -17,7 +17,7 @@ final class RocksExample {
     try (EmbeddedEngine engine = start(config)) {
       engine.waitReady(Duration.ofSeconds(5));
       long revision = engine.client().put("greeting", "hello");
-      System.out.println("hello is on disk since revision " + revision);
+      System.out.println("stored hello on disk at revision " + revision);
     }
   }
 

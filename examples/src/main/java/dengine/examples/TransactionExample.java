@@ -9,12 +9,12 @@ import dengine.embedded.EmbeddedEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Money moves between two accounts, or does not.
+/// Transfers money between two accounts in an atomic transaction.
 final class TransactionExample {
 
   private TransactionExample() {}
 
-  /// Moves an amount, however many others do the same.
+  /// Transfers an amount, and retries if a concurrent transfer changed either account.
   static void transfer(Client client, String from, String to, int amount) {
     boolean done = false;
     while (!done) {
@@ -25,7 +25,7 @@ final class TransactionExample {
               .then(
                   Operation.put(from, String.valueOf(Integer.parseInt(payer.text()) - amount)),
                   Operation.put(to, String.valueOf(Integer.parseInt(payee.text()) + amount)));
-      done = client.commit(transfer).succeeded(); // if not, another transfer was quicker
+      done = client.commit(transfer).succeeded(); // false if either account has changed
     }
   }
 

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// A map of services that follows the store.
+/// Uses a watch to keep a local map of services in sync with the store.
 final class WatchExample {
 
   private final Map<String, String> services = new ConcurrentSkipListMap<>();
@@ -26,7 +26,7 @@ final class WatchExample {
       services.clear();
       now.entries().forEach(entry -> services.put(entry.key().text(), entry.text()));
       for (WatchEvent event : watch) {
-        if (event.revision() > now.revision()) { // the scan has the others already
+        if (event.revision() > now.revision()) { // the scan already includes older changes
           apply(event);
         }
       }
@@ -37,7 +37,7 @@ final class WatchExample {
     try {
       follow(engine.client());
     } catch (ClusterUnavailableException interrupted) {
-      System.out.println("follows no more: " + interrupted.getMessage());
+      System.out.println("stopped watching: " + interrupted.getMessage());
     }
   }
 

@@ -1,4 +1,4 @@
-/// Programs that show the use of the interfaces; their tests run them.
+/// Example applications for the public API. The tests run each of them.
 @NullMarked
 package dengine.examples;
 

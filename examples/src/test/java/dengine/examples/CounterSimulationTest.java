@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// The simulation in the manual's page on extending.
+/// Runs the low-level simulation example in docs/testing.md.
 @Tag("slow")
 final class CounterSimulationTest {
 
@@ -18,12 +18,12 @@ final class CounterSimulationTest {
 
   /// Nodes that are killed all the time log a lot.
   @BeforeEach
-  void hush() {
+  void disableLogging() {
     ENGINE.setLevel(Level.OFF);
   }
 
   @AfterEach
-  void speak() {
+  void enableLogging() {
     ENGINE.setLevel(null);
   }
 

@@ -36,55 +36,58 @@ final class ExamplesTest {
 
   @Test
   @Tag("slow")
-  void theProgramThatWatchesFollowsTheStore() throws Exception {
+  void watchExampleKeepsItsMapInSync() throws Exception {
     assertThat(java(WatchExample.class.getName()))
         .isEqualTo(
             """
-            follows no more: interrupted while waiting for an event
+            stopped watching: interrupted while waiting for an event
             the map has {/services/b=10.0.0.2}
             """);
   }
 
   @Test
   @Tag("slow")
-  void moneyMovesAsAWhole() throws Exception {
+  void transactionExampleUpdatesBothAccounts() throws Exception {
     assertThat(java(TransactionExample.class.getName()))
         .isEqualTo("ada Optional[90] bob Optional[110]\n");
   }
 
   @Test
   @Tag("slow")
-  void theProgramThatFollowsItsNodeWorksWhileThatLeads() throws Exception {
+  void lifecycleExampleWorksOnlyWhileLeader() throws Exception {
     // Two threads print: the caller of waitReady, and the listener.
     assertThat(java(LifecycleExample.class.getName()))
-        .contains("works\n", "node 1 leads\n")
-        .endsWith("rests\nstopped\n");
+        .contains("working\n", "node 1 leads\n")
+        .endsWith("idle\nstopped\n");
   }
 
   @Test
-  void theGuideShowsExactlyTheseProgramsThatWatchAndFollow() throws IOException {
-    assertGuideShows("## Several keys together", "TransactionExample.java", 1);
-    assertGuideShows("## Watching keys", "WatchExample.java", 1);
-    assertGuideShows("## Knowing the node's state", "LifecycleExample.java", 2);
+  void manualSectionsMatchTheirExamples() throws IOException {
+    assertSectionShows("keys-and-transactions.md", "Transactions", "TransactionExample.java", 1);
+    assertSectionShows("watches.md", "Watching keys", "WatchExample.java", 1);
+    assertSectionShows("embedding.md", "Lifecycle and leader changes", "LifecycleExample.java", 2);
   }
 
-  private static void assertGuideShows(String title, String source, int count) throws IOException {
+  private static void assertSectionShows(String page, String title, String source, int count)
+      throws IOException {
     String program = flat(Files.readString(SOURCES.resolve(source)));
-    String guide = Files.readString(Path.of("../docs/guide.md"));
-    int start = guide.indexOf(title);
-    String chapter = guide.substring(start, guide.indexOf("\n## ", start + 1));
+    String text = Files.readString(Path.of("../docs", page));
+    int start = text.indexOf("\n## " + title + "\n");
+    assertThat(start).as("section '%s' of %s", title, page).isNotNegative();
+    int end = text.indexOf("\n## ", start + 1);
+    String section = text.substring(start, end < 0 ? text.length() : end);
 
-    List<String> blocks = JAVA_BLOCK.matcher(chapter).results().map(b -> b.group(1)).toList();
+    List<String> blocks = JAVA_BLOCK.matcher(section).results().map(b -> b.group(1)).toList();
 
     assertThat(blocks)
         .hasSize(count)
         .allSatisfy(block -> assertThat(program).contains(flat(block)));
   }
 
-  /// The first run has the store in memory, the others go on with the same data on disk.
+  /// The first run uses the in-memory store. Later runs continue with the same data in RocksDB.
   @Test
   @Tag("slow")
-  void theProgramOnRocksDbGoesOnWithTheDataOfTheOneInMemory() throws Exception {
+  void rocksDbExampleOpensDataOfInMemoryStore() throws Exception {
     String inMemory = java(EmbeddedExample.class.getName());
     String onDisk = java(RocksExample.class.getName());
     String again = java(RocksExample.class.getName());

@@ -1,26 +1,20 @@
 package dengine.examples;
 
 import dengine.api.Client;
-import dengine.api.KeyRange;
-import dengine.api.RangeQuery;
-import dengine.api.RangeQuery.Order;
-import dengine.api.RangeResult;
 import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineMetrics;
 import dengine.embedded.MemberAddress;
-import dengine.recipes.KeptLease;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFiles;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 
-/// Code of the manual that no example has. It is compiled, so that the manual shows what there is.
+/// Snippets from the manual that no example contains. Compiling them keeps them up to date.
 final class ManualSnippets {
 
   private ManualSnippets() {}
@@ -45,36 +39,10 @@ final class ManualSnippets {
     return engine;
   }
 
-  static void sessions(Client client) {
-    client.put("/session/17", "alive", Duration.ofSeconds(30));
-  }
-
-  static void worker(Client client, Job work) {
-    try (KeptLease alive = KeptLease.begin(client, Duration.ofSeconds(10))) {
-      client.put("/workers/7", "busy", alive.timeToLive());
-      client.put("/workers/7/port", "8080", alive.timeToLive());
-      alive.onLost(work::stop);
-      work.run();
-    } // both keys are gone
-  }
-
-  static RangeResult latest(Client client) {
-    RangeQuery latest =
-        RangeQuery.of(KeyRange.prefix("/jobs/")).orderBy(Order.MOD_REVISION).reversed().limit(10);
-    RangeResult found = client.query(latest);
-    return found;
-  }
-
   static Client everywhere(EmbeddedEngine engine) {
     Client client = engine.client().viaLeader();
     client.put("greeting", "hello");
     return client;
-  }
-
-  interface Job {
-    void run();
-
-    void stop();
   }
 
   static void tls(List<MemberAddress> members, Path dataDir, TlsFiles nodeFiles) {

@@ -121,7 +121,7 @@ final class RecipesPageTest {
     String limit;
 
     try (PrefixCache settings = PrefixCache.follow(client, "/settings/")) {
-      limit = settings.get("/settings/limit").map(KeyValue::text).orElse("100"); // asks nobody
+      limit = settings.get("/settings/limit").map(KeyValue::text).orElse("100"); // local read
     }
 
     assertThat(limit).isEqualTo("7");
@@ -139,7 +139,7 @@ final class RecipesPageTest {
     DistributedBarrier barrier = DistributedBarrier.of(client, "migration");
     barrier.raise();
     work.run();
-    barrier.lower(); // whoever is in await() goes on
+    barrier.lower(); // releases all callers of await()
 
     assertThat(barrier.await(Duration.ZERO)).isTrue();
   }

@@ -48,7 +48,7 @@ public final class Bank implements StateMachine {
   private Outcome execute(byte[] command) {
     Optional<BankCommand> decoded = BankCommand.decode(command);
     if (decoded.isEmpty()) {
-      return new Outcome.Refused("these bytes are no command");
+      return new Outcome.Refused("not a valid command");
     }
     return switch (decoded.get()) {
       case BankCommand.Deposit(String account, long amount) ->
@@ -73,8 +73,8 @@ public final class Bank implements StateMachine {
     return new Outcome.Done(balance);
   }
 
-  /// A sorted copy, so that equal states have equal snapshots. It takes milliseconds for some ten
-  /// thousand accounts; with millions, keep them in a structure that can be shared instead.
+  /// Takes a sorted copy, so that equal states have equal snapshots. Copying tens of thousands of
+  /// accounts takes milliseconds. For millions, use a persistent data structure instead.
   @Override
   public Optional<View> view() {
     return Optional.of(new Copy(accounts()));
@@ -103,14 +103,14 @@ public final class Bank implements StateMachine {
     DataInputStream in = new DataInputStream(snapshot);
     int format = in.readInt();
     if (format != FORMAT) {
-      throw new IOException("a snapshot of format " + format + ", this version reads " + FORMAT);
+      throw new IOException("unsupported snapshot format " + format + ", expected " + FORMAT);
     }
     Map<String, Long> restored = new HashMap<>();
     for (int left = in.readInt(); left > 0; left--) {
       restored.put(in.readUTF(), in.readLong());
     }
     if (in.read() >= 0) {
-      throw new IOException("there is more in the snapshot than its accounts");
+      throw new IOException("unexpected data at the end of the snapshot");
     }
     synchronized (this) {
       accounts = restored;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/// A cluster grows from one node to three without a pause.
+/// Grows a cluster from one node to three without downtime.
 final class GrowingExample {
 
   private GrowingExample() {}
@@ -29,7 +29,7 @@ final class GrowingExample {
       first.waitReady(Duration.ofSeconds(10));
       first.client().put("greeting", "hello");
       BlockingQueue<ClusterMembership> changes = new LinkedBlockingQueue<>();
-      // A node joins through any member, and gets a vote when it has caught up.
+      // A node joins through any member, and becomes a voter after it has caught up.
       try (Admin.Watching unused = first.admin().watchMembership(changes::add);
           EmbeddedEngine second =
               EmbeddedEngine.start(
@@ -38,7 +38,7 @@ final class GrowingExample {
               EmbeddedEngine.start(
                   EngineConfig.joining(3, three, Join.through(two), Path.of("data-3")))) {
         while (voters(changes.take()) < 3) {
-          // Learners first; with three the number of voters is odd again.
+          // Both start as learners. Promoting both keeps the number of voters odd.
         }
         third.waitReady(Duration.ofSeconds(10));
         second.admin().listMembers().members().forEach(GrowingExample::print);

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 
-/// One of three nodes of the service: `HttpExample 1` answers HTTP at 8081 and its peers at 9081,
-/// `HttpExample 2 redirects` at 8082 and 9082.
+/// Runs one of the service's three nodes. `HttpExample 1` listens on port 8081 for HTTP and on 9081
+/// for its peers. `HttpExample 2 redirects` uses ports 8082 and 9082.
 final class HttpExample {
 
   private static final int NODES = 3;
@@ -50,7 +50,7 @@ final class HttpExample {
     }
   }
 
-  /// Prints who leads, if that has changed. One call at a time.
+  /// Prints the leader if it has changed. Calls never overlap.
   private void print(NodeState now) {
     String leader =
         now.leader().map(known -> "node " + known.id() + " leads").orElse("no node leads");

@@ -27,17 +27,17 @@ import java.util.concurrent.Executors;
 
 /// One node of an HTTP service with its data in an embedded engine.
 ///
-/// | request | answer |
+/// | request | response |
 /// |---|---|
-/// | `GET /primary` | 200 on the node that leads, 503 on others: where a balancer sends writes |
-/// | `GET /replica` | 200 on a node that follows, 503 on others: where it sends reads |
-/// | `GET /kv/KEY` | the value as this node has it, perhaps a moment old; 404 |
-/// | `PUT /kv/KEY` | 204 once a majority has it on disk; others answer as [Follower] says |
+/// | `GET /primary` | 200 on the leader, otherwise 503; the health check for writes |
+/// | `GET /replica` | 200 on a follower, otherwise 503; the health check for reads |
+/// | `GET /kv/KEY` | the local value, which may be stale, or 404 |
+/// | `PUT /kv/KEY` | 204 once a majority has it on disk; for followers, see [Follower] |
 final class HttpNode implements AutoCloseable {
 
-  /// How a node that does not lead answers a write.
+  /// How a follower responds to a write.
   enum Follower {
-    /// 503 with the leader's number: the balancer, or the caller, tries another node.
+    /// 503 with the leader's ID. The load balancer or the caller tries another node.
     REFUSES,
     /// 307 with the leader's address, which the caller follows.
     REDIRECTS
@@ -52,7 +52,7 @@ final class HttpNode implements AutoCloseable {
   private final ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
   private final HttpServer server;
 
-  /// @param nodes where each node of the cluster answers HTTP
+  /// @param nodes the HTTP address of each node in the cluster
   HttpNode(EmbeddedEngine engine, Follower follower, Map<Integer, URI> nodes) throws IOException {
     this.engine = engine;
     this.follower = follower;
@@ -104,7 +104,7 @@ final class HttpNode implements AutoCloseable {
   }
 
   private void write(HttpExchange call, Bytes key) throws IOException {
-    // Checked before the body is read: this saves most writes that would be refused.
+    // Check first, to avoid reading the body of a write that would be rejected.
     if (!engine.isLeader()) {
       notHere(call, engine.leader());
       return;
@@ -139,7 +139,7 @@ final class HttpNode implements AutoCloseable {
     }
   }
 
-  /// Stops answering. The engine stays open.
+  /// Stops the HTTP server. The engine stays open.
   @Override
   public void close() {
     server.stop(0);

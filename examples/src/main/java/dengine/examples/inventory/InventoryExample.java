@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// One of three nodes. Start each with its id, in a terminal of its own.
+/// Runs one of three nodes. Start each in a separate terminal, with its ID as the argument.
 final class InventoryExample {
   private InventoryExample() {}
 

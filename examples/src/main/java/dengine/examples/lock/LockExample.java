@@ -7,8 +7,8 @@ import dengine.recipes.Holding;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Three workers, of which one works at a time. With servers, the client is a `GrpcClient` and the
-/// workers are processes.
+/// Three workers take turns by using a distributed lock. With servers, the client would be a
+/// `GrpcClient` and the workers would be separate processes.
 final class LockExample {
 
   private LockExample() {}

@@ -1,4 +1,4 @@
-/// One of several workers works at a time.
+/// Mutual exclusion between workers with a distributed lock.
 @NullMarked
 package dengine.examples.lock;
 

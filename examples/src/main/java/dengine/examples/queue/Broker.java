@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// A queue in a replicated store. The broker on the leader delivers messages; the others refuse
-/// calls until their node leads.
+/// A message queue in a replicated store. The broker on the leader delivers messages. The other
+/// brokers reject calls until their node becomes the leader.
 ///
 /// **Guarantees.** A message whose [#publish] returned is delivered until a consumer has
 /// acknowledged it, even if a minority of the nodes dies. A message whose [#acknowledge] returned
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///  - Shutdown: the calls of waiting consumers end before the engine does.
 public final class Broker implements AutoCloseable {
 
-  /// Refused: this node does not lead, or is stopping. Try another broker.
+  /// Thrown if this node is not the leader or is stopping. Try another broker.
   public static final class NotHereException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -57,7 +57,7 @@ public final class Broker implements AutoCloseable {
     this.watching = engine.lifecycle().watch(this::onState);
   }
 
-  /// Starts a broker on an engine, and returns when the engine serves.
+  /// Starts a broker on an engine, and waits until the engine is ready.
   ///
   /// @param patience time for a consumer to acknowledge, after which another one gets the message
   public static Broker start(EmbeddedEngine engine, String queue, Duration patience) {
@@ -111,7 +111,7 @@ public final class Broker implements AutoCloseable {
   private Shift onShift() throws NotHereException {
     Shift present = shift.get();
     if (present == null) {
-      throw new NotHereException("this broker's node does not lead");
+      throw new NotHereException("this broker's node is not the leader");
     }
     return present;
   }

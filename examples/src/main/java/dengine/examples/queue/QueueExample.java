@@ -17,7 +17,7 @@ final class QueueExample {
   public static void main(String[] arguments) throws Exception {
     try (EmbeddedEngine engine = EmbeddedEngine.start(Path.of("data"));
         Broker broker = Broker.start(engine, "orders", PATIENCE)) {
-      // A node that is alone leads; with others, a refused client asks another broker.
+      // A single node is always the leader. In a cluster, a rejected client tries another broker.
       while (!broker.isOnShift()) {
         Thread.sleep(10);
       }

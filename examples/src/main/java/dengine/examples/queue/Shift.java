@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// A queue while this broker's node leads. Only this object knows which messages consumers have:
-/// the next leader's begins with all messages in the store.
+/// The state of the queue during one term of leadership. Only this object knows which messages are
+/// in flight, so the next leader starts by delivering all messages in the store.
 final class Shift implements AutoCloseable {
 
   private static final Duration PAUSE = Duration.ofMillis(100);
@@ -40,7 +40,7 @@ final class Shift implements AutoCloseable {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  // Guarded by the lock: waiting messages, those that consumers have, and the latters' deadlines.
+  // Guarded by the lock: the waiting messages, and the in-flight messages with their deadlines.
   private final TreeMap<Long, Bytes> ready = new TreeMap<>();
   private final Map<Long, Bytes> givenOut = new HashMap<>();
   private final TreeMap<Long, List<Long>> overdue = new TreeMap<>();
@@ -161,7 +161,7 @@ final class Shift implements AutoCloseable {
 
   private void requireShift() throws NotHereException {
     if (over) {
-      throw new NotHereException("this broker's node does not lead any more");
+      throw new NotHereException("this broker's node is no longer the leader");
     }
   }
 

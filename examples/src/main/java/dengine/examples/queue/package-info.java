@@ -1,4 +1,4 @@
-/// A queue broker that embeds the engine: its messages survive any minority of its nodes.
+/// A queue broker that embeds the engine. Its messages survive the loss of a minority of nodes.
 @NullMarked
 package dengine.examples.queue;
 

@@ -135,7 +135,7 @@ final class Machine {
     if (alive == null || event == null) {
       return false;
     }
-    // Answers wait in the inbox: effects are carried out in the order in which they came.
+    // Resulting events are queued in the inbox, so that effects are executed in order.
     List<Effect> effects = new ArrayList<>();
     alive.on(now, event, effects::add);
     effects.forEach(this::carryOut);

@@ -19,7 +19,7 @@ final class ThreeCores implements Machine.Network {
   private record Anonymous() implements Ticket {}
 
   private static final long TICK = Duration.ofMillis(10).toNanos();
-  private static final int MOST_TICKS = 10_000;
+  private static final int MAX_TICKS = 10_000;
 
   private final List<Machine> machines = new ArrayList<>();
   private long now;
@@ -33,7 +33,7 @@ final class ThreeCores implements Machine.Network {
     }
   }
 
-  /// Loses a leader, and the part of the log that a follower has missed.
+  /// Demonstrates a leader failover, and a follower that catches up from a snapshot.
   public static void main(String[] arguments) {
     ThreeCores cluster = new ThreeCores();
     int first = cluster.leader();
@@ -87,8 +87,8 @@ final class ThreeCores implements Machine.Network {
   /// Advances time and delivers messages.
   void runUntil(BooleanSupplier condition) {
     for (int tick = 0; !condition.getAsBoolean(); tick++) {
-      if (tick == MOST_TICKS) {
-        throw new IllegalStateException("it did not happen within " + MOST_TICKS + " ticks");
+      if (tick == MAX_TICKS) {
+        throw new IllegalStateException("it did not happen within " + MAX_TICKS + " ticks");
       }
       now += TICK;
       machines.forEach(machine -> machine.report(new Event.Tick()));

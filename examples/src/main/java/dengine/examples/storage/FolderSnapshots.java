@@ -47,7 +47,7 @@ final class FolderSnapshots implements SnapshotStore {
     return directory.resolve(position.index() + "-" + position.term() + ".snapshot");
   }
 
-  /// @throws StorageException.Corrupt if this is no snapshot
+  /// @throws StorageException.Corrupt if this is not a valid snapshot
   private static Snapshot verify(Path path, byte[] file) {
     int end = file.length - FINGERPRINT;
     if (end < 0 || ByteBuffer.wrap(file).getLong(end) != fingerprint(file, end)) {
@@ -111,7 +111,7 @@ final class FolderSnapshots implements SnapshotStore {
     };
   }
 
-  /// The content is durable before the final name, which makes the file a snapshot.
+  /// Syncs the content before the rename that makes the file visible as a snapshot.
   private Snapshot name(Path temporary, byte[] content) throws IOException {
     try (FileChannel file = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
       file.force(true);

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// A file of records `length:4 crc:4 synced:8 content`, only ever appended to. `synced` is how much
-/// of the file was durable when the record was written. It distinguishes damage from a torn end,
-/// which a crash leaves. One thread; the first failure is final.
+/// An append-only file of records in the format `length:4 crc:4 synced:8 content`. `synced` is how
+/// much of the file was durable when the record was written. It distinguishes corruption from a
+/// torn write after a crash. This class is not thread-safe, and its first failure is permanent.
 final class Journal implements AutoCloseable {
 
   private static final int HEADER = 16;

@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// A small storage engine: everything but snapshots is in one [Journal], and in memory as well. It
-/// keeps every rule of the contract, but is neither fast nor frugal: the log since the last
-/// snapshot must fit into memory, and compaction rewrites it.
+/// A minimal storage engine that keeps everything except snapshots in one [Journal] and in memory.
+/// It satisfies the whole contract, but it is not efficient. The log since the last snapshot must
+/// fit in memory, and compaction rewrites it.
 public final class JournalStorage implements StorageEngine, LogStore, MetaStore {
 
   private static final byte ESTABLISHED = 1;
@@ -51,7 +51,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
   /// Opens a directory, and creates it if it does not exist.
   ///
   /// @param expected the node whose data it must hold
-  /// @throws StorageException when it is in use, belongs to another node, or is damaged
+  /// @throws StorageException when it is in use, belongs to another node, or is corrupt
   public JournalStorage(Path directory, Identity expected) {
     this.expected = expected;
     try {
@@ -84,7 +84,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
       }
       case FOUNDED -> founders = Optional.of(Membership.decode(Records.bytes(in)));
       case CHANGED -> remember(Records.change(in));
-      default -> throw new IOException("a record of an unknown kind");
+      default -> throw new IOException("unknown record type");
     }
   }
 
@@ -161,7 +161,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
     return read;
   }
 
-  /// A log that begins later, as one change: the new base, and the entries after it.
+  /// Atomically replaces the log with a new base and the entries that follow it.
   @Override
   public void compact(Position upTo) {
     if (upTo.index() <= base.index()) {

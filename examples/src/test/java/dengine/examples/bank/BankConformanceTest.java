@@ -7,7 +7,7 @@ import dengine.testkit.conformance.StateMachineSubject;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
-/// The bank keeps the rules for state machines.
+/// Runs the state machine conformance suite against the bank.
 final class BankConformanceTest extends ConformanceTest {
 
   @Override
@@ -20,7 +20,7 @@ final class BankConformanceTest extends ConformanceTest {
 
     @Override
     public Bank open(Path directory) {
-      return new Bank(); // it lives in memory
+      return new Bank(); // in-memory, so the directory is not used
     }
 
     @Override

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The bank under a node, and under whole simulated clusters.
+/// Tests the bank in a replica and in simulated clusters.
 final class BankTest {
 
   private static final Logger ENGINE = Logger.getLogger("dengine");
@@ -25,17 +25,17 @@ final class BankTest {
   @TempDir Path folder;
 
   @BeforeEach
-  void hush() {
+  void disableLogging() {
     ENGINE.setLevel(Level.OFF);
   }
 
   @AfterEach
-  void speak() {
+  void enableLogging() {
     ENGINE.setLevel(null);
   }
 
   @Test
-  void aNodeServesTheBankAndFindsItAgain() throws Exception {
+  void bankStateSurvivesRestart() throws Exception {
     try (var replica = start(EngineConfig.of(folder).withDeadline(PATIENCE))) {
       Object deposited = replica.submit(new BankCommand.Deposit("ann", 100).encode());
       Object refused = replica.submit(new BankCommand.Transfer("bob", "ann", 1).encode());

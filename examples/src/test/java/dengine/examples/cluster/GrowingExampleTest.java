@@ -33,7 +33,7 @@ final class GrowingExampleTest {
   }
 
   @Test
-  void ofThreeNodesOneMayGo() throws Exception {
+  void threeNodesSurviveTheLossOfOne() throws Exception {
     String printed = Programs.run(folder, ThreeNodesExample.class.getName(), threePorts());
 
     assertThat(printed).matches("hello without node [123]\n");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Three nodes, and what a load balancer in front of them sees.
+/// Tests three nodes from the point of view of a load balancer.
 @Timeout(120)
 final class HttpNodeTest {
 
@@ -98,7 +98,7 @@ final class HttpNodeTest {
 
   @Test
   @Tag("slow")
-  void aBalancerFindsTheOneThatTakesWritesAlsoAfterItHasDied() throws Exception {
+  void loadBalancerFindsTheLeaderAfterFailover() throws Exception {
     serve(HttpNode.Follower.REFUSES);
     int first = primary();
     assertThat(get(first, "/replica")).isEqualTo(503);
@@ -117,7 +117,7 @@ final class HttpNodeTest {
   }
 
   @Test
-  void whoDoesNotLeadSaysWhoDoes() throws Exception {
+  void followerIdentifiesTheLeader() throws Exception {
     serve(HttpNode.Follower.REFUSES);
     int leader = primary();
     awaitKnownEverywhere(leader);
@@ -129,7 +129,7 @@ final class HttpNodeTest {
   }
 
   @Test
-  void whoeverAsksTheWrongNodeIsSentToTheRightOne() throws Exception {
+  void followerRedirectsToTheLeader() throws Exception {
     serve(HttpNode.Follower.REDIRECTS);
     int leader = primary();
     awaitKnownEverywhere(leader);
@@ -145,7 +145,7 @@ final class HttpNodeTest {
   }
 
   @Test
-  void whatIsTooLargeOrNotUnderstoodIsSaidSo() throws Exception {
+  void oversizedAndInvalidRequestsAreRejected() throws Exception {
     serve(HttpNode.Follower.REFUSES);
     int leader = primary();
 

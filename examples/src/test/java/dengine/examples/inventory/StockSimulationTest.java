@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// The simulation in the manual's page on extending.
+/// Runs the simulation example in docs/testing.md.
 @Tag("slow")
 final class StockSimulationTest {
   private static final Logger ENGINE = Logger.getLogger("dengine");

@@ -52,7 +52,7 @@ final class BrokerTest {
     cluster.close();
   }
 
-  /// The broker that gives messages out, as soon as there is one.
+  /// Waits until a broker is delivering messages, and returns it.
   private Broker active() {
     Cluster.await(
         "a broker that gives messages out",
@@ -64,7 +64,7 @@ final class BrokerTest {
   }
 
   @Test
-  void messagesComeInTheirOrderAndEachOnce() throws Exception {
+  void messagesAreDeliveredOnceAndInOrder() throws Exception {
     Broker broker = active();
     for (int i = 0; i < 20; i++) {
       broker.publish(Bytes.of("order " + i));
@@ -115,7 +115,7 @@ final class BrokerTest {
   }
 
   @Test
-  void aBrokerThatDoesNotLeadRefuses() {
+  void brokerOnFollowerRejectsCalls() {
     Broker leader = active();
 
     for (Broker broker : brokers.values()) {
@@ -128,7 +128,7 @@ final class BrokerTest {
   }
 
   @Test
-  void whoeverWaitsIsReleasedWhenTheBrokerStops() throws Exception {
+  void stoppingTheBrokerReleasesWaitingConsumers() throws Exception {
     Broker broker = active();
     CompletableFuture<Optional<Delivery>> waiting = new CompletableFuture<>();
     CountDownLatch begun = new CountDownLatch(1);
@@ -162,10 +162,10 @@ final class BrokerTest {
         .containsExactly("done with order 1", "done with order 2", "done with order 3");
   }
 
-  /// The node that leads is killed again and again under a publisher and two consumers.
+  /// Kills the leader repeatedly while a publisher and two consumers are running.
   @Test
   @Tag("slow")
-  void noMessageThatWasPublishedIsLostAndNoneComesAgainThatWasAcknowledged() throws Exception {
+  void failoverLosesNoMessagesOrAcknowledgements() throws Exception {
     QueueLoad load = new QueueLoad(this::active);
     for (int round = 0; round < 3; round++) {
       int before = load.consumed();

@@ -15,8 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 
-/// A publisher and two consumers that use the broker of the present leader, and record what it
-/// guaranteed.
+/// A publisher and two consumers that use the current leader's broker and check its guarantees.
 final class QueueLoad {
 
   private final Supplier<Broker> active;

@@ -14,7 +14,7 @@ final class ThreeCoresTest {
   }
 
   @Test
-  void aNodeWhoseLogIsGoneElsewhereGetsASnapshot() {
+  void followerBehindTheCompactedLogGetsASnapshot() {
     ThreeCores cluster = new ThreeCores();
     int leader = cluster.leader();
     int late = leader % 3 + 1;

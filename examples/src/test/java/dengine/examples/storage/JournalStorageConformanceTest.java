@@ -5,7 +5,7 @@ import dengine.testkit.conformance.ConformanceTest;
 import dengine.testkit.conformance.StorageEngineConformance;
 import dengine.testkit.conformance.StorageSubject;
 
-/// The journal keeps the rules for storage engines.
+/// Runs the storage engine conformance suite against the journal.
 final class JournalStorageConformanceTest extends ConformanceTest {
 
   @Override

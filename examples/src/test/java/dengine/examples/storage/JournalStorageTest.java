@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The journal under an engine, and what the conformance suite cannot do to a real disk.
+/// Tests the journal in an engine, and with an I/O failure that the conformance suite omits.
 final class JournalStorageTest {
 
   @TempDir Path folder;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class LeaderLossTest {
 
   @Test
-  void whatWasWrittenSurvivesTheLeader(Client client, Cluster cluster) {
+  void writeSurvivesLeaderCrash(Client client, Cluster cluster) {
     client.put("greeting", "hello");
     cluster.crash(cluster.awaitLeader());
     assertThat(client.get("greeting")).isPresent();

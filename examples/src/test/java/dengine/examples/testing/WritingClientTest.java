@@ -9,7 +9,7 @@ import dengine.testkit.cluster.Cluster;
 import dengine.testkit.junit.DengineCluster;
 import org.junit.jupiter.api.Test;
 
-/// A client that counts while its leader dies.
+/// Tests a client that keeps writing while the leader crashes.
 @DengineCluster(nodes = 3)
 class WritingClientTest {
 
@@ -17,7 +17,7 @@ class WritingClientTest {
   private volatile boolean enough;
 
   @Test
-  void goesOnWithTheNextLeader(Client client, Cluster cluster) throws InterruptedException {
+  void keepsWritingAfterFailover(Client client, Cluster cluster) throws InterruptedException {
     Thread writer = Thread.ofVirtual().start(() -> count(client));
     Cluster.await("writes", () -> written >= 10);
 
