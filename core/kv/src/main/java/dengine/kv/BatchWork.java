@@ -8,7 +8,7 @@ import dengine.engine.spi.StateMachine.Batch;
 /// log can read, rewrite or remove megabytes, and all of that is kept until the batch ends.
 public final class BatchWork {
 
-  private static final int MOST_BYTES = 4 << 20;
+  private static final int MAX_BYTES = 4 << 20;
 
   private final long maxResponseBytes;
   private long bytes;
@@ -34,7 +34,7 @@ public final class BatchWork {
 
   /// The i-th entry is applied. Ends the batch there if it has taken enough.
   public void applied(Batch batch, int i) {
-    if (bytes > MOST_BYTES) {
+    if (bytes > MAX_BYTES) {
       batch.endAfter(i);
     }
   }

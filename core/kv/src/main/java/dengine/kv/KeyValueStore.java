@@ -150,7 +150,7 @@ public interface KeyValueStore extends StateMachine {
 
   /// The same with a collector that decides how much of the range is read.
   default RangeResult collect(RangeCollector collector) {
-    throw new UnsupportedOperationException("this store has no queries");
+    throw new UnsupportedOperationException("this store does not support range queries");
   }
 
   /// The leases, without their keys.

@@ -217,9 +217,9 @@ public final class KvStore implements KeyValueStore {
       throw new IOException(
           "a snapshot of revision "
               + index
-              + " would take back what was applied up to "
+              + " is older than the applied revision "
               + old.revision()
-              + ": give it to an empty store");
+              + ": restore it into an empty store");
     }
     if (!hasMemoryForAnother(old.footprint())) {
       revisionWithoutState = old.revision();
@@ -350,8 +350,8 @@ public final class KvStore implements KeyValueStore {
     MvccState now = state;
     if (now == null) {
       throw new ClusterUnavailableException(
-          "this node is replacing its data by a snapshot, and has no memory for both: ask another"
-              + " node, or try again in a moment");
+          "this node is installing a snapshot and does not have enough memory to keep "
+              + "serving its old data: use another node, or retry shortly");
     }
     return now;
   }

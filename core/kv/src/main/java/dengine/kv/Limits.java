@@ -222,7 +222,7 @@ public record Limits(
     if (keys.from().length() > maxKeyBytes + 1) {
       checkFrom(keys.from());
     }
-    keys.to().ifPresent(end -> checkKeyLength("bytes of the end", end, maxKeyBytes + 1));
+    keys.to().ifPresent(end -> checkKeyLength("range end bytes", end, maxKeyBytes + 1));
   }
 
   /// Checks the length of a prefix to watch; [dengine.kv.watch.Watched] checks its form.
@@ -242,7 +242,7 @@ public record Limits(
   public void checkResponse(long bytes, int keys) {
     if (bytes > maxResponseBytes() && keys > 1) {
       throw new InvalidRequestException(
-          "bytes of all keys and values together",
+          "total bytes of keys and values",
           "more than " + maxResponseBytes(),
           "0 to " + maxResponseBytes() + "; ask for fewer keys at a time");
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class PageBuilder {
 
   /// Most expired records that one page skips.
-  private static final int MOST_SKIPPED = 10_000;
+  private static final int MAX_SKIPPED = 10_000;
 
   private final Bytes prefix;
   private final Bytes from;
@@ -63,7 +63,7 @@ public final class PageBuilder {
   ///     there may be very many of them
   public boolean goesOnAfter(Bytes key) {
     skipped++;
-    if (skipped > MOST_SKIPPED) {
+    if (skipped > MAX_SKIPPED) {
       next = key;
       return false;
     }

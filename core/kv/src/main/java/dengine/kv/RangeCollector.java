@@ -109,7 +109,7 @@ public final class RangeCollector implements RecordVisitor {
   public static RangeCollector ofPage(RangeQuery query, long mostMemory) {
     RangeCollector page = new RangeCollector(query, Long.MAX_VALUE, mostMemory, Excess.NEXT_PAGE);
     if (!page.inOrder) {
-      throw new IllegalArgumentException("pages are in ascending order of keys");
+      throw new IllegalArgumentException("pagination requires ascending key order");
     }
     return page;
   }
@@ -185,9 +185,10 @@ public final class RangeCollector implements RecordVisitor {
     long most = lacksMemory ? mostMemory : mostBytes;
     String why =
         lacksMemory
-            ? " (a share of the node's memory budget, by default its heap; an entry counts "
+            ? " (a share of the node's memory budget, by default its heap; each entry "
+                + "counts as its size plus "
                 + AnswerMemory.ENTRY_BYTES
-                + " more)"
+                + " bytes)"
             : "";
     return new InvalidRequestException(
         "bytes of all entries in the range",

@@ -67,7 +67,7 @@ public final class StateInput {
     this.revision = revision;
     require(StateOutput.HEADER_BYTES, "the header");
     if (!StateOutput.hasMagic(buffer)) {
-      throw malformed(0, "no key-value state begins like this");
+      throw malformed(0, "wrong magic number: this is not a key-value state");
     }
     byte format = buffer[VERSION_AT];
     if (format < StateOutput.VERSION || format > StateOutput.WITH_HISTORY) {
@@ -75,11 +75,11 @@ public final class StateInput {
           VERSION_AT,
           "format version "
               + (buffer[VERSION_AT] & 0xff)
-              + ", this program reads "
+              + ", but this release reads "
               + StateOutput.VERSION
               + " to "
               + StateOutput.WITH_HISTORY
-              + ": use the one that wrote it");
+              + ": use the release that wrote it");
     }
     long writtenAt = (long) BigEndian.LONG.get(buffer, VERSION_AT + 1);
     if (writtenAt != revision) {
@@ -104,7 +104,7 @@ public final class StateInput {
     }
     boolean hasSessions = leases.values().stream().anyMatch(one -> one.answers().length > 0);
     if (!hasHistory && hasSessions != (format == StateOutput.WITH_SESSIONS)) {
-      throw malformed(position(), "format version " + format + " with other leases than it has");
+      throw malformed(position(), "format version " + format + " is inconsistent with the stored leases");
     }
   }
 
@@ -127,7 +127,7 @@ public final class StateInput {
         || expiresAt < 0) {
       throw malformed(
           position(),
-          "a lease " + id + " of " + ttl + " ms until " + expiresAt + " after the lease " + last);
+          "invalid or out-of-order lease " + id + " with TTL " + ttl + " ms and deadline " + expiresAt + " after lease " + last);
     }
     from += StateOutput.LEASE_BYTES;
     LeaseTable.Stored stored =
@@ -135,23 +135,23 @@ public final class StateInput {
             ? new LeaseTable.Stored(id, ttl, expiresAt, answers())
             : new LeaseTable.Stored(id, ttl, expiresAt);
     if (!stored.isWhole()) {
-      throw malformed(position(), "answers to the client " + id + " that cannot be");
+      throw malformed(position(), "the deduplication cache of session " + id + " is invalid");
     }
     leases.put(id, stored);
     return id;
   }
 
   private byte[] answers() throws IOException {
-    require(Integer.BYTES, "the length of answers");
+    require(Integer.BYTES, "the length of a deduplication cache");
     int length = (int) BigEndian.INT.get(buffer, from);
     if (length < 1 || length > LeaseTable.MOST_ANSWER_BYTES) {
-      throw malformed(position(), "answers of " + Integer.toUnsignedString(length) + " bytes");
+      throw malformed(position(), "a deduplication cache with an invalid length of " + Integer.toUnsignedString(length) + " bytes");
     }
     from += Integer.BYTES;
     byte[] answers = new byte[length];
     int filled = 0;
     while (filled < length) {
-      require(1, "answers to a client");
+      require(1, "a deduplication cache");
       int piece = Math.min(length - filled, upTo - from);
       System.arraycopy(buffer, from, answers, filled, piece);
       filled += piece;
@@ -197,7 +197,7 @@ public final class StateInput {
     readRecord();
     if (records > 0
         && Arrays.compareUnsigned(previousKey, 0, previousKeyLength, content, 0, keyLength) >= 0) {
-      throw malformed(at, "the record's key is not above the one before it");
+      throw malformed(at, "the record's key is not greater than the previous key");
     }
     digest.add(content, 0, keyLength, valueLength, create, mod, version, deadline);
     records++;
@@ -276,7 +276,7 @@ public final class StateInput {
     }
     keyLength = (short) BigEndian.SHORT.get(buffer, from + 2) & 0xffff;
     if (keyLength == 0 && records > 0) {
-      throw malformed(at + 2, "an empty key behind another one");
+      throw malformed(at + 2, "an empty key that is not the first key");
     }
     valueLength = (int) BigEndian.INT.get(buffer, from + 4);
     if (valueLength < 0 || valueLength > Limits.LONGEST_VALUE) {
@@ -348,7 +348,7 @@ public final class StateInput {
     crc.update(content, 0, HistoryHeader.BYTES);
     HistoryHeader header =
         HistoryHeader.decode(Arrays.copyOf(content, HistoryHeader.BYTES), revision)
-            .orElseThrow(() -> malformed(position(), "an invalid header of the history"));
+            .orElseThrow(() -> malformed(position(), "an invalid history header"));
     if (history != null) {
       history.open(header);
     }
@@ -395,16 +395,16 @@ public final class StateInput {
     }
     long count = (long) BigEndian.LONG.get(buffer, from + 1);
     if (count != records) {
-      throw malformed(at + 1, count + " records promised, but there were " + records);
+      throw malformed(at + 1, count + " records declared, but found " + records);
     }
     long leasesDigest = LeaseTable.digestOf(leases.values());
     if ((long) BigEndian.LONG.get(buffer, from + 9) != digest.value() + leasesDigest) {
-      throw malformed(at + 9, "the records' digest is another one: some of them are damaged");
+      throw malformed(at + 9, "the records do not match their digest: some of them are corrupt");
     }
     from += StateOutput.END_BYTES;
     // Read to the very end: only there does the snapshot file below verify its own checksum.
     if (from < upTo || in.read() != -1) {
-      throw malformed(position(), "bytes follow the end");
+      throw malformed(position(), "unexpected bytes after the end");
     }
     ended = true;
   }
@@ -420,7 +420,7 @@ public final class StateInput {
     while (upTo < bytes) {
       int read = in.read(buffer, upTo, buffer.length - upTo);
       if (read < 0) {
-        throw malformed(received, "cut off within " + what);
+        throw malformed(received, "truncated while reading " + what);
       }
       upTo += read;
       received += read;

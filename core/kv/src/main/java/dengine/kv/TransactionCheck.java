@@ -53,7 +53,7 @@ final class TransactionCheck {
   private Branch check(Transaction transaction, int depth) {
     if (depth > Limits.DEEPEST_TRANSACTION) {
       throw new InvalidRequestException(
-          "transactions within each other", depth, "0 to " + Limits.DEEPEST_TRANSACTION);
+          "transaction nesting depth", depth, "0 to " + Limits.DEEPEST_TRANSACTION);
     }
     checkParts("conditions", transaction.conditions().size());
     transaction.conditions().forEach(this::check);
@@ -72,7 +72,7 @@ final class TransactionCheck {
     bytes += (long) number * PART_BYTES;
     if (parts > limits.maxParts()) {
       throw new InvalidRequestException(
-          "parts of a transaction and all within it",
+          "parts of a transaction, including nested transactions",
           "more than " + limits.maxParts(),
           "0 to " + limits.maxParts() + Limits.OPERATIONS_SETTING);
     }
@@ -168,7 +168,7 @@ final class TransactionCheck {
     range(query.keys());
     if (query.revision() != 0) {
       throw new InvalidRequestException(
-          "revision of a query in a transaction", query.revision(), "0, the present one");
+          "revision of a query in a transaction", query.revision(), "0 (the current revision)");
     }
   }
 
@@ -181,7 +181,7 @@ final class TransactionCheck {
     limits.checkRange(keys);
     if (!keys.isOneKey() && ++ranges > Limits.MOST_RANGES) {
       throw new InvalidRequestException(
-          "ranges of a transaction and all within it",
+          "ranges of a transaction, including nested transactions",
           "more than " + Limits.MOST_RANGES,
           "0 to " + Limits.MOST_RANGES);
     }

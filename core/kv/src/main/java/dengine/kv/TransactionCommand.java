@@ -340,18 +340,18 @@ public record TransactionCommand(Transaction transaction) {
   /// @throws MalformedCommandException if these bytes are not exactly one transaction
   public static TransactionCommand decode(byte[] encoded) {
     if (!is(encoded)) {
-      throw new MalformedCommandException("no transaction");
+      throw new MalformedCommandException("not a transaction");
     }
     ByteBuffer source = ByteBuffer.wrap(encoded, HEAD_BYTES, encoded.length - HEAD_BYTES);
     try {
       Transaction transaction = transaction(source, new Parts(), 0);
       if (source.hasRemaining()) {
         throw new MalformedCommandException(
-            source.remaining() + " bytes too many, from byte " + source.position());
+            source.remaining() + " unexpected trailing bytes, from byte " + source.position());
       }
       return new TransactionCommand(transaction);
     } catch (BufferUnderflowException cutOff) {
-      throw new MalformedCommandException("cut off after byte " + source.position());
+      throw new MalformedCommandException("truncated after byte " + source.position());
     } catch (InvalidRequestException wrong) {
       throw new MalformedCommandException(wrong.getMessage() + " before byte " + source.position());
     }
@@ -381,7 +381,7 @@ public record TransactionCommand(Transaction transaction) {
     parts.left -= count;
     if (parts.left < 0) {
       throw new MalformedCommandException(
-          "more than " + Limits.MAX_PARTS + " parts with those at byte " + at);
+          "more than " + Limits.MAX_PARTS + " parts, including those at byte " + at);
     }
     return count;
   }
@@ -441,7 +441,7 @@ public record TransactionCommand(Transaction transaction) {
     if (command instanceof Command.Delete delete) {
       return new Operation.Delete(delete.key());
     }
-    throw new MalformedCommandException("an operation at byte " + at + " that no transaction has");
+    throw new MalformedCommandException("an operation at byte " + at + " is not allowed in a transaction");
   }
 
   private static Optional<Duration> timeToLive(Expiry expiry) {
@@ -466,7 +466,7 @@ public record TransactionCommand(Transaction transaction) {
   private static boolean bool(ByteBuffer source) {
     byte value = source.get();
     if (value != 0 && value != 1) {
-      throw new MalformedCommandException("neither yes nor no before byte " + source.position());
+      throw new MalformedCommandException("invalid boolean before byte " + source.position());
     }
     return value == 1;
   }
@@ -474,7 +474,7 @@ public record TransactionCommand(Transaction transaction) {
   private static <T> T one(List<T> all, ByteBuffer source) {
     int number = source.get();
     if (number < 0 || number >= all.size()) {
-      throw new MalformedCommandException("unknown choice before byte " + source.position());
+      throw new MalformedCommandException("unknown enum value before byte " + source.position());
     }
     return all.get(number);
   }

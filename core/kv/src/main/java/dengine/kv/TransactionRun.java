@@ -74,18 +74,19 @@ final class TransactionRun {
       return new InvalidRequestException(
           "keys in the ranges that one transaction reads",
           "more than " + Limits.MOST_VISITED,
-          "0 to " + Limits.MOST_VISITED + ", whatever their limits; read them by a query");
+          "0 to " + Limits.MOST_VISITED + ", regardless of the queries' limits; read them with a query outside the "
+              + "transaction");
     }
     if (missing != null) {
       return missing;
     }
     if (changed > Limits.LARGEST_CHANGE) {
       return new InvalidRequestException(
-          "bytes that one transaction removes or touches (a removed key counts "
+          "bytes that one transaction removes or touches (a removed key counts as "
               + REMOVAL_BYTES
-              + " more than its length)",
+              + " bytes plus its length)",
           "more than " + Limits.LARGEST_CHANGE,
-          "0 to " + Limits.LARGEST_CHANGE + "; do it in parts, such as by longer prefixes");
+          "0 to " + Limits.LARGEST_CHANGE + "; split the transaction, for example by using longer prefixes");
     }
     TransactionResult result = apply(transaction);
     work.add(changed);

@@ -123,7 +123,7 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
     assertThatThrownBy(() -> restore(old, 10))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("revision 10")
-        .hasMessageContaining("up to 20");
+        .hasMessageContaining("applied revision 20");
     assertThat(Snapshots.take(store)).isEqualTo(now);
   }
 

@@ -361,7 +361,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
             store,
             new TransactionCommand(Transaction.of(Operation.delete(KeyRange.all()))).encode());
 
-    assertThat(String.valueOf(all)).contains("InvalidRequest", "in parts");
+    assertThat(String.valueOf(all)).contains("InvalidRequest", "split the transaction");
     assertThat(store.footprint().keys()).isEqualTo(batch.size());
   }
 }

@@ -210,7 +210,7 @@ final class ModelStore {
           yield new InvalidRequestException(
               "there is a lease "
                   + Long.toHexString(id)
-                  + " already: renew it, or take another number");
+                  + " already: renew it, or choose another id");
         }
         leases.put(id, new ModelLease(ttl.toMillis(), time + ttl.toMillis()));
         yield List.of(new LeaseStatus(id, ttl, ttl, List.of()));

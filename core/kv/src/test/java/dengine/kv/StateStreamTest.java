@@ -65,7 +65,7 @@ class StateStreamTest {
       byte[] cut = Arrays.copyOf(whole, at);
       assertThatThrownBy(() -> readAll(cut))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("at byte " + at + ": cut off within");
+          .hasMessageContaining("at byte " + at + ": truncated while reading");
     }
   }
 
@@ -75,7 +75,7 @@ class StateStreamTest {
     byte[] longer = Arrays.copyOf(bytes.toByteArray(), bytes.size() + 1);
 
     assertThatThrownBy(() -> readAll(longer))
-        .hasMessageContaining("at byte " + bytes.size() + ": bytes follow the end");
+        .hasMessageContaining("at byte " + bytes.size() + ": unexpected bytes after the end");
   }
 
   /// The stream claims the longest permitted value, but ends before it.
@@ -85,7 +85,7 @@ class StateStreamTest {
     BigEndian.INT.set(promise, FIRST_RECORD + 4, Limits.LONGEST_VALUE);
     StateInput in = new StateInput(new ByteArrayInputStream(promise), REVISION, TIME);
 
-    assertThatThrownBy(in::next).hasMessageContaining("cut off within a record's value");
+    assertThatThrownBy(in::next).hasMessageContaining("truncated while reading a record's value");
     assertThat(in.content().length).isLessThan(1 << 16);
   }
 
@@ -132,7 +132,7 @@ class StateStreamTest {
 
     assertThatThrownBy(() -> readAll(bytes.toByteArray()))
         .hasMessageContaining("at byte " + (FIRST_RECORD + StateOutput.RECORD_BYTES + 1))
-        .hasMessageContaining("not above the one before it");
+        .hasMessageContaining("not greater than the previous key");
   }
 
   @Test
@@ -152,7 +152,7 @@ class StateStreamTest {
     other[7] = 9;
 
     assertThatThrownBy(() -> readAll(other))
-        .hasMessageContaining("at byte 7: format version 9, this program reads 1");
+        .hasMessageContaining("at byte 7: format version 9, but this release reads 1");
   }
 
   private void three() throws IOException {

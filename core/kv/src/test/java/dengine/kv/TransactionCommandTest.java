@@ -149,11 +149,11 @@ final class TransactionCommandTest {
     assertInvalid(
         limits,
         twice(9, new Operation.Nested(twice(32, query))),
-        "ranges of a transaction and all within it");
+        "ranges of a transaction, including nested transactions");
     assertInvalid(
         limits,
         twice(128, new Operation.Nested(twice(128, nothing))),
-        "parts of a transaction and all within it");
+        "parts of a transaction, including nested transactions");
   }
 
   @Test

@@ -346,7 +346,7 @@ final class BatchWriter implements CommandInterpreter.Records {
       database.write(batch);
       database.gaps.written(changed);
     } catch (RocksDBException e) {
-      throw RocksErrors.of("collecting a batch", database.path, e);
+      throw RocksErrors.of("building a write batch", database.path, e);
     }
   }
 

@@ -46,9 +46,9 @@ final class Database {
   private static final int FILTER_BITS = 10;
 
   /// With so many files that are not yet merged, or so many bytes, writes wait.
-  private static final int MOST_NEW_FILES = 36;
+  private static final int MAX_NEW_FILES = 36;
 
-  private static final long MOST_COMPACTION_BYTES = 256L << 30;
+  private static final long MAX_COMPACTION_BYTES = 256L << 30;
 
   /// Wait between two attempts to write while RocksDB is behind.
   private static final long STALL_NANOS = 1_000_000;
@@ -111,8 +111,8 @@ final class Database {
           Path.of(System.getProperty("java.io.tmpdir", "")),
           new IOException(
               e.getMessage()
-                  + "; the library is loaded from there: if programs must not run there, set"
-                  + " -Djava.io.tmpdir to another directory",
+                  + "; the library is loaded from that directory: if it is mounted "
+                      + "noexec, set -Djava.io.tmpdir to another directory",
               e));
     }
   }
@@ -141,10 +141,10 @@ final class Database {
         .setKeepLogFileNum(2)
         // Where RocksDB would first slow writes down, ours would wait for ever: each attempt adds
         // to the delay. So there is only the point at which writes stop.
-        .setLevel0SlowdownWritesTrigger(MOST_NEW_FILES)
-        .setLevel0StopWritesTrigger(MOST_NEW_FILES)
-        .setSoftPendingCompactionBytesLimit(MOST_COMPACTION_BYTES)
-        .setHardPendingCompactionBytesLimit(MOST_COMPACTION_BYTES)
+        .setLevel0SlowdownWritesTrigger(MAX_NEW_FILES)
+        .setLevel0StopWritesTrigger(MAX_NEW_FILES)
+        .setSoftPendingCompactionBytesLimit(MAX_COMPACTION_BYTES)
+        .setHardPendingCompactionBytesLimit(MAX_COMPACTION_BYTES)
         // After a failed flush RocksDB would try again in the background, and block writes until
         // that succeeds, possibly for ever.
         .setMaxBgErrorResumeCount(0)
@@ -227,7 +227,7 @@ final class Database {
       flush();
       return loaded;
     } catch (RocksDBException e) {
-      throw RocksErrors.of("collecting a piece of a snapshot", path, e);
+      throw RocksErrors.of("building a write batch from a snapshot", path, e);
     }
   }
 

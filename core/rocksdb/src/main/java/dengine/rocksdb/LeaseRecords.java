@@ -80,7 +80,7 @@ final class LeaseRecords {
     boolean isKey = key[0] == LEASED_KEY && key.length > ID_BYTES;
     long id = isLease || isKey ? ByteBuffer.wrap(key, 1, Long.BYTES).getLong() : 0;
     if (id < 1 || (isKey && !leases.has(id))) {
-      throw RocksErrors.damaged(database.path, "a lease, or a key of one, that cannot be");
+      throw RocksErrors.damaged(database.path, "an invalid lease or leased key");
     }
     if (isLease) {
       ByteBuffer times = ByteBuffer.wrap(value);
@@ -91,7 +91,7 @@ final class LeaseRecords {
               times.getLong(),
               Arrays.copyOfRange(value, LEASE_BYTES, value.length));
       if (!stored.isWhole()) {
-        throw RocksErrors.damaged(database.path, "answers to a client that cannot be");
+        throw RocksErrors.damaged(database.path, "an invalid deduplication cache");
       }
       leases.load(stored);
     } else {

@@ -237,7 +237,7 @@ final class ReadSnapshot {
     @Override
     public void writeTo(OutputStream out) throws IOException {
       if (!state.compareAndSet(OPEN, WRITING)) {
-        throw new IOException("the view is closed, or another thread writes it");
+        throw new IOException("the view is closed, or another thread is writing it");
       }
       try {
         StateOutput stream =

@@ -179,7 +179,7 @@ final class RocksChangeLog implements ChangeLog {
       }
       database.write(batch);
     } catch (RocksDBException e) {
-      throw RocksErrors.of("collecting changes for the history", database.path, e);
+      throw RocksErrors.of("building a write batch for the history", database.path, e);
     }
   }
 

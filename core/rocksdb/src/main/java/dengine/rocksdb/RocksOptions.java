@@ -17,13 +17,13 @@ public record RocksOptions(
     Path directory, long blockCacheBytes, long writeBufferBytes, Limits limits) {
 
   static final int WRITE_BUFFERS = 3;
-  static final long LEAST_CACHE = 1L << 20;
-  static final long LEAST_BUFFER = 64L << 10;
-  static final long MOST_BUFFER = 2L << 30;
+  static final long MIN_CACHE = 1L << 20;
+  static final long MIN_BUFFER = 64L << 10;
+  static final long MAX_BUFFER = 2L << 30;
 
   public RocksOptions {
-    inRange("blockCacheBytes", blockCacheBytes, LEAST_CACHE, Long.MAX_VALUE);
-    inRange("writeBufferBytes", writeBufferBytes, LEAST_BUFFER, MOST_BUFFER);
+    inRange("blockCacheBytes", blockCacheBytes, MIN_CACHE, Long.MAX_VALUE);
+    inRange("writeBufferBytes", writeBufferBytes, MIN_BUFFER, MAX_BUFFER);
   }
 
   /// A cache of 256 MiB, write buffers of 64 MiB, [Limits#DEFAULT].

@@ -275,7 +275,7 @@ public final class RocksStore implements KeyValueStore {
                 new History(new MemoryChangeLog()));
             return path;
           } catch (IOException e) {
-            throw RocksErrors.of("making an empty database", options.directory(), e);
+            throw RocksErrors.of("creating an empty database", options.directory(), e);
           }
         });
     return true;
@@ -420,9 +420,9 @@ public final class RocksStore implements KeyValueStore {
       throw new IOException(
           "a snapshot of revision "
               + index
-              + " would take back what was applied up to "
+              + " is older than the applied revision "
               + applied
-              + ": give it to an empty store");
+              + ": restore it into an empty store");
     }
     StateInput state = new StateInput(snapshot, index, time);
     Database fresh = open(directory.createNext());

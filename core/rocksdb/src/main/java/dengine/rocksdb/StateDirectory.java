@@ -76,7 +76,7 @@ final class StateDirectory implements AutoCloseable {
           pointer, lines.isEmpty() ? "none" : "'" + lines.getFirst() + "'", "'" + FORMAT + "'");
     }
     if (lines.size() != 2 || !DATABASE.matcher(lines.get(1)).matches()) {
-      throw RocksErrors.damaged(pointer, "it should name a database, but says " + lines);
+      throw RocksErrors.damaged(pointer, "it should name a database, but contains " + lines);
     }
     Path current = directory.resolve(lines.get(1));
     if (!Files.isDirectory(current)) {

@@ -77,7 +77,7 @@ class DeadlineIndexTest {
 
     assertThatThrownBy(() -> DeadlineIndex.first(database, Due.FIRST))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("a deadline's key of 3 bytes, 17 is right")
+        .hasMessageContaining("a deadline index key has 3 bytes, but should have 17 bytes")
         .hasMessageContaining(directory.toString());
   }
 

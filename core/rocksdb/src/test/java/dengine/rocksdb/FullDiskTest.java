@@ -30,7 +30,7 @@ final class FullDiskTest {
   private static final Path NO_ROOM = Path.of("/dev/full");
 
   private static final Bytes LARGE = Bytes.of(new byte[1 << 20]);
-  private static final Bytes FILLS_A_BUFFER = Bytes.of(new byte[(int) RocksOptions.LEAST_BUFFER]);
+  private static final Bytes FILLS_A_BUFFER = Bytes.of(new byte[(int) RocksOptions.MIN_BUFFER]);
 
   @TempDir Path directory;
 

@@ -40,7 +40,7 @@ class RecoveryTest {
   static RocksOptions options(Path directory) {
     return RocksOptions.of(directory)
         .withBlockCacheBytes(4 << 20)
-        .withWriteBufferBytes(RocksOptions.LEAST_BUFFER);
+        .withWriteBufferBytes(RocksOptions.MIN_BUFFER);
   }
 
   @Test

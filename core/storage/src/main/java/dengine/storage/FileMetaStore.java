@@ -91,7 +91,8 @@ final class FileMetaStore implements MetaStore {
     IdentityFile before = present();
     if (before.restored().isEmpty()) {
       throw new IllegalStateException(
-          "there is no restored backup whose cluster is yet to be founded");
+          "the directory does not hold a restored backup that is waiting for cluster "
+              + "bootstrap");
     }
     replace(new IdentityFile(before.owner(), incarnation, Optional.empty(), before.restored()));
   }
@@ -100,7 +101,7 @@ final class FileMetaStore implements MetaStore {
   public void found(Membership founders) {
     IdentityFile before = present();
     if (before.founders().isPresent()) {
-      throw new IllegalStateException("founded already, with " + before.founders().get());
+      throw new IllegalStateException("the cluster was already bootstrapped with " + before.founders().get());
     }
     replace(
         new IdentityFile(

@@ -55,10 +55,10 @@ record IdentityFile(
 
   IdentityFile {
     if (incarnation == 0) {
-      throw new IllegalArgumentException("incarnation 0");
+      throw new IllegalArgumentException("the incarnation must not be 0");
     }
     if (founders.isPresent() && restored.isPresent()) {
-      throw new IllegalArgumentException("an identity with founders has no restored members");
+      throw new IllegalArgumentException("an identity cannot have both initial members and restored members");
     }
   }
 
@@ -102,7 +102,7 @@ record IdentityFile(
     byte[] bytes = encode().getBytes(StandardCharsets.ISO_8859_1);
     if (bytes.length > MAX_BYTES) {
       throw new IllegalArgumentException(
-          "the founding members take " + bytes.length + " bytes, at most " + MAX_BYTES);
+          "the initial members take " + bytes.length + " bytes, but the maximum is " + MAX_BYTES);
     }
     SmallFiles.replace(disk, directory, NAME, TEMPORARY, bytes);
   }
@@ -132,7 +132,7 @@ record IdentityFile(
     Matcher form = FORM.matcher(text);
     if (!form.matches()
         || !form.group(3).equals(String.format(Locale.ROOT, "%08x", checksum(form.group(1))))) {
-      throw new StorageException.Corrupt(path, 0, "the checksum does not verify");
+      throw new StorageException.Corrupt(path, 0, "the checksum does not match");
     }
     int format = Integer.parseInt(form.group(2));
     if (format != FormatVersion.CURRENT && format != VERSIONED_FORMAT) {

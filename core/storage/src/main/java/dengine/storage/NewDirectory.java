@@ -84,7 +84,7 @@ public final class NewDirectory {
     public Founding {
       if (incarnation == 0 || !members.isVoter(owner.nodeId()) || members.isJoint()) {
         throw new IllegalArgumentException(
-            owner + " with incarnation " + incarnation + " cannot found a cluster of " + members);
+            owner + " with incarnation " + incarnation + " cannot bootstrap a cluster of " + members);
       }
     }
   }
@@ -203,7 +203,7 @@ public final class NewDirectory {
       StorageOptions options, Path survivor, Path directory, Founding founding, Recovery recovery) {
     if (founding.members().members().size() != 1) {
       throw new IllegalArgumentException(
-          "a recovered cluster has one member, not " + founding.members());
+          "a recovered cluster must have exactly one member, not " + founding.members());
     }
     NewDirectory made = new NewDirectory(options, directory, founding);
     try (OfflineDirectory source = OfflineDirectory.open(options.disk(), survivor)) {
@@ -212,7 +212,7 @@ public final class NewDirectory {
       source.requireFenceable();
       source.requireTrusted();
       if (source.inspect().owner().clusterId() == founding.owner().clusterId()) {
-        throw new IllegalArgumentException("the new cluster needs another id than the old one");
+        throw new IllegalArgumentException("the new cluster's id must differ from the old one");
       }
       try (SurvivorData data = new SurvivorData(source)) {
         made.make(engine -> recovery.run(made, data, engine));

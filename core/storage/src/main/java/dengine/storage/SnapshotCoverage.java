@@ -32,7 +32,8 @@ final class SnapshotCoverage {
           0,
           "the log begins after entry "
               + base.index()
-              + " and no snapshot reaches that far: it was deleted or lost, put it back");
+              + " and no snapshot covers the entries up to it: the snapshot was deleted "
+                  + "or lost, so put it back");
     }
   }
 
@@ -76,12 +77,12 @@ final class SnapshotCoverage {
         new StorageException.Corrupt(
             damage.file(),
             damage.offset(),
-            "the snapshot is damaged, but all that was in it is also in the log"
+            "the snapshot is corrupt, but all of its data is also in the log"
                 + (intact.isEmpty()
                     ? ""
                     : " and the snapshot at " + intact.getLast().point().position().index())
-                + ": move this file out of the directory and start again, nothing is lost;"
-                + " then look after the disk");
+                + ": move this file out of the directory and start again, nothing is "
+                    + "lost; then check the disk");
     refusal.initCause(damage);
     return refusal;
   }

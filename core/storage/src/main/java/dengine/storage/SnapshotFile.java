@@ -105,7 +105,7 @@ public final class SnapshotFile implements SnapshotStore.Reading {
       long inFile = headerBytes + (block + 1) * SnapshotInputStream.OVERHEAD_BYTES + at;
       byte[] part = read(inFile, (int) Math.min(inBlock, state.remaining()));
       if (part.length == 0) {
-        throw new StorageException.Corrupt(path, inFile, "the snapshot ends early");
+        throw new StorageException.Corrupt(path, inFile, "the snapshot is truncated");
       }
       state.put(part);
     }

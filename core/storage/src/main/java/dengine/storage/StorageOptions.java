@@ -60,7 +60,7 @@ public record StorageOptions(
   private static void within(String name, int value, int least, int most) {
     if (value < least || value > most) {
       throw new IllegalArgumentException(
-          name + " is " + value + " bytes, permitted are " + least + " to " + most);
+          name + " is " + value + " bytes, permitted: " + least + " to " + most);
     }
   }
 }

@@ -160,7 +160,7 @@ class CompactionTest {
 
     assertThat(RecoveryOutcome.of(disk.afterKill()).refusal().orElseThrow())
         .isInstanceOf(StorageException.Corrupt.class)
-        .hasMessageContaining("no snapshot reaches that far");
+        .hasMessageContaining("no snapshot covers the entries up to it");
   }
 
   @Test

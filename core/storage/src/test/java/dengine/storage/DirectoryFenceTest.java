@@ -139,7 +139,7 @@ class DirectoryFenceTest {
 
     assertThatThrownBy(() -> Changes.open(Workload.DIRECTORY, Workload.options(torn)))
         .isInstanceOf(StorageException.ForeignFormat.class)
-        .hasMessageContaining("no IDENTITY beside it");
+        .hasMessageContaining("no IDENTITY file in its directory");
 
     assertThat(torn.content(file)).isEqualTo(before);
   }

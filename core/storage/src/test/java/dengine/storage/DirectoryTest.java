@@ -322,7 +322,7 @@ class DirectoryTest {
 
     assertThatThrownBy(() -> open(directory(), SMALL))
         .isInstanceOf(StorageException.ForeignFormat.class)
-        .hasMessageContaining("no IDENTITY beside it");
+        .hasMessageContaining("no IDENTITY file in its directory");
   }
 
   @Test
@@ -395,6 +395,6 @@ class DirectoryTest {
   void optionsOutsideTheirRangeAreRefused() {
     assertThatThrownBy(() -> SMALL.withSegmentBytes(4095))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("segmentBytes is 4095 bytes, permitted are 4096 to 1073741824");
+        .hasMessage("segmentBytes is 4095 bytes, permitted: 4096 to 1073741824");
   }
 }

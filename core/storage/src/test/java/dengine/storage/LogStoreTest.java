@@ -152,7 +152,7 @@ class LogStoreTest {
       Entry larger = entry(4, 1, Entry.MAX_PAYLOAD_BYTES + 1);
       assertThatThrownBy(() -> engine.log().append(List.of(entries(3, larger))))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("larger than an entry may be, 33554432 bytes");
+          .hasMessageContaining("exceeds the maximum entry size of 33554432 bytes");
     }
   }
 
@@ -161,7 +161,7 @@ class LogStoreTest {
     try (FileStorageEngine engine = open(directory, SMALL)) {
       assertThatThrownBy(() -> engine.log().append(List.of(entries(1, entry(2, 1, 1)))))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("entry 2/1 after 0/0");
+          .hasMessageContaining("entry 2/1 cannot follow 0/0");
     }
   }
 

@@ -339,7 +339,7 @@ class OfflineDirectoryTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> NewDirectory.recover(OPTIONS, old, made, same))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("another id");
+        .hasMessageContaining("id must differ");
     assertThatThrownBy(() -> new Founding(NEW_OWNER, 9, Membership.of(1, 2)))
         .isInstanceOf(IllegalArgumentException.class);
     Changes.open(old, OPTIONS).close();

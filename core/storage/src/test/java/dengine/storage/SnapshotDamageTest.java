@@ -152,7 +152,7 @@ class SnapshotDamageTest {
       } catch (StorageException.Corrupt e) {
         failure = e;
       }
-      assertThat(failure).hasMessageContaining("a block of the snapshot does not verify");
+      assertThat(failure).hasMessageContaining("a block of the snapshot fails verification");
     }
   }
 

@@ -242,7 +242,7 @@ class SnapshotStoreTest {
 
     assertThatThrownBy(() -> open(renamed))
         .isInstanceOf(StorageException.Corrupt.class)
-        .hasMessageContaining("this is the snapshot at");
+        .hasMessageContaining("its contents, which are the snapshot at");
     assertThatThrownBy(() -> open(foreign)).isInstanceOf(StorageException.ForeignIdentity.class);
   }
 

@@ -38,10 +38,10 @@ public final class AccessRules {
   public static final Bytes KEY = Bytes.EMPTY;
 
   /// Most users, and most roles.
-  static final int MOST_NAMES = 10_000;
+  static final int MAX_NAMES = 10_000;
 
   /// Most permissions of a role, and most roles of a user.
-  static final int MOST_PARTS = 1000;
+  static final int MAX_PARTS = 1000;
 
   /// The longest name of a user or role. Keeps tokens within the length that all releases accept.
   public static final int MAX_NAME_CHARS = 230;
@@ -253,14 +253,14 @@ public final class AccessRules {
     return knows(caller)
         ? new PermissionDeniedException("user " + caller + " may not " + what)
         : new PermissionDeniedException(
-            "sign in first: a user with a password or certificate is needed to " + what, true);
+            "authenticate first: a user with a password or certificate is required to " + what, true);
   }
 
   /// The same with users asked, or not asked, to sign in.
   public AccessRules withEnabled(boolean now) {
     if (now && !isGranted(Role.ADMIN)) {
       throw new InvalidRequestException(
-          "no user has the role " + Role.ADMIN + ": nobody could change anything afterwards");
+          "no user has the role " + Role.ADMIN + ": without one, nobody could manage users and roles");
     }
     return new AccessRules(now, tokenKey, accounts, roles);
   }
@@ -273,14 +273,14 @@ public final class AccessRules {
     if (accounts.containsKey(account.name())) {
       throw new InvalidRequestException("there is a user " + account.name() + " already");
     }
-    checkCount("users", accounts.size() + 1, MOST_NAMES);
+    checkCount("users", accounts.size() + 1, MAX_NAMES);
     return with(tokenKey.length == 0 ? newKey : tokenKey, put(accounts, account.name(), account));
   }
 
   /// The same with another account in the place of the user's.
   public AccessRules withAccount(Account account) {
     existing(account.name());
-    checkCount("roles of " + account.name(), account.roles().size(), MOST_PARTS);
+    checkCount("roles of " + account.name(), account.roles().size(), MAX_PARTS);
     return with(tokenKey, put(accounts, account.name(), account)).orRefuseLockout();
   }
 
@@ -324,14 +324,14 @@ public final class AccessRules {
   public AccessRules withRole(Role role) {
     checkName("role", role.name());
     if (isBuiltIn(role.name())) {
-      throw new InvalidRequestException("the role " + role.name() + " is always the same");
+      throw new InvalidRequestException("the role " + role.name() + " is built in and cannot be changed");
     }
     if (role.name().equals(Role.BACKUP) && hasBuiltInBackupRole() && isGranted(Role.BACKUP)) {
       throw new InvalidRequestException(
           "the built-in role backup is in use and cannot be redefined; choose another name");
     }
-    checkCount("roles", roles.size() + 1, MOST_NAMES);
-    checkCount("permissions of " + role.name(), role.permissions().size(), MOST_PARTS);
+    checkCount("roles", roles.size() + 1, MAX_NAMES);
+    checkCount("permissions of " + role.name(), role.permissions().size(), MAX_PARTS);
     for (Permission one : role.permissions()) {
       checkCount("key bytes", one.keys().length(), Limits.LONGEST_KEY);
       if (!one.range().isOneKey()) {

@@ -15,7 +15,7 @@ import java.util.List;
 final class CommandCost {
 
   /// A longer transaction is not read twice only to find that out.
-  private static final int MOST_READ_BYTES = 2048;
+  private static final int MAX_READ_BYTES = 2048;
 
   private CommandCost() {}
 
@@ -26,7 +26,7 @@ final class CommandCost {
           || (LeaseCommand.is(command) && LeaseCommand.endsOne(command));
     }
     try {
-      return command.length > MOST_READ_BYTES
+      return command.length > MAX_READ_BYTES
           || hasRange(TransactionCommand.decode(command).transaction());
     } catch (MalformedCommandException malformed) {
       return false;

@@ -247,7 +247,7 @@ public final class GuardedStore implements KeyValueStore {
           return rules.forbidden(asked.caller(), TransactionCommand.decode(plain).transaction());
         }
         if (CompactCommand.is(asked.command())) {
-          return Optional.of("compact the history: that takes the role " + Role.ADMIN);
+          return Optional.of("compact the history: that requires the role " + Role.ADMIN);
         }
         if (LeaseCommand.is(asked.command())) {
           return forbidden(rules, asked.caller(), LeaseCommand.decode(asked.command()).request());
@@ -286,8 +286,8 @@ public final class GuardedStore implements KeyValueStore {
               .map(
                   key ->
                       rules.mayRead(caller, key)
-                          ? "write " + key + ", which ends with the lease"
-                          : "write all keys that end with the lease")
+                          ? "write " + key + ", which is attached to the lease"
+                          : "write all keys that are attached to the lease")
               .findFirst()
           : Optional.empty();
     }

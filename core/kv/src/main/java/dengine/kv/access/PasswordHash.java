@@ -26,7 +26,7 @@ public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
   private static final int INSECURE_ITERATIONS = 10;
   private static final int ITERATIONS = iterations(System.getProperties());
 
-  static final int MOST_ITERATIONS = 100_000_000;
+  static final int MAX_ITERATIONS = 100_000_000;
   private static final int SALT_BYTES = 16;
   private static final int HASH_BITS = 256;
 
@@ -69,7 +69,7 @@ public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
     try {
       return SecretKeyFactory.getInstance("PBKDF2WithHmacSHA512").generateSecret(spec).getEncoded();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no PBKDF2", e);
+      throw new IllegalStateException("this Java runtime does not support PBKDF2", e);
     } finally {
       spec.clearPassword();
     }

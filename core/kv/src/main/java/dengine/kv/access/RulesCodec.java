@@ -99,17 +99,17 @@ public final class RulesCodec {
       boolean enabled = in.readBoolean();
       byte[] tokenKey = readBytes(in, LONGEST_SECRET);
       TreeMap<String, Role> roles = new TreeMap<>();
-      for (int left = count(in, AccessRules.MOST_NAMES); left > 0; left--) {
+      for (int left = count(in, AccessRules.MAX_NAMES); left > 0; left--) {
         Role role = role(in);
         roles.put(role.name(), role);
       }
       TreeMap<String, Account> accounts = new TreeMap<>();
-      for (int left = count(in, AccessRules.MOST_NAMES); left > 0; left--) {
+      for (int left = count(in, AccessRules.MAX_NAMES); left > 0; left--) {
         Account account = account(in);
         accounts.put(account.name(), account);
       }
       if (in.read() != -1) {
-        throw new IOException("bytes follow the end");
+        throw new IOException("unexpected bytes after the end");
       }
       return new AccessRules(enabled, tokenKey, accounts, roles);
     } catch (IOException e) {
@@ -120,7 +120,7 @@ public final class RulesCodec {
   private static Role role(DataInputStream in) throws IOException {
     String name = in.readUTF();
     List<Permission> permissions = new ArrayList<>();
-    for (int left = count(in, AccessRules.MOST_PARTS); left > 0; left--) {
+    for (int left = count(in, AccessRules.MAX_PARTS); left > 0; left--) {
       permissions.add(permission(in));
     }
     return new Role(name, permissions);
@@ -142,7 +142,7 @@ public final class RulesCodec {
     try {
       return new Permission(CODES.get(kind % CODES.size()), range);
     } catch (InvalidRequestException noKey) {
-      throw new IOException("a permission for no key", noKey);
+      throw new IOException("a permission with an invalid key range", noKey);
     }
   }
 
@@ -150,11 +150,11 @@ public final class RulesCodec {
     String name = in.readUTF();
     long generation = in.readLong();
     List<String> roles = new ArrayList<>();
-    for (int left = count(in, AccessRules.MOST_PARTS); left > 0; left--) {
+    for (int left = count(in, AccessRules.MAX_PARTS); left > 0; left--) {
       roles.add(in.readUTF());
     }
     int iterations = in.readInt();
-    if (iterations < 0 || iterations > PasswordHash.MOST_ITERATIONS) {
+    if (iterations < 0 || iterations > PasswordHash.MAX_ITERATIONS) {
       throw new IOException("a password with " + iterations + " iterations");
     }
     Optional<PasswordHash> password =
@@ -182,7 +182,7 @@ public final class RulesCodec {
   private static byte[] readBytes(DataInputStream in, int most) throws IOException {
     int length = in.readUnsignedShort();
     if (length > most || length > in.available()) {
-      throw new IOException(length + " bytes promised");
+      throw new IOException(length + " bytes declared, which is not a valid length");
     }
     return in.readNBytes(length);
   }

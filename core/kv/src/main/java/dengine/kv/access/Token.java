@@ -86,7 +86,7 @@ public final class Token {
       mac.init(new SecretKeySpec(rules.tokenKey(), ALGORITHM));
       return mac.doFinal(content);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no HMAC", e);
+      throw new IllegalStateException("this Java runtime does not support HMAC", e);
     }
   }
 }

@@ -95,7 +95,7 @@ public final class EncodedCommand {
     deadline = 0;
     int length = encoded.length - from;
     if (length < HEADER_BYTES) {
-      return "a command has at least 5 bytes, this one " + length;
+      return "a command must have at least 5 bytes, but this one has " + length;
     }
     if (encoded[from] != VERSION) {
       return "format version " + (encoded[from] & 0xff) + " at byte 0, known: " + VERSION;
@@ -118,7 +118,7 @@ public final class EncodedCommand {
 
   private @Nullable String parseTtl(int at) {
     if (bytes.length - at < Long.BYTES) {
-      return "cut off at byte " + at + ", before the time to live";
+      return "truncated at byte " + at + ", before the time to live";
     }
     long ttl = (long) BigEndian.LONG.get(bytes, at);
     expiry = Expiry.decode(ttl);
@@ -137,7 +137,7 @@ public final class EncodedCommand {
     int at = start;
     if (kind == SWAP_IF_EQUAL) {
       if (bytes.length - at < Integer.BYTES) {
-        return "cut off at byte " + at + ", before the expected value's length";
+        return "truncated at byte " + at + ", before the expected value's length";
       }
       expectedLength = (int) BigEndian.INT.get(bytes, at);
       expectedAt = at + Integer.BYTES;
@@ -148,7 +148,7 @@ public final class EncodedCommand {
     }
     if (kind != DELETE) {
       if (bytes.length - at < Integer.BYTES) {
-        return "cut off at byte " + at + ", before the value's length";
+        return "truncated at byte " + at + ", before the value's length";
       }
       valueLength = (int) BigEndian.INT.get(bytes, at);
       valueAt = at + Integer.BYTES;
@@ -157,7 +157,7 @@ public final class EncodedCommand {
       }
       at = valueAt + valueLength;
     }
-    return at == bytes.length ? null : (bytes.length - at) + " bytes too many, from byte " + at;
+    return at == bytes.length ? null : (bytes.length - at) + " unexpected trailing bytes, from byte " + at;
   }
 
   private String beyondTheEnd(String what, int claimed, int at) {

@@ -110,7 +110,7 @@ public final class History {
     if (wanted < oldest) {
       throw new CompactedException(
           oldest,
-          "revision = " + wanted + ", permitted: >= " + oldest + "; older versions are gone");
+          "revision = " + wanted + ", permitted: >= " + oldest + "; older revisions are no longer in the history");
     }
   }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class DeduplicationCache {
 
   /// Most numbers from the oldest that is still needed to the newest.
-  static final int MOST = 4096;
+  static final int MAX_UNACKNOWLEDGED = 4096;
 
   /// The highest number that a client can have the answer of: counting on from it cannot overflow.
   static final long HIGHEST = 1L << 62;
@@ -66,7 +66,7 @@ final class DeduplicationCache {
 
   /// What [#bytes] is at least, once this many numbers are unacknowledged.
   static long bytesFor(long unacknowledged) {
-    int needed = Math.clamp(unacknowledged, FIRST, MOST);
+    int needed = Math.clamp(unacknowledged, FIRST, MAX_UNACKNOWLEDGED);
     return (long) Integer.highestOneBit(2 * needed - 1) * Long.BYTES;
   }
 
@@ -81,7 +81,7 @@ final class DeduplicationCache {
 
   /// Whether a number can be a new one or a known one.
   boolean isExpected(long number) {
-    return number > answered && number - answered <= MOST;
+    return number > answered && number - answered <= MAX_UNACKNOWLEDGED;
   }
 
   private void set(long number, long answer) {

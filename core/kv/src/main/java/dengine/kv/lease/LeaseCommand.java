@@ -62,7 +62,7 @@ public record LeaseCommand(LeaseRequest request) {
       case LeaseRequest.Inspect(long id, var unusedWithKeys) ->
           encode(INSPECT, List.of(id), 0).array();
       case LeaseRequest.ListAll unused ->
-          throw new IllegalStateException("a list is read, not written");
+          throw new IllegalStateException("listing leases is a read, not a log command");
     };
   }
 
@@ -101,7 +101,7 @@ public record LeaseCommand(LeaseRequest request) {
   /// @throws MalformedCommandException if these bytes are not exactly one
   public static LeaseCommand decode(byte[] encoded) {
     if (!is(encoded)) {
-      throw new MalformedCommandException("no request about leases");
+      throw new MalformedCommandException("not a lease request");
     }
     ByteBuffer source = ByteBuffer.wrap(encoded, 2, encoded.length - 2);
     try {
@@ -118,11 +118,11 @@ public record LeaseCommand(LeaseRequest request) {
           };
       if (source.hasRemaining()) {
         throw new MalformedCommandException(
-            source.remaining() + " bytes too many, from byte " + source.position());
+            source.remaining() + " unexpected trailing bytes, from byte " + source.position());
       }
       return new LeaseCommand(request);
     } catch (BufferUnderflowException cutOff) {
-      throw new MalformedCommandException("cut off after byte " + source.position());
+      throw new MalformedCommandException("truncated after byte " + source.position());
     }
   }
 

@@ -34,7 +34,7 @@ public final class LeaseTable {
   public static final int LEASE_BYTES = 240;
 
   /// Most bytes of [Stored#answers].
-  public static final int MOST_ANSWER_BYTES = (1 + DeduplicationCache.MOST) * 2 * Long.BYTES;
+  public static final int MOST_ANSWER_BYTES = (1 + DeduplicationCache.MAX_UNACKNOWLEDGED) * 2 * Long.BYTES;
 
   /// And for each of its keys, besides the key.
   private static final int KEY_BYTES = 96;
@@ -308,11 +308,11 @@ public final class LeaseTable {
       byte[] encoded, long revision, long time, Keys store, Function<byte[], Object> execute) {
     NumberedCommand write = NumberedCommand.decode(encoded);
     if (!write.isWrite()) {
-      return EncodedCommand.malformed(revision, "no write has this number");
+      return EncodedCommand.malformed(revision, "invalid deduplicated write");
     }
     if (write.answered() > DeduplicationCache.HIGHEST) {
       return new InvalidRequestException(
-          "number of the last answer", write.answered(), "0 to " + DeduplicationCache.HIGHEST);
+          "last acknowledged write number", write.answered(), "0 to " + DeduplicationCache.HIGHEST);
     }
     Lease session = live(write.session(), time, store);
     // Whoever could use the numbers of another user would have those writes acknowledged, and lost.
@@ -335,7 +335,7 @@ public final class LeaseTable {
     digest += answers.digest();
     if (!answers.isExpected(write.number())) {
       return new InvalidRequestException(
-          "number of a write", write.number(), "the " + DeduplicationCache.MOST + " after the last answer");
+          "write number", write.number(), "the " + DeduplicationCache.MAX_UNACKNOWLEDGED + " numbers after the last acknowledged one");
     }
     Object known = answers.find(write.number());
     if (known != null) {
@@ -362,9 +362,9 @@ public final class LeaseTable {
   private Object grant(long id, long ttl, long time, Keys store) {
     if (live(id, time, store) != null) {
       return new InvalidRequestException(
-          "there is a lease "
+          "lease "
               + Long.toHexString(id)
-              + " already: renew it, or take another number");
+              + " already exists: renew it, or choose another id");
     }
     Lease lease = new Lease(id, ttl, time + ttl);
     add(lease);

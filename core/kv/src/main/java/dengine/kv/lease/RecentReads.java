@@ -12,7 +12,7 @@ import java.util.SequencedMap;
 /// of the state: snapshots do not have them. For the applying thread.
 final class RecentReads {
 
-  private static final int MOST_BYTES = 4 << 20;
+  private static final int MAX_BYTES = 4 << 20;
 
   /// What the objects around a key and its value take.
   private static final int PART_BYTES = 160;
@@ -22,11 +22,11 @@ final class RecentReads {
 
   void remember(TransactionResult result) {
     long size = bytesOf(result);
-    if (size <= MOST_BYTES / 2) {
+    if (size <= MAX_BYTES / 2) {
       byRevision.put(result.revision(), result);
       bytes += size;
     }
-    while (bytes > MOST_BYTES) {
+    while (bytes > MAX_BYTES) {
       bytes -= bytesOf(byRevision.pollFirstEntry().getValue());
     }
   }

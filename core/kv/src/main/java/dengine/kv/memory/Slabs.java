@@ -31,7 +31,7 @@ public final class Slabs {
 
   /// Most slabs that [#reclaim] frees in one call, besides twice as many as were emptied since the
   /// last one: after a long view a great many may be waiting.
-  static final int MOST_FREED = 256;
+  static final int MAX_FREED = 256;
 
   private static final int OFFSET_BITS = 20;
   private static final int INDEX_BITS = 22;
@@ -151,7 +151,7 @@ public final class Slabs {
   /// @param published newest revision of readers: they need no superseded record from there on
   /// @param oldestRead oldest revision that a reader works at
   void reclaim(long published, long oldestRead) {
-    int most = MOST_FREED + 2 * emptied.size();
+    int most = MAX_FREED + 2 * emptied.size();
     for (Slab slab = emptied.poll(); slab != null; slab = emptied.poll()) {
       retired.add(new Retired(slab, published));
       retiredBytes += slab.bytes.length;

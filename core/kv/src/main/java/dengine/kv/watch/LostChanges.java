@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class LostChanges {
 
   private static final int BITS_PER_CHANGE = 32;
-  private static final int MOST_BITS = 1 << 23;
+  private static final int MAX_BITS = 1 << 23;
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
   private static final long FNV_PRIME = 0x100000001b3L;
 
@@ -34,7 +34,7 @@ final class LostChanges {
 
   /// @param capacity of the ring
   LostChanges(int capacity) {
-    long wanted = Math.min(MOST_BITS, (long) capacity * BITS_PER_CHANGE);
+    long wanted = Math.min(MAX_BITS, (long) capacity * BITS_PER_CHANGE);
     this.words = Math.max(16, Integer.highestOneBit((int) wanted) / Long.SIZE);
   }
 

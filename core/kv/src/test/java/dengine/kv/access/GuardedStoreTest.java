@@ -180,7 +180,7 @@ final class GuardedStoreTest {
         .isInstanceOf(PermissionDeniedException.class)
         .hasToString(
             PermissionDeniedException.class.getName()
-                + ": user ada may not write all keys that end with the lease");
+                + ": user ada may not write all keys that are attached to the lease");
     assertThat(done.result(7)).isEqualTo(List.of());
   }
 

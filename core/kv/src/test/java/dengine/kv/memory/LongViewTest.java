@@ -68,7 +68,7 @@ class LongViewTest {
   @Test
   void afterALongViewEachBatchFreesABoundedNumberOfSlabs() {
     Slabs slabs = new Slabs();
-    int count = Slabs.MOST_FREED + 30;
+    int count = Slabs.MAX_FREED + 30;
     for (int i = 0; i < count; i++) {
       large(slabs);
     }
@@ -85,7 +85,7 @@ class LongViewTest {
   @Test
   void aBatchFreesMoreSlabsThanItEmptiedHoweverManyItEmptied() {
     Slabs slabs = new Slabs();
-    int count = Slabs.MOST_FREED + 30;
+    int count = Slabs.MAX_FREED + 30;
     for (int i = 0; i < count; i++) {
       large(slabs);
     }

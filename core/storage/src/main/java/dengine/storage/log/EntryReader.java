@@ -76,7 +76,7 @@ final class EntryReader {
               .orElseThrow(
                   () ->
                       new StorageException.Corrupt(
-                          span.segment().path(), offset, "entry " + index + " does not verify")));
+                          span.segment().path(), offset, "entry " + index + " fails verification")));
     }
     return end;
   }

@@ -199,7 +199,7 @@ final class LogRecovery {
         throw new StorageException.ForeignIdentity(directory, header.owner(), owner);
       }
       if (header.number() != expected) {
-        throw new StorageException.Corrupt(path, 0, "this is file number " + header.number());
+        throw new StorageException.Corrupt(path, 0, "the header belongs to file number " + header.number());
       }
       // A file gets its full size before its name, so no crash leaves a shorter one.
       if (file.size() != header.capacity()) {
@@ -254,7 +254,7 @@ final class LogRecovery {
     synced = Math.max(synced, rest.synced());
     if (synced > end) {
       throw scan.corrupt(
-          end, "a durable frame does not verify: everything was durable before offset " + synced);
+          end, "a durable frame fails verification: all data was synced up to offset " + synced);
     }
     return rest;
   }

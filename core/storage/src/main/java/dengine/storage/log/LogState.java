@@ -57,7 +57,7 @@ final class LogState {
   /// @throws IllegalArgumentException when the term would go back
   void hardState(HardState next) {
     if (next.term() < hardState.term()) {
-      throw new IllegalArgumentException("term goes back from " + hardState + " to " + next);
+      throw new IllegalArgumentException("the term must not decrease from " + hardState + " to " + next);
     }
     hardState = next;
   }
@@ -67,7 +67,7 @@ final class LogState {
   /// @throws IllegalArgumentException when no entry can have this position
   void reset(Position position, long time) {
     if (position.index() < 1 || position.term() < 1) {
-      throw new IllegalArgumentException("reset to " + position);
+      throw new IllegalArgumentException("invalid reset to " + position);
     }
     runs.clear();
     base = position;
@@ -81,7 +81,7 @@ final class LogState {
   void truncate(long from) {
     if (from <= base.index() || from > lastIndex + 1) {
       throw new IllegalArgumentException(
-          "truncation from " + from + " of " + (base.index() + 1) + ".." + lastIndex);
+          "invalid truncation from " + from + " of " + (base.index() + 1) + ".." + lastIndex);
     }
     while (!runs.isEmpty() && runs.getLast().firstIndex() >= from) {
       runs.removeLast();
@@ -96,7 +96,7 @@ final class LogState {
     Position last = last();
     if (index != lastIndex + 1 || term < 1 || term < last.term()) {
       throw new IllegalArgumentException(
-          "entry " + index + "/" + term + " after " + last.index() + "/" + last.term());
+          "entry " + index + "/" + term + " cannot follow " + last.index() + "/" + last.term());
     }
     if (isEmpty() || term > last.term()) {
       runs.add(new TermRun(index, term));
@@ -111,7 +111,7 @@ final class LogState {
   void release(long number, long present) {
     if (number < released || number > present) {
       throw new IllegalArgumentException(
-          "release of files before " + number + ", they are " + released + ".." + present);
+          "cannot release the files before " + number + ": the log has files " + released + ".." + present);
     }
     released = number;
   }

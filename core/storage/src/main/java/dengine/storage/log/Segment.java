@@ -37,7 +37,7 @@ public record Segment(Path path, Disk.File file, Header header) {
     try {
       int read = file.read(target, offset);
       if (read < least) {
-        throw new StorageException.Corrupt(path, offset + read, "the file ends here");
+        throw new StorageException.Corrupt(path, offset + read, "unexpected end of file");
       }
       return read;
     } catch (IOException e) {
@@ -140,7 +140,7 @@ public record Segment(Path path, Disk.File file, Header header) {
       if (bytes.limit() < BYTES
           || bytes.getLong(0) != MAGIC
           || bytes.getInt(CRC) != new Checksum().of(MAGIC, 0, bytes, 0, CRC)) {
-        throw new StorageException.Corrupt(file, 0, "the file's header does not verify");
+        throw new StorageException.Corrupt(file, 0, "the file's header fails verification");
       }
       FormatVersion.require(file, bytes.getInt(8));
       try {

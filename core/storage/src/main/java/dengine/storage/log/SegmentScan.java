@@ -214,7 +214,7 @@ final class SegmentScan {
       if (length < 0
           || length > end - at - EntryCodec.OVERHEAD_BYTES
           || !codec.verifies(entry, window, at, length)) {
-        throw corrupt(at + toOffset, "entry " + entry + " does not verify");
+        throw corrupt(at + toOffset, "entry " + entry + " fails verification");
       }
       EntryCodec.requireKnownKind(window, at);
       log.append(entry, EntryCodec.term(window, at), at + toOffset, length);
@@ -224,7 +224,7 @@ final class SegmentScan {
       at += EntryCodec.OVERHEAD_BYTES + length;
     }
     if (at != end) {
-      throw corrupt(header.offset(), (end - at) + " bytes too many in a frame");
+      throw corrupt(header.offset(), (end - at) + " unexpected trailing bytes in a frame");
     }
   }
 

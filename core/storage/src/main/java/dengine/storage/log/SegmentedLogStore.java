@@ -234,13 +234,13 @@ public final class SegmentedLogStore implements LogStore {
     for (Entry entry : change.entries()) {
       if (entry.payload().length > Entry.MAX_PAYLOAD_BYTES) {
         throw new IllegalArgumentException(
-            entry + " is larger than an entry may be, " + Entry.MAX_PAYLOAD_BYTES + " bytes");
+            entry + " exceeds the maximum entry size of " + Entry.MAX_PAYLOAD_BYTES + " bytes");
       }
     }
     long size = FrameWriter.sizeOf(change);
     if (size > StorageOptions.MAX_CHANGE_BYTES) {
       throw new IllegalArgumentException(
-          "a change of " + size + " bytes, at most " + StorageOptions.MAX_CHANGE_BYTES);
+          "a change of " + size + " bytes exceeds the maximum of " + StorageOptions.MAX_CHANGE_BYTES);
     }
     return (int) size;
   }

@@ -83,7 +83,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       Position position = file.snapshot().point().position();
       if (!path.equals(path(position))) {
-        throw new StorageException.Corrupt(path, 0, "this is the snapshot at " + position);
+        throw new StorageException.Corrupt(path, 0, "the file name does not match its contents, which are the snapshot at " + position);
       }
       finished.put(position, file.snapshot());
     } catch (IllegalArgumentException e) {
@@ -214,7 +214,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   @Override
   public void retain(int count) {
     if (count < 1) {
-      throw new IllegalArgumentException("retain " + count + " snapshots, at least 1");
+      throw new IllegalArgumentException("cannot retain " + count + " snapshots: the minimum is 1");
     }
     List<Path> files = SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory));
     synchronized (this) {

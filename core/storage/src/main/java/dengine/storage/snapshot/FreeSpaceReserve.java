@@ -22,7 +22,7 @@ public record FreeSpaceReserve(Disk disk, Path directory, long reservedBytes) {
     try {
       free = disk.freeBytes(directory);
     } catch (IOException e) {
-      throw DiskErrors.of("ask for free space", directory, 0, e);
+      throw DiskErrors.of("checking free space", directory, 0, e);
     }
     long needed = bytes + reservedBytes;
     if (free < needed) {

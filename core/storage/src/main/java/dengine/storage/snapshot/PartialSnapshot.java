@@ -121,7 +121,7 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
     requireOpen();
     if (offset != received || bytes.length > wanted.bytes() - received) {
       throw new IllegalArgumentException(
-          "%d bytes from %d on, expected are those from %d to %d"
+          "received %d bytes at offset %d, but expected the bytes from %d to %d"
               .formatted(bytes.length, offset, received, wanted.bytes()));
     }
     try {
@@ -166,7 +166,7 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
           || !found.point().equals(wanted.point())
           || found.fingerprint() != wanted.fingerprint()) {
         throw new StorageException.Corrupt(
-            path, 0, "received " + found + ", and " + wanted + " was offered");
+            path, 0, "received " + found + ", but " + wanted + " was offered");
       }
       return found;
     }

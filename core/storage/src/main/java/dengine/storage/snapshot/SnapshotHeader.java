@@ -62,14 +62,14 @@ public record SnapshotHeader(long clusterId, SnapshotPoint point, long createdMi
         || bytes.getLong(0) != MAGIC
         || length < FIXED_BYTES + Integer.BYTES
         || length > Math.min(MAX_BYTES, file.size())) {
-      throw corrupt(path, "does not verify");
+      throw corrupt(path, "fails verification");
     }
     bytes = ByteBuffer.allocate(length);
     file.read(bytes, 0);
     int checked = length - Integer.BYTES;
     if (bytes.hasRemaining()
         || bytes.getInt(checked) != new Checksum().of(MAGIC, 0, bytes, 0, checked)) {
-      throw corrupt(path, "does not verify");
+      throw corrupt(path, "fails verification");
     }
     FormatVersion.require(path, bytes.getInt(8));
     if (bytes.getInt(FIXED_BYTES - Integer.BYTES) != checked - FIXED_BYTES) {

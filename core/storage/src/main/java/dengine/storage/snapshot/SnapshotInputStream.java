@@ -90,7 +90,7 @@ public final class SnapshotInputStream extends InputStream {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
+      throw new IllegalStateException("this Java runtime does not support SHA-256", e);
     }
   }
 
@@ -109,7 +109,7 @@ public final class SnapshotInputStream extends InputStream {
         || bytes.getInt(0) != new Checksum().of(header.seed(), at, bytes, 4, FOOTER_BYTES)
         || bytes.getLong(16) != file.size()) {
       throw new StorageException.Corrupt(
-          path, Math.max(0, at), "the snapshot's end does not verify");
+          path, Math.max(0, at), "the snapshot's footer fails verification");
     }
     return Footer.decode(bytes);
   }
@@ -121,7 +121,7 @@ public final class SnapshotInputStream extends InputStream {
 
   /// The footer. It must have been reached.
   Footer footer() {
-    return Objects.requireNonNull(footer, "the footer is not reached");
+    return Objects.requireNonNull(footer, "the footer has not been read yet");
   }
 
   /// Reads the remaining blocks, which verifies them and the whole file.
@@ -149,7 +149,7 @@ public final class SnapshotInputStream extends InputStream {
         || total > read
         || block.getInt(0) != checksum.of(seed, offset, block.clear(), 4, total)) {
       block.limit(0);
-      throw corrupt("a block of the snapshot does not verify");
+      throw corrupt("a block of the snapshot fails verification");
     }
     if (length == 0) {
       block.limit(0);
@@ -167,10 +167,10 @@ public final class SnapshotInputStream extends InputStream {
     if (found.streamBytes != streamBytes
         || found.fileBytes != offset + FOOTER_BYTES
         || found.fileBytes != file.size()) {
-      throw corrupt("the snapshot ends here, with " + streamBytes + " bytes, and says " + found);
+      throw corrupt("the snapshot ends here, with " + streamBytes + " bytes, but its footer says " + found);
     }
     if (!MessageDigest.isEqual(found.digest, digest.digest())) {
-      throw corrupt("the digest of the whole snapshot does not verify");
+      throw corrupt("the digest of the whole snapshot does not match");
     }
     offset = found.fileBytes;
     footer = found;
