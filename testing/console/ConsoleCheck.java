@@ -90,7 +90,7 @@ final class ConsoleCheck {
             .waitFor());
 
     browser.open(Browser.awaitLine(log, "In a browser: (.+)"));
-    browser.sees("main", "node 1 leads");
+    browser.sees("main", "node 1 is the leader");
     browser.sees("td", "leader");
     browser.click("header a", "Keys");
     browser.click("td a", "<i>key");

@@ -1,7 +1,7 @@
-/// The artifact an application adds: a node in its own JVM.
+/// The module that an application requires to run a node in its own JVM.
 ///
-/// gRPC's jars have no descriptors, so what these need of jars that have one is required here:
-/// Java would not look for it.
+/// gRPC's jars have no module descriptors, so the named modules that they depend on are required
+/// here. Java would not resolve them otherwise.
 module dengine.embedded {
   requires static micrometer.core;
   requires transitive dengine.api;

@@ -4,11 +4,11 @@ import dengine.engine.Node;
 import dengine.kv.access.GuardedStore;
 import java.util.Optional;
 
-/// Whether a node knows the rules for users well enough to serve others than its application.
+/// Blocks remote requests until this node's access rules are up to date.
 ///
-/// After a restart, its state is older than the rules it had heard of. And a node that joins, or
-/// has lost its disk, knows none at all until it has caught up: it would ask nobody to sign in, and
-/// give away what it receives.
+/// After a restart, the state may be older than the rules that the node last saw. A node that joins
+/// or has lost its disk has no rules until it catches up, so it would serve data without
+/// authentication.
 final class AccessGate {
 
   private final Optional<AuthRevisionFile> mark;

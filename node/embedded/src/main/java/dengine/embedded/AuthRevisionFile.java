@@ -7,16 +7,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Remembers on disk at which revision this node last heard of a change of users and roles. After a
-/// restart the state in memory is older than that for a while, or for long if the node reaches no
-/// other: it must not serve anybody by the rules of that time, which may ask nobody to sign in.
+/// Persists the revision of the last change to users and roles that this node saw. After a restart,
+/// the state in memory is older until the node catches up. The node must not serve clients under
+/// those older rules, which may not require authentication.
 final class AuthRevisionFile {
 
   /// There is no mark: the node has never known the rules of its cluster.
   static final long NONE = -1;
 
   private static final String NAME = "ACCESS";
-  private static final int MOST_DIGITS = 20;
+  private static final int MAX_DIGITS = 20;
 
   private final Path file;
   private long written;
@@ -35,7 +35,7 @@ final class AuthRevisionFile {
       if (!Files.exists(file)) {
         return NONE;
       }
-      return Files.size(file) > MOST_DIGITS
+      return Files.size(file) > MAX_DIGITS
           ? Long.MAX_VALUE
           : Long.parseLong(Files.readString(file).strip());
     } catch (IOException | NumberFormatException damaged) {

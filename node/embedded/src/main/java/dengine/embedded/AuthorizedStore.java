@@ -47,8 +47,8 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A node's store as one caller sees it. The application itself may do everything; others what the
-/// rules permit: of a read at the revision that it reads, of a write at the revision that it gets.
+/// Enforces one caller's permissions on a node's store. The application has full access. Other
+/// callers are checked against the rules at the revision of each read or write.
 ///
 /// Requests of the blocking and the asynchronous client are both validated here, and rejected with
 /// [InvalidRequestException] if they exceed the store's limits. A read method only validates: it
@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 /// @param caller null for the application
 /// @param gate closed while the node may not know the rules
 /// @param rangeReads runs the reads of many keys for callers other than the application
-/// @param number of a write that may come more than once; null for others
+/// @param number identifies a deduplicated write; otherwise null
 /// @param delivery where the futures of the asynchronous client complete
 /// @param largeQueries whether queries may exceed the usual size of a response
 record AuthorizedStore(
@@ -203,7 +203,7 @@ record AuthorizedStore(
     // Release 0.2.0 would skip it as malformed.
     if (command.parts() > Limits.MOST_PARTS && guaranteedVersion() < 2) {
       throw new InvalidRequestException(
-          "parts of a transaction and all within it",
+          "parts of a transaction, including nested transactions",
           command.parts(),
           "0 to " + Limits.MOST_PARTS + " below cluster version 2.2; finish the upgrade");
     }
@@ -237,7 +237,7 @@ record AuthorizedStore(
         (rules, asking) ->
             rules.isAdministrator(asking)
                 ? Optional.empty()
-                : Optional.of("compact the history: that takes the role " + Role.ADMIN));
+                : Optional.of("compact the history: that requires the role " + Role.ADMIN));
   }
 
   private byte[] numbered(byte[] plain) {
@@ -472,7 +472,7 @@ record AuthorizedStore(
   private void checkReadAll(Bytes prefix) {
     AccessRules rules = store.rules();
     if (caller != null && !rules.mayReadAll(caller, prefix)) {
-      throw rules.refusal(caller, "read all keys that begin with \"" + prefix + '"');
+      throw rules.refusal(caller, "read all keys that start with \"" + prefix + '"');
     }
   }
 

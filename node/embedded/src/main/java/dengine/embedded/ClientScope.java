@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// What closing an embedded client closes. Shared by a client, its asynchronous form and those that
-/// `withDeadline` made from it. Any thread.
+/// The resources that closing an embedded client releases. Shared by a client, its asynchronous
+/// form and the copies made by `withDeadline`. Thread-safe.
 sealed interface ClientScope {
 
   /// Does nothing while the client is open.

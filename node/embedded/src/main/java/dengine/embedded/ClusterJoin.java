@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Joins a node to an existing cluster: finds out the cluster's id before anything is written, and
-/// asks the cluster to add the node once it runs and can answer.
+/// Joins a node to an existing cluster: discovers the cluster's id before anything is written, and
+/// asks the cluster to add the node once it is running.
 ///
 /// @param machine the name of the node's state machine, which the cluster to join must run too
 /// @param given the application's storage; null for files in the data directory
@@ -128,9 +128,9 @@ record ClusterJoin(
       throw new InvalidRequestException(
           "node "
               + node.id()
-              + " was removed from its cluster (configuration of index "
+              + " was removed from its cluster (membership at index "
               + node.membership().index()
-              + "): to join again, start it on an empty directory");
+              + "): to join again, start it with an empty data directory");
     }
     return members;
   }

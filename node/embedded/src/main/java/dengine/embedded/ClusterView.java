@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The members of the cluster, their addresses and the leader, as this node knows them: from the
-/// cluster's configuration and, for what that does not have, from this node's own.
+/// This node's view of the members, their addresses and the leader. It uses the replicated
+/// membership, and falls back to the node's own configuration.
 final class ClusterView {
 
   private final Node node;

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
-/// Administration through the node in this process.
+/// Implements cluster administration on the node in this process.
 ///
 /// @param users creates the administration of users for a deadline
 record EmbeddedAdmin(
@@ -118,7 +118,8 @@ record EmbeddedAdmin(
     if (moved.isPresent()) {
       if (moved.get().isEmpty()) {
         throw new InvalidRequestException(
-            "this node has no address at which other members could reach it: start it with one");
+            "this node has no address at which other members could reach it: restart it"
+                + " with an address");
       }
       var unused = change(new MembershipChange.Readdress(node().id(), moved.get()));
     }
@@ -179,14 +180,14 @@ record EmbeddedAdmin(
       return described(taken.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException e) {
       throw new OutcomeUnknownException(
-          "the snapshot was not finished within " + deadline.toMillis() + " ms; the node continues",
+          "the snapshot did not finish within " + deadline.toMillis() + " ms; the node continues in the background",
           e);
     } catch (ExecutionException e) {
       throw snapshotFailure(e.getCause() == null ? e : e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new OutcomeUnknownException(
-          "interrupted while a snapshot is taken; the node continues", e);
+          "interrupted while waiting for the snapshot; the node continues in the background", e);
     }
   }
 

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Users and roles. Each method is one atomic change of the rules, and [#atomically] makes one
-/// change out of several calls.
+/// Manages users and roles. Each method is one atomic change of the rules, and [#atomically] makes
+/// one change out of several calls.
 ///
 /// @param store only for its revision
 record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], PasswordHash> hasher)

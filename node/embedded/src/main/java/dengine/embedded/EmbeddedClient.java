@@ -41,15 +41,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The client of an engine in the same JVM: no serialization, no socket. It asks this node only. On
-/// a node that does not lead, everything but `EVENTUAL` reads ends with `NotLeaderException`, which
-/// names the leader. [#viaLeader] makes one that works on every node.
+/// A client for an engine in the same JVM, without serialization or sockets. It uses only the local
+/// node. On a follower, writes and reads other than `EVENTUAL` throw `NotLeaderException`, which
+/// names the leader. [#viaLeader] returns a client that forwards them instead.
 ///
-/// **What closing it does** depends on where it comes from: closing [EmbeddedEngine#client] closes
-/// the engine; closing one of [EmbeddedEngine#newClient] leaves the engine running.
+/// **Closing** [EmbeddedEngine#client] closes the engine. Closing a client from
+/// [EmbeddedEngine#newClient] leaves the engine running.
 ///
-/// `EVENTUAL` and `LEASE` reads run on the caller's thread and take no lock. Safe for any number of
-/// threads.
+/// `EVENTUAL` and `LEASE` reads run on the caller's thread and take no lock. Thread-safe.
 public final class EmbeddedClient implements Client, CallerAware {
 
   private final Node node;
@@ -102,16 +101,15 @@ public final class EmbeddedClient implements Client, CallerAware {
     return new EmbeddedClient(store, cluster, reads, deadline, scope, revision);
   }
 
-  /// This client with calls that work on every node: what a leader has to decide is passed on to
-  /// it, and waits within the deadline while there is none. So an application can use it on all
-  /// nodes alike, for locks for instance. Linearizable reads are answered by this node once the
-  /// leader has said how far it must be; `LEASE` reads are such reads where this node does not
-  /// lead.
+  /// Returns a client with request forwarding, which works on every node, for example for locks.
+  /// Calls that need the leader are forwarded, and wait until their deadline if there is none. This
+  /// node serves linearizable reads itself once it has applied the leader's read index. On a
+  /// follower, `LEASE` reads are linearizable reads.
   ///
-  /// The answer to a write comes when this node has applied it. All members have to run this
-  /// release.
+  /// A write returns once this node has applied it. All members must run a release that supports
+  /// forwarding.
   ///
-  /// The two share everything else; closing one closes both.
+  /// The two clients share everything else; closing one closes both.
   public EmbeddedClient viaLeader() {
     return new EmbeddedClient(store.viaLeader(), cluster, reads, deadline, scope, leastRevision);
   }
@@ -267,17 +265,17 @@ public final class EmbeddedClient implements Client, CallerAware {
     return cluster.leader();
   }
 
-  /// Calls that failed so far, through this client and all others of the same engine.
+  /// Counts the failed calls of all clients of this engine.
   public FailedCalls failedCalls() {
     return errors.counted();
   }
 
-  /// Of [EmbeddedEngine#client]: closes the engine, see [EmbeddedEngine#close].
+  /// On [EmbeddedEngine#client], closes the engine; see [EmbeddedEngine#close].
   ///
-  /// Of [EmbeddedEngine#newClient]: closes this client, its watches and its recipes, but not the
-  /// engine. Later calls fail with [dengine.api.ClosedException], calls in flight finish.
+  /// On a client from [EmbeddedEngine#newClient], closes only the client, its watches and its
+  /// recipes. Calls in flight finish, and later ones throw [dengine.api.ClosedException].
   ///
-  /// Of [#as] and [#serving]: does nothing.
+  /// On a client from [#as] or [#serving], does nothing.
   @Override
   public void close() {
     if (store.isApplication()) {
@@ -301,11 +299,11 @@ public final class EmbeddedClient implements Client, CallerAware {
     } catch (TimeoutException e) {
       closeOnceBegun(watch);
       throw new ClusterUnavailableException(
-          "the batch that is being applied did not end within " + deadline.toMillis() + " ms", e);
+          "cannot start the watch: the batch being applied did not finish within " + deadline.toMillis() + " ms", e);
     } catch (InterruptedException e) {
       closeOnceBegun(watch);
       Thread.currentThread().interrupt();
-      throw new ClusterUnavailableException("interrupted while a watch began", e);
+      throw new ClusterUnavailableException("interrupted while starting a watch", e);
     }
   }
 

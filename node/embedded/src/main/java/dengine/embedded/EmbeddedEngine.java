@@ -34,7 +34,7 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The engine inside an application:
+/// A node of the replicated key-value store that runs inside an application:
 ///
 /// ```java
 /// try (EmbeddedEngine engine = EmbeddedEngine.start(Path.of("data"))) {
@@ -135,32 +135,32 @@ public final class EmbeddedEngine extends EmbeddedNode {
     return builder(ServerConfig.load(configFile)).start();
   }
 
-  /// An engine with replaced parts, such as another store.
+  /// Returns a builder for an engine with custom components, such as a different store.
   public static Builder builder(EngineConfig config) {
     return new Builder(new NodeSetup(config));
   }
 
-  /// An engine with the settings of a file, see [ServerConfig#load]. The builder's methods override
-  /// them.
+  /// Returns a builder with the settings from a file; see [ServerConfig#load]. The builder's
+  /// methods override them.
   public static Builder builder(ServerConfig config) {
     return new Builder(new NodeSetup(config));
   }
 
-  /// The engine's own client, the same one at each call. **Closing it closes the engine**, so that
-  /// an application may keep the client alone. For a client that is opened and closed on its own,
-  /// see [#newClient].
+  /// Returns the engine's own client, always the same instance. **Closing it closes the engine**,
+  /// so an application only needs to keep the client. [#newClient] returns one that can be closed
+  /// independently.
   public EmbeddedClient client() {
     return client;
   }
 
-  /// A new client that can be closed without stopping the engine: closing it closes only this
-  /// client and the watches and recipes it opened. Use it where a component gets a client that it
-  /// is to close.
+  /// Creates a client that can be closed without stopping the engine: closing it closes only this
+  /// client and the watches and recipes it opened. Use it for a component that closes the client it
+  /// is given.
   ///
   /// ```java
   /// try (Client client = engine.newClient()) {
   ///   client.put("greeting", "hello");
-  /// } // the engine goes on
+  /// } // the engine keeps running
   /// ```
   public EmbeddedClient newClient() {
     return client.in(new ClientScope.ClientOnly(this));
@@ -173,11 +173,11 @@ public final class EmbeddedEngine extends EmbeddedNode {
         host(), (errors, deadline) -> new EmbeddedAuth(caller, errors, deadline));
   }
 
-  /// The configuration with the id of the cluster filled in. A single node has the id in its data,
-  /// or gets a random one on a new disk; a node that joins a cluster for the first time asks a
-  /// member. A configuration that has the id already is returned as it is.
+  /// Resolves the cluster id, and returns the configuration with it. A single node reads the id
+  /// from its data, or generates one on an empty disk. A node that joins for the first time asks a
+  /// member. A configuration that already has the id is returned unchanged.
   ///
-  /// @throws ClusterUnavailableException if no member answers in time
+  /// @throws ClusterUnavailableException if no member responds in time
   /// @throws StorageException if the directory cannot be used
   public static EngineConfig located(EngineConfig config) {
     return new ClusterJoin(config, MachineName.STORE, null, StorageOptions.DEFAULT)
@@ -189,7 +189,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     return store.unguarded();
   }
 
-  /// Counts of this node's watches.
+  /// Statistics about this node's watches.
   public WatchActivity watchActivity() {
     return watches.activity();
   }
@@ -199,7 +199,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     return watches.dispatch();
   }
 
-  /// Sets the parts of an engine; those that are not set are the usual ones.
+  /// Builds an engine. Components that are not set have their defaults.
   public static final class Builder {
 
     private final NodeSetup setup;
@@ -210,15 +210,15 @@ public final class EmbeddedEngine extends EmbeddedNode {
       this.setup = setup;
     }
 
-    /// Another storage than files in the data directory. If it was opened for a certain cluster,
-    /// the configuration must say which.
+    /// Uses custom storage instead of files in the data directory. If it was opened for a specific
+    /// cluster, the configuration must have that cluster's id.
     public Builder storage(StorageEngine engine) {
       setup.storage = engine;
       return this;
     }
 
-    /// Another key-value store than the one in memory, such as `RocksStore` of `dengine-rocksdb`.
-    /// It must have the limits of the configuration. The engine closes it.
+    /// Replaces the in-memory store, for example with `RocksStore` from `dengine-rocksdb`. Its
+    /// limits must match the configuration. The engine closes it.
     public Builder store(KeyValueStore machine) {
       this.store = machine;
       return this;
@@ -240,21 +240,21 @@ public final class EmbeddedEngine extends EmbeddedNode {
       return this;
     }
 
-    /// Whether the cluster's version may rise as soon as every member can run the new one; true by
+    /// Whether the cluster version is raised as soon as every member can run the new one; true by
     /// default. See [dengine.engine.NodeBuilder#autoUpgrade].
     public Builder autoUpgrade(boolean enabled) {
       setup.autoUpgrade = enabled;
       return this;
     }
 
-    /// Whether this node replaces a state that is wrong, rather than stop; true by default. See
-    /// [dengine.engine.NodeBuilder#autoRepair].
+    /// Whether this node repairs a corrupt or diverged state instead of stopping; true by default.
+    /// See [dengine.engine.NodeBuilder#autoRepair].
     public Builder autoRepair(boolean enabled) {
       setup.autoRepair = enabled;
       return this;
     }
 
-    /// This node's priority as the leader, and its zone. Default: [Placement#DEFAULT].
+    /// This node's leader priority and zone. Default: [Placement#DEFAULT].
     public Builder placement(Placement placement) {
       setup.placement = Objects.requireNonNull(placement, "placement");
       return this;
@@ -266,55 +266,54 @@ public final class EmbeddedEngine extends EmbeddedNode {
       return this;
     }
 
-    /// Another transport than gRPC at this node's address. The engine closes it.
+    /// Uses a custom transport instead of gRPC. The engine closes it.
     public Builder transport(Transport network) {
       setup.transport = network;
       return this;
     }
 
-    /// The node's clock; the machine's unless called.
+    /// The node's clock; the system clock by default.
     public Builder clock(Clock source) {
       setup.clock = source;
       return this;
     }
 
-    /// Runs the node's tasks; threads unless called.
+    /// How the node's tasks are executed; on threads by default.
     public Builder execution(Execution runs) {
       setup.execution = runs;
       return this;
     }
 
-    /// The random source of election timeouts and the like.
+    /// The source of randomness, for example for election timeouts.
     public Builder random(RandomGenerator source) {
       setup.random = source;
       return this;
     }
 
-    /// A node that joins does not ask the cluster to add it. It waits until an operator does, see
-    /// [Admin#add].
+    /// Makes a joining node wait until an operator calls [Admin#add], instead of asking to be
+    /// added.
     public Builder addedByOthers() {
       setup.asksToJoin = false;
       return this;
     }
 
-    /// Opens a port with the engine, and closes it before the engine:
-    /// `EtcdServer.at("127.0.0.1:2379")` of `dengine-etcd` makes it an etcd.
+    /// Adds a listener that starts with the engine and is closed before it. For example,
+    /// `EtcdServer.at("127.0.0.1:2379")` from `dengine-etcd` serves the etcd API.
     public Builder serve(Function<EmbeddedEngine, ? extends AutoCloseable> port) {
       ports.add(port);
       return this;
     }
 
-    /// Starts the node. If that fails, the parts that were given are closed.
+    /// Starts the node. If that fails, the supplied components are closed.
     ///
-    /// @throws ConfigException if a setting of the file needs a server, or a missing dependency
+    /// @throws ConfigException if a setting in the file needs a server, or a missing dependency
     /// @throws StorageException if the directory cannot be used, or holds the data of a [Replica];
     ///     the message says why and what to do
-    /// @throws IllegalArgumentException if a store was given that has other limits than the
-    ///     configuration
+    /// @throws IllegalArgumentException if a custom store's limits differ from the configuration
     /// @throws UncheckedIOException if the engine cannot listen on the node's address
     /// @throws ClusterUnavailableException if the node joins a cluster and no member added it in
     ///     time
-    /// @throws RejectedException if the cluster refuses to add it
+    /// @throws RejectedException if the cluster rejects the node
     /// @throws EngineStoppedException if the node stops itself before it has started
     public EmbeddedEngine start() {
       EmbeddedEngine started = setup.start(new StoreContents(setup, store));

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The states of the node in this process.
+/// Reports the lifecycle state of the node in this process.
 record EmbeddedLifecycle(Node node, ClusterView cluster) implements Lifecycle {
 
   @Override

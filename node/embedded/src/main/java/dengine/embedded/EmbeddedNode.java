@@ -16,12 +16,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A node inside an application, apart from its data: what an [EmbeddedEngine] and a [Replica] have
-/// in common. Safe for any number of threads.
+/// The base class of [EmbeddedEngine] and [Replica]: a Raft node that runs inside an application.
+/// Thread-safe.
 ///
 /// A node without an address opens no port; any other listens on its address. The node stops when
 /// its disk fails, see [#terminated]. It never exits the process, nor keeps the process from
-/// ending. The log reports a node that was garbage collected without [#close].
+/// ending. A warning is logged if a node is garbage collected without [#close].
 public abstract class EmbeddedNode implements AutoCloseable {
   private final NodeHost host;
   private final Node node;
@@ -53,30 +53,30 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// The calls that have failed on this node so far.
   abstract FailedCalls failedCalls();
 
-  /// Administration: members, leadership, snapshots. With the configured deadline.
+  /// The API for managing members, leadership and snapshots. It uses the configured deadline.
   public abstract Admin admin();
 
-  /// The states of this node: when it serves, which node leads, when it stops.
+  /// This node's lifecycle: readiness, leader changes and shutdown.
   public Lifecycle lifecycle() {
     return new EmbeddedLifecycle(node, cluster);
   }
 
-  /// Waits until the cluster serves: a leader is known, and if it is this node, it has applied
+  /// Waits until the cluster is ready: a leader is known, and if it is this node, it has applied
   /// everything its predecessors committed.
   ///
-  /// @throws ClusterUnavailableException if that takes longer
+  /// @throws ClusterUnavailableException if the timeout expires first
   public Leader waitReady(Duration timeout) {
     Condition ready = new NodeErrors(cluster).call(() -> node.waitReady(timeout));
     return new Leader(ready.leader(), cluster.address(ready.leader()), ready.term());
   }
 
-  /// The present leader, if known and serving. A follower knows that only after it has applied an
+  /// The current leader, if known and serving. A follower knows that only after it has applied an
   /// entry of the leader's term, which can be later than [#waitReady] returns.
   public Optional<Leader> leader() {
     return cluster.leader();
   }
 
-  /// Whether this node leads and has applied everything that was committed before its term.
+  /// Whether this node is the leader and has applied everything committed before its term.
   public boolean isLeader() {
     return node.isLeading();
   }
@@ -91,7 +91,7 @@ public abstract class EmbeddedNode implements AutoCloseable {
     return host.config();
   }
 
-  /// The node's present status, for operators.
+  /// The node's current status, for operators.
   public NodeStatus status() {
     return node.status();
   }
@@ -116,11 +116,11 @@ public abstract class EmbeddedNode implements AutoCloseable {
 
   /// Stops gracefully: calls in flight finish, leadership is transferred, the log is synced, files
   /// and ports are released. Waits until that is done, even if the thread is interrupted; a second
-  /// call only waits. In a callback of the engine it cannot wait, and returns at once: see
+  /// call only waits. In a callback of the engine it cannot wait, and returns immediately: see
   /// [#terminated].
   ///
-  /// Throws no exception. A step of the shutdown that fails is logged, and the others are still
-  /// done. An earlier error that stopped the engine is in [#terminated].
+  /// Never throws. If a shutdown step fails, it is logged and the remaining steps still run.
+  /// [#terminated] reports any earlier error that stopped the engine.
   @Override
   public void close() {
     host.shutdown().close();

@@ -24,31 +24,31 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration of an engine: `EngineConfig.of(dir)` for a single node, then `with…` for what
-/// differs from the defaults. [#builder] sets many values at once.
+/// The configuration of an engine. Start with `EngineConfig.of(dir)` for a single node, and
+/// override defaults with the `with…` methods or with [#builder].
 ///
 /// @param nodeId this node's id, at least 1
-/// @param clusterId the cluster's id, not 0. If absent, it is found out: a single node uses the one
-///     in its data directory, or a random one on a new disk; a joining node asks the cluster;
-///     otherwise it is derived from the members, so that nodes with the same configuration form a
-///     cluster and others are refused
-/// @param members the founding members, this node included, each with its own id. Once the cluster
-///     is founded, its log has the members
-/// @param dataDir the directory of the log and the node's identity
-/// @param raft timing and limits of the algorithm
+/// @param clusterId the cluster's id, not 0. If absent, a single node reads it from its data
+///     directory or generates one on an empty disk, and a joining node asks the cluster. Otherwise
+///     it is derived from the members, so that nodes with the same configuration form a cluster and
+///     others are rejected
+/// @param members the initial members, including this node, with distinct ids. After bootstrap, the
+///     membership comes from the log
+/// @param dataDir the directory for the log and the node's identity
+/// @param raft the Raft timeouts and limits
 /// @param persistence what must be durable before a write is acknowledged
-/// @param limits largest keys, values and requests
-/// @param defaultReadPolicy policy of reads over the network that do not ask for one
+/// @param limits the maximum sizes of keys, values and requests
+/// @param defaultReadPolicy the consistency of network reads that do not specify one
 /// @param allowClientOverride whether clients may choose another policy
-/// @param deadline longest time a call may take unless the client sets another
-/// @param snapshots when snapshots are taken, what is kept beside them, and how they are sent
-/// @param watch the limits of watches
-/// @param join how the node joins an existing cluster; null for one that founds a cluster with the
-///     other members, or alone. With it, `members` is this node alone, with its address
-/// @param tls how connections with peers and clients are protected
+/// @param deadline the default timeout of a call
+/// @param snapshots the snapshot thresholds, retention and transfer options
+/// @param watch the watch limits
+/// @param join how the node joins an existing cluster, or null to bootstrap a new one. If set,
+///     `members` must contain only this node, with its address
+/// @param tls the TLS settings for peer and client connections
 /// @param keepsHistory whether the node keeps a history of changes, for watches and reads at past
 ///     revisions. Otherwise the first etcd client turns it on
-/// @param history how much of it is kept
+/// @param history the history retention limits
 public record EngineConfig(
     int nodeId,
     OptionalLong clusterId,
@@ -67,7 +67,7 @@ public record EngineConfig(
     boolean keepsHistory,
     VersionHistory.Bounds history) {
 
-  /// Longest time a call may take unless it says otherwise.
+  /// The default timeout of a call.
   public static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(5);
 
   public EngineConfig {
@@ -97,7 +97,7 @@ public record EngineConfig(
     }
   }
 
-  /// Without TLS, and without a history of versions.
+  /// Creates a configuration without TLS or history.
   public EngineConfig(
       int nodeId,
       OptionalLong clusterId,
@@ -131,12 +131,12 @@ public record EngineConfig(
         VersionHistory.Bounds.DEFAULT);
   }
 
-  /// A single node with the defaults.
+  /// Returns the default configuration for a single node.
   public static EngineConfig of(Path dataDir) {
     return builder(dataDir).build();
   }
 
-  /// A member of a cluster with the defaults.
+  /// Returns the default configuration for an initial member of a cluster.
   public static EngineConfig of(int nodeId, List<MemberAddress> members, Path dataDir) {
     return builder(dataDir).node(nodeId, members).build();
   }
@@ -148,7 +148,7 @@ public record EngineConfig(
     return ServerSettings.translate(config);
   }
 
-  /// A node that joins an existing cluster, with the defaults.
+  /// Returns the default configuration for a node that joins an existing cluster.
   ///
   /// @param address where the other members reach this node, `host:port`
   public static EngineConfig joining(int nodeId, String address, Join join, Path dataDir) {
@@ -158,7 +158,7 @@ public record EngineConfig(
         .build();
   }
 
-  /// Sets values one by one; those that are not set are the defaults of a single node:
+  /// Returns a builder that starts with the defaults for a single node:
   ///
   /// ```java
   /// EngineConfig config =
@@ -168,7 +168,7 @@ public record EngineConfig(
     return new Builder(dataDir);
   }
 
-  /// A builder that begins with the values of this configuration.
+  /// Returns a builder initialized from this configuration.
   public Builder toBuilder() {
     Builder builder = new Builder(dataDir).node(nodeId, members);
     builder.clusterId = clusterId;
@@ -185,52 +185,52 @@ public record EngineConfig(
         .history(keepsHistory, history);
   }
 
-  /// This configuration with the id of the cluster.
+  /// Returns a copy with the given cluster id.
   public EngineConfig withClusterId(long id) {
     return toBuilder().clusterId(id).build();
   }
 
-  /// This configuration with other timing and limits of the algorithm.
+  /// Returns a copy with the given Raft timeouts and limits.
   public EngineConfig withRaft(RaftOptions options) {
     return toBuilder().raft(options).build();
   }
 
-  /// This configuration with another rule for what an acknowledged write rests on.
+  /// Returns a copy with the given durability for acknowledged writes.
   public EngineConfig withPersistence(Persistence strategy) {
     return toBuilder().persistence(strategy).build();
   }
 
-  /// This configuration with other limits of requests.
+  /// Returns a copy with the given request limits.
   public EngineConfig withLimits(Limits other) {
     return toBuilder().limits(other).build();
   }
 
-  /// This configuration with another policy for reads over the network that do not ask for one.
+  /// Returns a copy with the given default consistency for network reads.
   public EngineConfig withReadPolicy(ReadPolicy policy, boolean clientsMayOverride) {
     return toBuilder().readPolicy(policy, clientsMayOverride).build();
   }
 
-  /// This configuration with another default deadline.
+  /// Returns a copy with the given default deadline.
   public EngineConfig withDeadline(Duration longest) {
     return toBuilder().deadline(longest).build();
   }
 
-  /// This configuration with other rules for snapshots.
+  /// Returns a copy with the given snapshot options.
   public EngineConfig withSnapshots(SnapshotOptions options) {
     return toBuilder().snapshots(options).build();
   }
 
-  /// This configuration with other bounds of watches.
+  /// Returns a copy with the given watch limits.
   public EngineConfig withWatch(WatchLimits bounds) {
     return toBuilder().watch(bounds).build();
   }
 
-  /// This configuration with protected connections.
+  /// Returns a copy with the given TLS settings.
   public EngineConfig withTls(NodeTls protection) {
     return toBuilder().tls(protection).build();
   }
 
-  /// This configuration with a durable history, for watches and reads at past revisions. Use the
+  /// Returns a copy that keeps a durable history, for watches and reads at past revisions. Use the
   /// same bounds on all nodes.
   public EngineConfig withHistory(VersionHistory.Bounds bounds) {
     return toBuilder().history(true, bounds).build();
@@ -243,14 +243,14 @@ public record EngineConfig(
 
   /// The cluster's id: the configured one, or the one derived from the members' ids and addresses.
   ///
-  /// @throws IllegalStateException for a single or joining node without a configured id: its data
-  ///     or a member of the cluster has it. [EmbeddedEngine#located] finds it out, and
-  ///     [EmbeddedEngine#config] of a started node has it
+  /// @throws IllegalStateException for a single or joining node without a configured id. Use
+  ///     [EmbeddedEngine#located] to read it from the data or from a member, or use
+  ///     [EmbeddedEngine#config] once the node has started
   public long effectiveClusterId() {
     if (!isClusterKnown()) {
       throw new IllegalStateException(
-          "the id of this cluster is not configured; the node's data or a member of the cluster has"
-              + " it: EmbeddedEngine.located finds it out");
+          "the cluster id is not configured; call EmbeddedEngine.located to read it from"
+              + " the node's data or from a cluster member");
     }
     if (clusterId.isPresent()) {
       return clusterId.getAsLong();
@@ -269,12 +269,12 @@ public record EngineConfig(
     }
   }
 
-  /// This node's own entry.
+  /// This node's entry in the member list.
   public MemberAddress self() {
     return members.stream().filter(member -> member.id() == nodeId).findFirst().orElseThrow();
   }
 
-  /// The founding members as the algorithm takes them; none on a node that joins.
+  /// The initial Raft membership; empty for a joining node.
   public Membership membership() {
     if (join != null) {
       return Membership.NONE;
@@ -289,7 +289,7 @@ public record EngineConfig(
         details);
   }
 
-  /// Values of a configuration. Each method replaces one of them; [#build] checks them together.
+  /// Builds a configuration. [#build] validates the values together.
   public static final class Builder {
 
     private final Path dataDir;
@@ -313,21 +313,21 @@ public record EngineConfig(
       this.dataDir = dataDir;
     }
 
-    /// This node's id, and the founding members of its cluster, itself included. Node 1, alone and
-    /// without an address, unless called.
+    /// This node's id and the initial members, including this node. The default is a single node
+    /// with id 1 and no address.
     public Builder node(int id, List<MemberAddress> founders) {
       this.nodeId = id;
       this.members = founders;
       return this;
     }
 
-    /// The cluster's id, not 0; found out unless called, see [EngineConfig#clusterId].
+    /// The cluster's id, not 0. See [EngineConfig#clusterId] for the default.
     public Builder clusterId(long id) {
       this.clusterId = OptionalLong.of(id);
       return this;
     }
 
-    /// Timing and limits of the algorithm.
+    /// The Raft timeouts and limits.
     public Builder raft(RaftOptions options) {
       this.raft = options;
       return this;
@@ -339,63 +339,62 @@ public record EngineConfig(
       return this;
     }
 
-    /// Largest keys, values and requests.
+    /// The maximum sizes of keys, values and requests.
     public Builder limits(Limits largest) {
       this.limits = largest;
       return this;
     }
 
-    /// The policy of reads over the network that do not ask for one, and whether they may.
+    /// The default consistency for network reads, and whether clients may override it.
     public Builder readPolicy(ReadPolicy policy, boolean clientsMayOverride) {
       this.defaultReadPolicy = policy;
       this.allowClientOverride = clientsMayOverride;
       return this;
     }
 
-    /// Longest time a call may take unless the client sets another; 5 s unless called.
+    /// The timeout of a call unless the client sets its own; 5 s by default.
     public Builder deadline(Duration longest) {
       this.deadline = longest;
       return this;
     }
 
-    /// When snapshots are taken, what is kept beside them, and how they are sent.
+    /// The snapshot thresholds, retention and transfer options.
     public Builder snapshots(SnapshotOptions options) {
       this.snapshots = options;
       return this;
     }
 
-    /// The limits of watches.
+    /// The watch limits.
     public Builder watch(WatchLimits bounds) {
       this.watch = bounds;
       return this;
     }
 
-    /// Has the node join an existing cluster. The members are then this node alone, with its
-    /// address.
+    /// Makes the node join an existing cluster. The member list must then contain only this node,
+    /// with its address.
     public Builder join(Join how) {
       this.join = how;
       return this;
     }
 
-    /// How connections with peers and clients are protected; not at all unless called.
+    /// The TLS settings for peer and client connections; plaintext by default.
     public Builder tls(NodeTls protection) {
       this.tls = protection;
       return this;
     }
 
-    /// Whether the node keeps replaced versions from the start, for reads at past revisions; not
-    /// unless called.
+    /// Whether the node records history from startup, for reads at past revisions; off by default.
     ///
-    /// @param bounds how much it keeps then, or once something else needs them
+    /// @param bounds the retention limits, which also apply if history is turned on later
     public Builder history(boolean fromTheStart, VersionHistory.Bounds bounds) {
       this.keepsHistory = fromTheStart;
       this.history = bounds;
       return this;
     }
 
-    /// The configuration.
+    /// Builds the configuration.
     ///
-    /// @throws IllegalArgumentException if the values do not fit together; the message says which
+    /// @throws IllegalArgumentException if the values are inconsistent; the message says which
     public EngineConfig build() {
       return new EngineConfig(
           nodeId,

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.WeakHashMap;
 
 /// The metrics of an [EmbeddedEngine] or a [Replica] as Micrometer meters; their names begin with
-/// `dengine.`. For applications that use Micrometer anyway: it is an optional dependency of this
-/// artifact. `docs/metrics.md` lists them.
+/// `dengine.`. Micrometer is an optional dependency of this artifact. `docs/metrics.md` lists the
+/// metrics.
 ///
 /// ```java
 /// new EngineMetrics(engine).bindTo(registry);
@@ -17,7 +17,7 @@ import java.util.WeakHashMap;
 ///
 /// The application need not keep this object. The meters do not keep the node from being garbage
 /// collected; after that they report NaN, or the last count. Reading them asks the node for its
-/// status at most twice a second. Safe for any number of threads.
+/// status at most twice a second. Thread-safe.
 public final class EngineMetrics implements MeterBinder {
 
   /// The node that each id's meters read, by registry. Guarded by the class, because nodes may be
@@ -28,14 +28,14 @@ public final class EngineMetrics implements MeterBinder {
   private final EmbeddedNode node;
   private final CachedStatus status;
 
-  /// @param engine whose meters these are; each has a tag `node` with its id
+  /// @param engine the engine to monitor; every meter has its id in the `node` tag
   public EngineMetrics(EmbeddedEngine engine) {
     this(engine, new CachedStatus());
   }
 
   /// The metrics of any node. A [Replica] has none for keys and watches, and counts its commands.
   ///
-  /// @param node whose meters these are; each has a tag `node` with its id
+  /// @param node the node to monitor; every meter has its id in the `node` tag
   public EngineMetrics(EmbeddedNode node) {
     this(node, new CachedStatus());
   }
@@ -67,14 +67,14 @@ public final class EngineMetrics implements MeterBinder {
       System.getLogger(EngineMetrics.class.getName())
           .log(
               System.Logger.Level.WARNING,
-              "event=meters-replaced node={0} detail=\"another running node with this id has lost"
-                  + " its meters; give each cluster its own registry\"",
+              "event=meters-replaced node={0} detail=\"replaced the meters of another"
+                  + " running node with this id; give each cluster its own registry\"",
               String.valueOf(node.nodeId()));
     }
   }
 
   /// Updates the sets of `dengine.raft.peer.lag` and `dengine.replica.state` meters to the current
-  /// members. Without this call a new member's meters may appear only from the second reading on.
+  /// members. Without this call a new member's meters may appear only from the second scrape on.
   public void refresh() {
     status.of(node::status);
   }

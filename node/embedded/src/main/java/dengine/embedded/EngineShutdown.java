@@ -7,11 +7,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Closes an engine, and reports one that the application lost without closing it. Such an engine
-/// goes on: other members may depend on the node.
+/// Closes an engine, and reports one that the application leaked. A leaked engine keeps running,
+/// because other members may depend on the node.
 ///
 /// Separate from the engine, because the engine's threads refer to this object. If they referred to
-/// the engine itself, it would never be garbage collected and its loss never noticed.
+/// the engine itself, it would never be garbage collected and the leak never noticed.
 final class EngineShutdown {
 
   private final Node node;

@@ -6,10 +6,10 @@ import java.util.List;
 /// How a node joins an existing cluster.
 ///
 /// @param seeds `host:port` of one or more members, in any order
-/// @param readOnly whether the node stays a learner for ever
+/// @param readOnly whether the node stays a learner permanently
 /// @param replaces the member that is removed in the step that makes this node a voter; 0 for none
-/// @param timeout longest time until the cluster must have added the node; otherwise it does not
-///     start. Not used any more once the node has data of the cluster
+/// @param timeout how long the node waits to be added before startup fails. It is ignored once the
+///     node has data from the cluster
 public record Join(List<String> seeds, boolean readOnly, int replaces, Duration timeout) {
 
   /// The timeout of [#through].
@@ -18,7 +18,7 @@ public record Join(List<String> seeds, boolean readOnly, int replaces, Duration 
   public Join {
     seeds = List.copyOf(seeds);
     if (seeds.isEmpty()) {
-      throw new IllegalArgumentException("seeds = none, permitted: one host:port or more");
+      throw new IllegalArgumentException("seeds = none, permitted: at least one host:port");
     }
     if (replaces < 0 || (readOnly && replaces != 0)) {
       throw new IllegalArgumentException(

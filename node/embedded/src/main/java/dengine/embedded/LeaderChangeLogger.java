@@ -7,7 +7,7 @@ import dengine.grpc.peer.GrpcTransport;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Writes a line to the log for each change of the leader that a node sees.
+/// Logs each leader change that a node observes.
 final class LeaderChangeLogger {
 
   private static final System.Logger LOG = System.getLogger(LeaderChangeLogger.class.getName());

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Logs a warning when an application loses an engine, or an object around one, without closing it.
-/// The warning names the place where it was started.
+/// A leak detector that logs a warning when an engine, or a wrapper around one, is garbage
+/// collected without being closed. The warning says where it was started.
 ///
-/// The thing holds its report, and calls [#watch] when it is ready and [#ended] when it is closed.
-/// Its threads must not refer to the thing itself: it would never be garbage collected, and its
-/// loss never noticed. Any thread.
+/// The resource holds its report, and calls [#watch] when it is ready and [#ended] when it is
+/// closed. Its threads must not refer to the resource itself, or it would never be garbage
+/// collected and the leak would go unnoticed. Thread-safe.
 public final class LossReport {
 
   private static final System.Logger LOG = System.getLogger(LossReport.class.getName());
@@ -32,7 +32,7 @@ public final class LossReport {
     this.startedAt = startedAt;
   }
 
-  /// Created on the thread that starts the thing.
+  /// Creates a report. Call this on the thread that starts the resource.
   ///
   /// @param what its kind, for the log: `engine`
   /// @param node the id of its node
@@ -57,12 +57,12 @@ public final class LossReport {
                 frame.getClassName().equals(name) || frame.getClassName().startsWith(name + "$"));
   }
 
-  /// Reports the thing if it is garbage collected before [#ended] is called.
+  /// Reports the resource if it is garbage collected before [#ended] is called.
   public void watch(Object thing) {
     watched = LOST.register(thing, this::report);
   }
 
-  /// The thing was closed or has ended: there is nothing to report.
+  /// Cancels the report, because the resource was closed or has stopped.
   public void ended() {
     ended = true;
     Cleanable cleanable = watched;
@@ -77,9 +77,9 @@ public final class LossReport {
     if (!ended) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "event=not-closed node={0} detail=\"the {1} that was started here was not closed, and"
-              + " the application no longer refers to it; it goes on until the process ends\""
-              + " at={2}",
+          "event=not-closed node={0} detail=\"the {1} that was started here was not"
+              + " closed, and the application no longer refers to it; it keeps running until"
+              + " the process exits\" at={2}",
           String.valueOf(node),
           what,
           startedAt.stream().map(StackFrame::toString).collect(Collectors.joining(" < ")));

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// How a [Replica] gets commands into its state machine and answers out of it.
+/// The interface through which a [Replica] passes commands and queries to its state machine.
 interface MachineAccess<M, C> {
 
   /// See [SimpleStateMachine#name].

@@ -1,6 +1,6 @@
 package dengine.embedded;
 
-/// A founding member of the cluster and its address.
+/// An initial member of the cluster and its address.
 ///
 /// @param id its node id, at least 1
 /// @param address `host:port` for peers and clients; empty only for a single node that opens no
@@ -13,7 +13,7 @@ public record MemberAddress(int id, String address, boolean learner) {
     }
   }
 
-  /// A voter.
+  /// Creates a voting member.
   public static MemberAddress voter(int id, String address) {
     return new MemberAddress(id, address, false);
   }

@@ -156,10 +156,10 @@ final class NodeErrors {
 
   static OutcomeUnknownException of(ForgottenReads known) {
     return ResponseUnavailableException.afterWrite(
-        "the transaction took place at revision "
+        "the transaction was applied at revision "
             + known.revision()
-            + (known.succeeded() ? ", its conditions were true" : ", a condition was not true")
-            + ", but what it read is no longer known, or takes more than 1/16 of the"
-            + " memory budget (by default the heap)");
+            + (known.succeeded() ? ", its conditions were true" : ", a condition was false")
+            + ", but its read results are no longer cached, or exceed 1/16 of the"
+                + " memory budget (by default the heap)");
   }
 }

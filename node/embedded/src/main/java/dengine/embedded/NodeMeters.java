@@ -59,12 +59,12 @@ final class NodeMeters {
     meters.gauge(
         "dengine.tls.certificate.remaining",
         SECONDS,
-        "time until the node's certificate expires; not a number without TLS",
+        "time until the node's certificate expires; NaN without TLS",
         NodeMeters::certificateSeconds);
   }
 
   private static void bindRaft(Meters<EmbeddedNode> meters, Meters<NodeStatus> status) {
-    status.gauge("dengine.raft.term", "the node's term", NodeStatus::term);
+    status.gauge("dengine.raft.term", "the node's current Raft term", NodeStatus::term);
     status.gauge(
         "dengine.raft.last.index",
         "index of the last entry in the node's log",
@@ -78,10 +78,10 @@ final class NodeMeters {
         "index of the last entry applied to the state machine",
         NodeStatus::appliedIndex);
     status.gauge("dengine.raft.leader", "node id of the leader, 0 for none", NodeStatus::leader);
-    meters.gauge("dengine.raft.leading", "1 if this node leads", n -> n.isLeader() ? 1 : 0);
+    meters.gauge("dengine.raft.leading", "1 if this node is the leader, otherwise 0", n -> n.isLeader() ? 1 : 0);
     meters.gauge(
         "dengine.node.serving",
-        "1 if this node serves: it leads, or knows a leader that serves",
+        "1 if this node is a serving leader or knows of one, otherwise 0",
         n -> n.lifecycle().state().isServing() ? 1 : 0);
     meters.gauge(
         "dengine.node.ready",
@@ -92,7 +92,7 @@ final class NodeMeters {
   }
 
   private static void bindLatencies(Meters<EmbeddedNode> meters, WriteStages stages) {
-    meters.histogram("dengine.fsync.duration", "time to sync the log", stages.fsync());
+    meters.histogram("dengine.fsync.duration", "time to fsync the Raft log", stages.fsync());
     meters.histogram(
         "dengine.commit.duration",
         "time from appending a batch until a quorum has stored it; sampled, on the leader only",
@@ -119,7 +119,7 @@ final class NodeMeters {
     version(
         replicas.of(ReplicaStatus::supported),
         "dengine.cluster.supported.version",
-        "the highest cluster version that every member is known to run");
+        "the highest cluster version that every member is known to support");
   }
 
   private static void version(Meters<ClusterVersion> version, String name, String meaning) {
@@ -135,7 +135,7 @@ final class NodeMeters {
         r -> r.tolerance().map(it -> (double) it.failures()).orElse(Double.NaN));
     replicas.gauge(
         "dengine.replica.agreed.index",
-        "the last index at which this node's state equaled that of a majority; 0 for none",
+        "the last log index at which this node's state matched the majority's; 0 for none",
         ReplicaStatus::agreedIndex);
     replicas.counter(
         "dengine.replica.divergences",
@@ -153,7 +153,7 @@ final class NodeMeters {
     Runnable updateLags =
         status.gauges(
             "dengine.raft.peer.lag",
-            "entries by which a peer's log is behind this leader's",
+            "replication lag: the number of entries by which a peer is behind this leader",
             NodeMeters::peerLags);
     Runnable updateStates =
         replicas.gauges(
@@ -188,18 +188,18 @@ final class NodeMeters {
   }
 
   private static void bindQueues(Meters<NodeStatus> status) {
-    status.gauge("dengine.engine.calls", "calls in progress", s -> s.load().calls());
+    status.gauge("dengine.engine.calls", "calls in flight on this node", s -> s.load().calls());
     status.gauge(
         "dengine.engine.events",
-        "calls and messages that wait for the event loop",
+        "calls and messages waiting for the event loop",
         s -> s.load().events());
     status.gauge(
         "dengine.engine.readers",
-        "reads that wait for the state machine to catch up",
+        "reads waiting for the state machine to catch up",
         s -> s.load().readers());
     status.gauge(
         "dengine.log.unwritten",
-        "changes of the log that are not yet durable",
+        "Raft log changes that are not yet durable",
         s -> s.load().core().unwritten());
     status.gauge(
         "dengine.raft.unapplied.bytes",
@@ -211,24 +211,24 @@ final class NodeMeters {
         s -> s.load().core().tailBytes());
     status.gauge(
         "dengine.raft.pending.reads",
-        "reads that wait until a quorum confirms the leader",
+        "reads waiting for a quorum to confirm the leader",
         s -> s.load().core().pendingReads());
   }
 
   private static void bindLimits(Meters<EmbeddedNode> meters, RaftOptions raft) {
     meters.gauge(
         "dengine.engine.limit.calls",
-        "most calls that may wait for the event loop, and most reads that may wait for the state"
-            + " machine",
+        "maximum number of calls waiting for the event loop, and of reads waiting for the"
+            + " state machine",
         unused -> NodeOptions.DEFAULT.maxPendingCalls());
     meters.gauge(
         "dengine.raft.limit.unapplied",
         BYTES,
-        "most bytes of unapplied entries; beyond it writes are refused",
+        "maximum size of unapplied log entries before writes are rejected",
         unused -> raft.maxUnappliedBytes());
     meters.gauge(
         "dengine.raft.limit.pending.reads",
-        "most reads that may wait until a quorum confirms the leader",
+        "maximum number of reads waiting for a quorum to confirm the leader",
         unused -> raft.maxPendingReads());
   }
 
@@ -236,12 +236,12 @@ final class NodeMeters {
     capacity.gauge(
         "dengine.store.used",
         BYTES,
-        "size that counts for the limit of all data",
+        "size of the data that counts toward the storage quota",
         Capacity::usedBytes);
     capacity.gauge(
         "dengine.store.limit",
         BYTES,
-        "limit of all data: beyond it, writes that need more room are refused; NaN for none",
+        "the storage quota, above which writes that add data are rejected; NaN for none",
         c -> c.isLimited() ? c.limitBytes() : Double.NaN);
   }
 
@@ -253,7 +253,7 @@ final class NodeMeters {
     failures(meters, "other", FailedCalls::other);
     meters.counter(
         "dengine.engine.forwarded",
-        "reads and writes that this node has passed on to the leader",
+        "reads and writes that this node has forwarded to the leader",
         n -> n.node().passedOnCalls());
   }
 
@@ -272,7 +272,7 @@ final class NodeMeters {
       Meters<EmbeddedNode> meters, Meters<NodeStatus> status, SnapshotOptions snapshots) {
     meters.timer(
         "dengine.log.fsync",
-        "syncs of the log",
+        "number and total duration of Raft log fsyncs",
         n -> n.node().storageActivity().forces(),
         n -> n.node().storageActivity().forceNanos());
     meters.gauge(
@@ -283,14 +283,14 @@ final class NodeMeters {
     status.gauge(
         "dengine.log.entries",
         ENTRIES,
-        "entries in the log",
+        "number of entries in the Raft log",
         s -> s.lastIndex() - s.history().firstIndex() + 1);
     if (snapshots.policy().maxEntries() != Long.MAX_VALUE) {
       meters.gauge(
           "dengine.log.limit.entries",
           ENTRIES,
-          "entries that a healthy log stays below: the retained ones, and twice the number after"
-              + " which a snapshot is taken",
+          "expected maximum length of the Raft log: the retained entries plus twice the"
+              + " snapshot threshold",
           n -> snapshots.retainedLogEntries() + 2.0 * n.node().snapshotPolicy().maxEntries());
     }
   }
@@ -298,25 +298,25 @@ final class NodeMeters {
   /// What only files in the data directory have.
   private static void bindFiles(
       Meters<EmbeddedNode> meters, Path data, SnapshotOptions snapshots, StorageOptions layout) {
-    meters.gauge("dengine.log.bytes", BYTES, "size of the log's files", unused -> logBytes(data));
+    meters.gauge("dengine.log.bytes", BYTES, "size of the Raft log on disk", unused -> logBytes(data));
     if (snapshots.policy().maxBytes() != Long.MAX_VALUE) {
       double fixed = snapshots.retainedLogBytes() + 3.0 * layout.segmentBytes();
       meters.gauge(
           "dengine.log.limit.bytes",
           BYTES,
-          "size that a healthy log stays below: the retained part, twice the size after which a"
-              + " snapshot is taken, and three segments",
+          "expected maximum size of the Raft log: the retained size plus twice the"
+              + " snapshot threshold plus three segments",
           n -> fixed + 2.0 * n.node().snapshotPolicy().maxBytes());
     }
     meters.gauge(
         "dengine.disk.free",
         BYTES,
-        "free space on the disk of the data directory",
+        "free space on the disk that holds the data directory",
         unused -> data.toFile().getUsableSpace());
     meters.gauge(
         "dengine.disk.total",
         BYTES,
-        "size of the disk of the data directory",
+        "size of the disk that holds the data directory",
         unused -> data.toFile().getTotalSpace());
   }
 
@@ -353,7 +353,7 @@ final class NodeMeters {
     activity.counter("dengine.snapshot.taken", "snapshots taken", SnapshotActivity::taken);
     activity.counter(
         "dengine.snapshot.failed",
-        "attempts to take a snapshot that failed",
+        "failed attempts to take a snapshot",
         SnapshotActivity::failed);
   }
 
@@ -374,7 +374,7 @@ final class NodeMeters {
         SnapshotActivity::resumed);
     activity.counter(
         "dengine.transfer.failed",
-        "snapshot transfers that ended incomplete",
+        "snapshot transfers that did not complete",
         SnapshotActivity::transfersFailed);
     String name = "dengine.transfer.volume";
     String description = "bytes of snapshots sent to and received from peers";

@@ -28,7 +28,7 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The one way to start a node: finds the cluster, opens the storage and the port, starts the node
+/// Starts a node of any kind: finds the cluster, opens the storage and the port, starts the node
 /// and joins. The builders of [EmbeddedEngine] and [Replica] set the fields.
 final class NodeSetup {
 

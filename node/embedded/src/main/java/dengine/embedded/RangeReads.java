@@ -17,17 +17,17 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Runs the reads of many keys that come from the network, a few at a time. On the network's own
-/// thread they would hold up heartbeats, and all at once they would fill the heap. Large reads have
-/// a queue of their own, so that small ones, such as those of locks, never wait behind them.
+/// Runs range reads for network clients, a few at a time. On the network's own thread they would
+/// hold up heartbeats, and all at once they would fill the heap. Large reads have a queue of their
+/// own, so that small ones, such as those of locks, never wait behind them.
 ///
-/// Any thread.
+/// Thread-safe.
 final class RangeReads {
 
   /// Most large reads that wait.
-  static final int MOST_WAITING = 4096;
+  static final int MAX_WAITING = 4096;
 
-  private static final int MOST_LARGE_AT_ONCE = 4;
+  private static final int MAX_LARGE_AT_ONCE = 4;
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
   private final Clock clock;
@@ -52,8 +52,8 @@ final class RangeReads {
     return new RangeReads(
         threads,
         clock,
-        waitsForDisk ? Math.max(processors, MOST_LARGE_AT_ONCE) : processors,
-        Math.clamp(Math.min(processors, large), 1, MOST_LARGE_AT_ONCE));
+        waitsForDisk ? Math.max(processors, MAX_LARGE_AT_ONCE) : processors,
+        Math.clamp(Math.min(processors, large), 1, MAX_LARGE_AT_ONCE));
   }
 
   /// Runs a query, and runs it again with more memory if the usual limits reject or truncate it.
@@ -96,7 +96,7 @@ final class RangeReads {
     private void sort(Runnable task) {
       if (isLate() || isSmall.getAsBoolean()) {
         task.run();
-      } else if (large.waiting() < MOST_WAITING) {
+      } else if (large.waiting() < MAX_WAITING) {
         large.add(task);
       } else {
         refused = true;
@@ -112,12 +112,12 @@ final class RangeReads {
     public T get() {
       if (refused) {
         throw new RateLimitedException(
-            MOST_WAITING + " reads of large ranges wait at this node; make fewer at a time",
+            MAX_WAITING + " range reads are already queued on this node; send fewer at a time",
             RETRY_AFTER);
       }
       if (isLate()) {
         throw new ClusterUnavailableException(
-            "the deadline passed while other reads of ranges were served");
+            "the deadline passed while this read was queued behind other range reads");
       }
       return lookup.get();
     }

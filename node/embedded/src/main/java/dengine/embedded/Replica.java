@@ -108,7 +108,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return Replica.<M, C, R>builder(config, factory).start();
   }
 
-  /// A node with the settings of a file, see [ServerConfig#load] and
+  /// Returns a builder with the settings from a file; see [ServerConfig#load] and
   /// [ServerConfigBuilder#forReplica]. The builder's methods override them.
   public static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
       Builder<M, C, R> builder(ServerConfig config, Supplier<M> factory) {
@@ -116,7 +116,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
         new NodeSetup(config), new MachineAccess.Simple<>(new TypedAdapter<>(factory)));
   }
 
-  /// A node with replaced parts, such as its storage.
+  /// Returns a builder for a node with custom components, such as its storage.
   ///
   /// @param factory creates an empty state machine. It is called more than once, because each
   ///     snapshot is loaded into a new one. Use the machine only through [#read] and [#submit]
@@ -126,8 +126,8 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
         new NodeSetup(config), new MachineAccess.Simple<>(new TypedAdapter<>(factory)));
   }
 
-  /// A node around a state machine that handles batches, snapshots and concurrent readers itself.
-  /// The replica closes it. An exception from its `apply` stops the node.
+  /// Returns a builder for a state machine that handles batches, snapshots and concurrent readers
+  /// itself. The replica closes it. An exception from its `apply` stops the node.
   ///
   /// @param name identifies the kind of state machine, see [SimpleStateMachine#name]
   public static <M extends StateMachine> Builder<M, byte[], @Nullable Object> builder(
@@ -141,7 +141,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// @throws CommandFailedException if the state machine threw an exception
   /// @throws RejectedException if the command was not applied and never will be: it is too large or
   ///     cannot be encoded, the node is overloaded, the cluster's version is too old for it, or no
-  ///     leader took it in time
+  ///     leader accepted it in time
   /// @throws OutcomeUnknownException if the command may have been applied, or may still be, at most
   ///     once. Submitting it again makes a new command
   /// @throws ClosedException if the replica is closed
@@ -243,7 +243,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return read(query, config().defaultReadPolicy());
   }
 
-  /// Like [#read(Function)], with another policy. On a node without the lease, `LEASE` is
+  /// Like [#read(Function)], with another policy. On a node without the leader lease, `LEASE` is
   /// linearizable.
   public <T extends @Nullable Object> T read(Function<? super M, T> query, ReadPolicy policy) {
     return read(query, policy, config().deadline());
@@ -295,7 +295,8 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     node().checkMayBlock();
     if (access.isHeldByCurrentThread()) {
       throw new IllegalStateException(
-          "a blocking call from inside a query or apply would wait for itself; make it afterwards");
+          "a blocking call from inside a query or apply would deadlock; make the call"
+              + " after the query or apply returns");
     }
   }
 
@@ -322,7 +323,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return access.failedCommands();
   }
 
-  /// Sets the parts of a replica; those that are not set are the usual ones.
+  /// Builds a replica. Components that are not set have their defaults.
   public static final class Builder<M, C, R extends @Nullable Object> {
     private final NodeSetup setup;
     private final MachineAccess<M, C> access;
@@ -332,7 +333,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       this.access = access;
     }
 
-    /// Another storage than files in the data directory; see [EmbeddedEngine.Builder#storage].
+    /// Uses custom storage instead of files; see [EmbeddedEngine.Builder#storage].
     public Builder<M, C, R> storage(StorageEngine engine) {
       setup.storage = engine;
       return this;
@@ -344,7 +345,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
-    /// Another transport than gRPC at this node's address. The replica closes it.
+    /// Uses a custom transport instead of gRPC. The replica closes it.
     public Builder<M, C, R> transport(Transport network) {
       setup.transport = network;
       return this;
@@ -369,7 +370,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
-    /// This node's priority as the leader, and its zone. Default: [Placement#DEFAULT].
+    /// This node's leader priority and zone. Default: [Placement#DEFAULT].
     public Builder<M, C, R> placement(Placement placement) {
       setup.placement = Objects.requireNonNull(placement, "placement");
       return this;
@@ -381,13 +382,13 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
-    /// Runs the node's tasks; threads by default.
+    /// How the node's tasks are executed; on threads by default.
     public Builder<M, C, R> execution(Execution runs) {
       setup.execution = runs;
       return this;
     }
 
-    /// The random source of election timeouts.
+    /// The source of randomness, for example for election timeouts.
     public Builder<M, C, R> random(RandomGenerator source) {
       setup.random = source;
       return this;
@@ -399,15 +400,15 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
-    /// Starts the node. If that fails, the parts that were given are closed.
+    /// Starts the node. If that fails, the supplied components are closed.
     ///
-    /// @throws ConfigException if a setting of the file needs a server or the key-value store
+    /// @throws ConfigException if a setting in the file needs a server or the key-value store
     /// @throws IllegalArgumentException if a value of an [EngineConfig] applies only to the
     ///     key-value store
     /// @throws StorageException if the directory cannot be used, or holds the data of another kind
     ///     of state machine
     /// @throws UncheckedIOException if the node cannot listen on its address
-    /// @throws RejectedException if the node joins a cluster that refuses it or does not respond
+    /// @throws RejectedException if the node joins a cluster that rejects it or does not respond
     /// @throws EngineStoppedException if the node stops itself before it has started
     public Replica<M, C, R> start() {
       return setup.start(new ReplicaContents<M, C, R>(setup, access));

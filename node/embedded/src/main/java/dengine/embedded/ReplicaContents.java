@@ -11,7 +11,7 @@ import dengine.machine.session.Submitter;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 
-/// The application's state machine of a [Replica], with its sessions, while the node starts.
+/// Sets up the state machine and the sessions of a [Replica] during startup.
 final class ReplicaContents<M, C, R extends @Nullable Object>
     implements NodeSetup.Contents<Replica<M, C, R>> {
   private final NodeSetup setup;

@@ -1,6 +1,6 @@
 package dengine.embedded;
 
-/// Which node takes the calls that a leader has to decide.
+/// Whether calls that need the leader stay on this node or are forwarded.
 enum Route {
 
   /// This one. If it does not lead, it refuses them and says who does.

@@ -89,8 +89,9 @@ final class ServerSettings {
     String found = new HostPort(InetAddresses.ofThisMachine(), listened.port()).toString();
     LOG.log(
         System.Logger.Level.WARNING,
-        "event=address-chosen listen={0} address={1} detail=\"other nodes and clients are told this"
-            + " address; to choose another, set cluster.initial_cluster to ID=host:port\"",
+        "event=address-chosen listen={0} address={1} detail=\"this address is advertised"
+            + " to peers and clients; to choose another, set cluster.initial_cluster to"
+            + " ID=host:port\"",
         address,
         found);
     return found;

@@ -20,8 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The key-value store of an [EmbeddedEngine], with its watches and access rules, while the node
-/// starts.
+/// Sets up the store, watches and access rules of an [EmbeddedEngine] during startup.
 final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   private static final String STATE_DIRECTORY = "state";
 
@@ -69,7 +68,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   private void applyLimits(KeyValueStore machine) {
     if (!machine.limits().equals(config.limits())) {
       throw new IllegalArgumentException(
-          "store with " + machine.limits() + ", but configured are " + config.limits());
+          "the store has " + machine.limits() + ", but the configuration has " + config.limits());
     }
     machine.setMemoryBudget(memory);
     if (!memory.equals(MemoryBudget.wholeHeap()) && !memory.equals(machine.memoryBudget())) {

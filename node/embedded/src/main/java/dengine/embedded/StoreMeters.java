@@ -24,28 +24,28 @@ final class StoreMeters {
   private static void bindFootprint(Meters<Footprint> footprint) {
     footprint.gauge(
         "dengine.store.keys",
-        "keys, including expired ones that are yet to be removed",
+        "number of keys, including expired keys that have not been removed yet",
         Footprint::keys);
     footprint.gauge(
         "dengine.store.live",
         BYTES,
-        "size of the keys and values, and a header for each",
+        "size of the current keys and values, including their headers",
         Footprint::liveBytes);
     footprint.gauge(
         "dengine.store.held",
         BYTES,
-        "memory, or files of RocksDB, that hold keys and values, older versions and free room"
-            + " included",
+        "memory or RocksDB disk space allocated for keys and values, including old"
+            + " versions and unused space",
         Footprint::heldBytes);
     footprint.gauge(
         "dengine.store.index",
         BYTES,
-        "estimated memory of the indexes, or of RocksDB's buffers and caches",
+        "estimated memory used by the indexes, or by RocksDB's buffers and caches",
         Footprint::indexBytes);
   }
 
   private static void bindStore(Meters<KeyValueStore> store) {
-    store.gauge("dengine.store.leases", "leases that have not ended", KeyValueStore::leaseCount);
+    store.gauge("dengine.store.leases", "number of active leases", KeyValueStore::leaseCount);
     store.gauge(
         "dengine.store.history.versions",
         "changes in the history, for reads at past revisions and for watches",
@@ -57,7 +57,7 @@ final class StoreMeters {
         s -> s.history().current().bytes());
     store.gauge(
         "dengine.store.history.oldest.revision",
-        "the oldest revision that can be read: the present one while there is no history",
+        "the oldest revision that can be read; the current revision if history is off",
         s -> Math.min(s.history().floor(), s.revision()));
   }
 
@@ -80,11 +80,11 @@ final class StoreMeters {
         "dengine.watch.events", "events delivered to watches", WatchActivity::delivered);
     watches.counter(
         "dengine.watch.overflows",
-        "watches canceled because their events were not taken fast enough",
+        "native watches canceled because they fell too far behind",
         WatchActivity::overflows);
     watches.counter(
         "dengine.store.expired",
-        "keys removed because their time to live was over",
+        "keys removed because their TTL expired",
         WatchActivity::expiries);
   }
 }

@@ -24,12 +24,12 @@ public interface Codec<T> {
   /// would make its state differ from the others'.
   T decode(byte[] bytes) throws IOException;
 
-  /// Commands that are bytes already.
+  /// A pass-through codec for byte arrays.
   static Codec<byte[]> bytes() {
     return of(value -> value, bytes -> bytes);
   }
 
-  /// Strings, as UTF-8. A string with an unpaired surrogate is rejected.
+  /// Encodes strings as UTF-8. A string with an unpaired surrogate is rejected.
   static Codec<String> string() {
     return of(
         text -> {
@@ -41,8 +41,8 @@ public interface Codec<T> {
         bytes -> StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
   }
 
-  /// A record, or a sealed interface of records, as JSON: `{"Deposit":{"amount":5}}`. A single
-  /// record has the same format, so it can become one of several later.
+  /// Encodes a record, or a sealed interface of records, as JSON: `{"Deposit":{"amount":5}}`. A
+  /// single record has the same format, so it can become one of several later.
   ///
   /// Components may be primitives and their wrappers, strings, enums, `UUID`, `BigDecimal`,
   /// `BigInteger`, `Instant`, `Duration`, `LocalDate`, records, sealed interfaces, and arrays,

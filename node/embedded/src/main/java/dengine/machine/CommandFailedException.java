@@ -1,7 +1,7 @@
 package dengine.machine;
 
-/// The command was committed, and [SimpleStateMachine#apply] threw the exception that is the cause
-/// of this one. Whatever `apply` had changed until then stays changed, on every node.
+/// Thrown when [SimpleStateMachine#apply] throws for a committed command; the cause is that
+/// exception. Changes that `apply` had already made are not rolled back on any node.
 public final class CommandFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

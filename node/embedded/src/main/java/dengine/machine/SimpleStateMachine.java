@@ -37,8 +37,8 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// Writes the whole state for a snapshot. The stream writes to memory, and commands wait until
   /// this method returns. Flush any buffer that you put in front of it.
   ///
-  /// If the factory creates new instances, a snapshot of up to 16 MiB is loaded into one on trial.
-  /// It is discarded with a warning if [#load] throws or the [#digest] differs.
+  /// If the factory creates new instances, a snapshot of up to 16 MiB is loaded into one as a
+  /// check. It is discarded with a warning if [#load] throws or the [#digest] differs.
   void save(OutputStream out) throws IOException;
 
   /// Replaces the whole state with one that [#save] wrote, on this node or another.
@@ -46,7 +46,7 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// @throws IOException if the snapshot cannot be read; the node stops
   void load(InputStream in) throws IOException;
 
-  /// Identifies this kind of state machine; the simple name of the class by default. A node refuses
+  /// Identifies this kind of state machine; the simple name of the class by default. A node rejects
   /// data and peers with another name. If you rename the class, return its old name from here.
   default String name() {
     return getClass().getSimpleName();

@@ -1,4 +1,4 @@
-/// What an application implements to replicate its own state with a `Replica`.
+/// The interfaces that an application implements to replicate its own state with a `Replica`.
 @NullMarked
 package dengine.machine;
 

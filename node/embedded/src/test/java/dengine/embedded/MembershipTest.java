@@ -230,7 +230,7 @@ final class MembershipTest {
     assertThatThrownBy(() -> EmbeddedEngine.start(config))
         .isInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("node 2 was removed from its cluster")
-        .hasMessageContaining("empty directory");
+        .hasMessageContaining("empty data directory");
     var unused5 = await(seen, m -> voters(m).equals(List.of(1, 3)));
   }
 

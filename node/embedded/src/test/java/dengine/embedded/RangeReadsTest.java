@@ -74,7 +74,7 @@ final class RangeReadsTest {
   @Test
   void thoseBeyondTheBoundAreRefusedAndThoseThatAreLateDoNotLook() {
     Queue<Runnable> held = new ArrayDeque<>();
-    List<CompletableFuture<String>> large = startLarge(RangeReads.MOST_WAITING + 2, held);
+    List<CompletableFuture<String>> large = startLarge(RangeReads.MAX_WAITING + 2, held);
     assertThat(large.getLast().exceptionNow()).isInstanceOf(RateLimitedException.class);
 
     now = Duration.ofSeconds(2).toNanos();

@@ -115,7 +115,7 @@ final class ReplicaTest {
   void aBlockingCallInsideAQueryIsRefusedButOneInACallbackWorks() {
     try (var replica = start()) {
       assertThatThrownBy(() -> replica.read(unused -> replica.submit("inside")))
-          .hasMessageContaining("would wait for itself");
+          .hasMessageContaining("would deadlock");
 
       assertThat(replica.submitAsync("one").thenApply(unused -> replica.submit("two")).join())
           .isEqualTo(2);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The shutdown hook that `docs/extending.md` recommends.
+/// The shutdown hook that `docs/state-machines.md` recommends.
 @Tag("slow")
 @Timeout(240)
 final class ShutdownHookTest {

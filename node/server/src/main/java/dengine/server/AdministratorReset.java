@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The way back in after the last administrator's password was lost: makes the user that a
-/// file names an administrator with the password that stands there, as soon as this node leads. Who
-/// may write a node's configuration may do everything anyway.
+/// Resets a lost administrator password. Once this node is the leader, it makes the user named in a
+/// file an administrator, with the password from that file. Anyone who can write a node's
+/// configuration already has full access.
 record AdministratorReset(EmbeddedEngine engine, Path file) implements BackgroundTasks.Task {
 
   private static final System.Logger LOG = System.getLogger(AdministratorReset.class.getName());
@@ -38,8 +38,8 @@ record AdministratorReset(EmbeddedEngine engine, Path file) implements Backgroun
       if (lines.size() < 2) {
         LOG.log(
             System.Logger.Level.ERROR,
-            "event=administrator-not-reset file=\"{0}\" detail=\"{1}the first line must be a name,"
-                + " the second a password\"",
+            "event=administrator-not-reset file=\"{0}\" detail=\"{1}the first line must"
+                + " be a user name, the second a password\"",
             file,
             String.join("", lines).isBlank() ? "the file is empty; " : "");
         return true;

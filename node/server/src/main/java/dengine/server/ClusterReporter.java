@@ -112,7 +112,7 @@ final class ClusterReporter implements AutoCloseable {
   private String whyThereIsNoLeader(Configuration present) {
     Membership membership = present.membership();
     if (membership.equals(Membership.NONE)) {
-      return "this node waits until the cluster has added it as a member";
+      return "this node is waiting to be added to the cluster";
     }
     if (present.isYetToBeFounded()) {
       return "the cluster starts when all members "
@@ -124,9 +124,10 @@ final class ClusterReporter implements AutoCloseable {
     }
     return "the members known to this node are "
         + membership.members()
-        + ": check on another member that this node still belongs to the cluster, and at which"
-        + " address (dengine member list). If all of them have moved, give each the new addresses"
-        + " with cluster.initial_cluster, and start it again";
+        + ": run 'dengine member list' on another member to check that this node still"
+            + " belongs to the cluster, and at which address. If all members have moved,"
+            + " set the new addresses in cluster.initial_cluster on each node and restart"
+            + " it";
   }
 
   @Override

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The health probes over HTTP: whether a node is alive, takes calls, and is the leader or a
-/// follower. For supervisors, load balancers and Kubernetes.
+/// The HTTP health probes: whether a node is alive, is ready, and is the leader or a follower. For
+/// supervisors, load balancers and Kubernetes.
 record HealthProbes(EmbeddedEngine engine) {
 
   /// Longest wait for a majority to confirm that this node leads.
@@ -91,7 +91,7 @@ record HealthProbes(EmbeddedEngine engine) {
         engine.node().awaitReadable(CONFIRMATION);
       } catch (NodeException unconfirmed) {
         return HttpAnswer.no(
-            "no majority confirms that this node leads: " + unconfirmed.getMessage());
+            "a majority has not confirmed that this node is the leader: " + unconfirmed.getMessage());
       }
     }
     return unlessBehind(now);

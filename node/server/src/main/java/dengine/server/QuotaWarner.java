@@ -4,8 +4,7 @@ import dengine.engine.spi.Capacity;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/// Warns in the server's log when the data of this node comes near its limit: once when it reaches
-/// 80 %, and again with every further 2 %.
+/// Logs a warning when this node's data reaches 80% of the quota, and again for every further 2%.
 final class QuotaWarner implements BackgroundTasks.Task {
 
   private static final System.Logger LOG = System.getLogger(QuotaWarner.class.getName());
@@ -53,9 +52,9 @@ final class QuotaWarner implements BackgroundTasks.Task {
     warnedAt = now.percent();
     LOG.log(
         System.Logger.Level.WARNING,
-        "event=nearly-full node={0} percent={1} used_mib={2} limit_mib={3} detail=\"at 100 % writes"
-            + " that need more room are refused: delete keys, or raise limits.max_data_size on all"
-            + " nodes\"",
+        "event=nearly-full node={0} percent={1} used_mib={2} limit_mib={3} detail=\"at"
+            + " 100%, writes that add data are rejected: delete keys, or raise"
+            + " limits.max_data_size on all nodes\"",
         String.valueOf(nodeId),
         String.valueOf(now.percent()),
         String.valueOf(Math.round(now.usedBytes() / MEBIBYTE)),

@@ -16,8 +16,8 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// The metrics that a server has beside those of its engine: the requests of remote clients, and
-/// the process with its Java virtual machine, which the server does not share with an application.
+/// The metrics that a server adds to those of its engine: remote client requests, the process and
+/// the JVM.
 ///
 /// @param node the tag that all meters of a node have
 record ServerMetrics(Tags node, ClientServices services) implements MeterBinder {
@@ -31,7 +31,7 @@ record ServerMetrics(Tags node, ClientServices services) implements MeterBinder 
   private void bindRequests(MeterRegistry registry) {
     FunctionCounter.builder("dengine.client.requests", services, s -> s.activity().requests())
         .tags(node)
-        .description("reads and writes of clients that came over the network")
+        .description("client reads and writes received over the network")
         .register(registry);
     FunctionTimer.builder(
             "dengine.client.writes",
@@ -40,7 +40,8 @@ record ServerMetrics(Tags node, ClientServices services) implements MeterBinder 
             s -> s.activity().writeNanos(),
             TimeUnit.NANOSECONDS)
         .tags(node)
-        .description("writes that were acknowledged, and the time from arrival to acknowledgement")
+        .description("number of acknowledged writes, and their total time from arrival to"
+            + " acknowledgement")
         .register(registry);
   }
 
@@ -62,7 +63,7 @@ record ServerMetrics(Tags node, ClientServices services) implements MeterBinder 
               GarbageCollectorMXBean::getCollectionTime,
               TimeUnit.MILLISECONDS)
           .tags(node.and("gc", collector.getName()))
-          .description("number and time of garbage collections")
+          .description("number and total duration of garbage collections")
           .register(registry);
     }
   }

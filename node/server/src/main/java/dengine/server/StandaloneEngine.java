@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// StandaloneEngine.run(ServerConfig.load(Path.of("dengine.toml")));
 /// ```
 ///
-/// The server neither exits the process nor keeps it running: the caller waits for its end, see
-/// [#run]. A server that becomes unreachable without [#close] is reported in the log, and goes on.
+/// The server neither exits the process nor keeps it running: the caller must wait for it, see
+/// [#run]. A server that is leaked without [#close] logs a warning and keeps running.
 public final class StandaloneEngine implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(StandaloneEngine.class.getName());
@@ -106,11 +106,12 @@ public final class StandaloneEngine implements AutoCloseable {
     return EngineConfig.from(config);
   }
 
-  /// Starts a node and returns when it listens. [EmbeddedEngine#waitReady] waits until it serves.
+  /// Starts a node and returns once it is listening. [EmbeddedEngine#waitReady] waits until it is
+  /// ready.
   ///
   /// @throws StorageException if the data directory cannot be used
-  /// @throws UncheckedIOException if the address cannot be listened on
-  /// @throws ClusterUnavailableException if the node is to join a cluster and no member accepted it
+  /// @throws UncheckedIOException if the node cannot listen on its address
+  /// @throws ClusterUnavailableException if the node is joining a cluster and no member accepted it
   ///     in time
   /// @throws EngineStoppedException if the node stops itself before it has started
   public static StandaloneEngine start(ServerConfig config) {

@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Which commands of each submitting process have been applied. This is replicated state, owned by
-/// the thread that applies.
+/// Records which commands of each submitting process have been applied. This is replicated state,
+/// owned by the thread that applies.
 ///
-/// A session begins with its first command, and the least recently used one makes room for it.
+/// A session begins with its first command, and the least recently used one is evicted if needed.
 /// Eviction cannot let a late copy through: an earlier copy was applied after [Envelope#since], so
 /// it can only have been forgotten if a session that was used after that index has been evicted.
 final class SessionTable {

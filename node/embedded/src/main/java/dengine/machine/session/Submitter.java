@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// Numbers one node's commands, and sends each of them again until it is applied or its deadline
+/// Numbers one node's commands, and retries each of them until it is applied or its deadline
 /// passes. [DeduplicatingMachine] skips the extra copies.
 ///
-/// Every call has at least one attempt under way, and the last one to end retries or ends the call,
-/// so this class needs no timer. Any thread: the instance's monitor guards the pending calls,
-/// and is never held during a call to the node or a callback.
+/// Every call has at least one attempt in flight, and the last one to end retries or ends the call,
+/// so this class needs no timer. Thread-safe: the instance's monitor guards the pending calls, and
+/// is never held during a call to the node or a callback.
 public final class Submitter {
 
   /// The most commands that may follow the oldest pending one. It bounds the size of a session.

@@ -1,6 +1,6 @@
 package dengine.machine.session;
 
-/// What every node decides about one copy of a command.
+/// The deduplication decision for one copy of a command, which is the same on every node.
 public enum Verdict {
   /// It is the first copy, and is applied.
   FIRST,

@@ -1,4 +1,4 @@
-/// Runs a simple state machine on the engine's interface for state machines. Internal.
+/// Adapts a simple state machine to the engine's state machine interface. Internal.
 @NullMarked
 package dengine.machine.typed;
 

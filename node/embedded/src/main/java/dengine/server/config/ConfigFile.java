@@ -48,7 +48,7 @@ final class ConfigFile {
   private void read() {
     String text;
     if (Files.isDirectory(path)) {
-      problems.add(path + ": is a directory: give the configuration file itself");
+      problems.add(path + ": is a directory; specify the configuration file itself");
       return;
     }
     try {
@@ -94,8 +94,8 @@ final class ConfigFile {
   private static String unreadable(IOException failure) {
     return switch (failure) {
       case AccessDeniedException unused ->
-          "cannot be read: check its owner and mode, and your user";
-      case CharacterCodingException unused -> "is not a text in UTF-8: not a configuration file";
+          "cannot be read: permission denied; check its owner and mode";
+      case CharacterCodingException unused -> "is not UTF-8 text: not a configuration file";
       default -> "cannot be read: " + failure.getMessage();
     };
   }

@@ -43,7 +43,7 @@ final class Environment {
     if (Settings.named(key).isEmpty()) {
       problems.add(UnknownKeys.message(origin, key));
     } else if (before != null) {
-      problems.add(origin + ": " + key + ": set by " + before.origin() + " too, keep one of them");
+      problems.add(origin + ": " + key + ": set by " + before.origin() + " too; remove one of them");
     } else {
       values.put(key, new RawValue(value, origin));
     }
@@ -59,7 +59,7 @@ final class Environment {
 
   private static String ignored(String name, String variable) {
     return new Origin.InEnvironment(name)
-        + ": is not read, sections are separated by two underscores: did you mean "
+        + ": is ignored, because sections are separated by two underscores: did you mean "
         + variable
         + "?";
   }

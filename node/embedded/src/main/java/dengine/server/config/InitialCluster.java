@@ -11,7 +11,7 @@ import org.tomlj.TomlArray;
 import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
 
-/// The value type of the initial members: an array of tables in a file, or one text in the
+/// The value type of the initial members: an array of tables in a file, or a single string in the
 /// environment and on the command line, `1=host:port,2=host:port,3=host:port:learner`.
 final class InitialCluster {
 
@@ -120,7 +120,7 @@ final class InitialCluster {
       throws InvalidValue {
     Object value = table.get(List.of(key));
     if (value == null) {
-      throw new InvalidValue(at(position) + "a member without " + key);
+      throw new InvalidValue(at(position) + "a member has no " + key);
     }
     try {
       return valueType.parse(value);
@@ -150,8 +150,8 @@ final class InitialCluster {
               at(table.inputPositionOf(List.of("role")))
                   + "role = "
                   + role
-                  + ": permitted are \"voter\", \"learner\", and the original's 1 to 3 (voter)"
-                  + " and 4 (learner)");
+                  + ": permitted values are \"voter\", \"learner\", and the original's"
+                      + " 1 to 3 (voter) and 4 (learner)");
     };
   }
 
@@ -164,7 +164,7 @@ final class InitialCluster {
           at(table.inputPositionOf(List.of("status")))
               + "status = "
               + status
-              + ": permitted are 1 (promotable), 2 (read-only), 3 (active)");
+              + ": permitted values are 1 (promotable), 2 (read-only), 3 (active)");
     }
   }
 

@@ -5,10 +5,10 @@ import java.util.List;
 
 /// How a server joins an existing cluster.
 ///
-/// @param seeds addresses of one or more members; one that answers is enough
-/// @param readOnly whether the node stays a learner and never gets a vote
-/// @param replaces the id of a member that leaves when this node gets its vote; 0 for none
-/// @param timeout longest time until a member must have accepted the node
+/// @param seeds addresses of one or more members; only one has to respond
+/// @param readOnly whether the node stays a learner and never becomes a voter
+/// @param replaces the id of the member to remove when this node becomes a voter; 0 for none
+/// @param timeout how long the node waits to be accepted before startup fails
 public record JoinSettings(List<HostPort> seeds, boolean readOnly, int replaces, Duration timeout) {
   public JoinSettings {
     seeds = List.copyOf(seeds);

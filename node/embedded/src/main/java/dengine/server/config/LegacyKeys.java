@@ -44,10 +44,10 @@ final class LegacyKeys {
     advice.put("raft.ordered_channel_capacity", "use raft.replication.max_inflight_messages");
     advice.put(
         "raft.election.rpc_peer_connectinon_monitor_interval_in_sec",
-        "a broken connection is noticed at once; remove it");
+        "a broken connection is detected immediately; remove it");
     advice.put("raft.election.internal_rpc_client_request_id", "it never had an effect; remove it");
     for (String lease : List.of("raft.state_machine", "raft.storage", "raft.ttl")) {
-      advice.put(lease, "keys with a time to live expire without a cleanup; remove it");
+      advice.put(lease, "keys with a TTL expire without a cleanup task; remove it");
     }
     adviseOnReads(advice);
     adviseOnSnapshots(advice);
@@ -67,11 +67,11 @@ final class LegacyKeys {
   private static void adviseOnReads(Map<String, String> advice) {
     advice.put(
         "raft.read_consistency.lease_duration_ms",
-        "a lease follows from election_timeout_min and clock_drift_bound; remove it");
+        "the leader lease is derived from election_timeout_min and clock_drift_bound; remove it");
     advice.put(
         "raft.read_consistency.network_rtt_p99_ms",
-        "a lease starts when its heartbeat is sent and needs no estimate of the network; remove"
-            + " it");
+        "the leader lease starts when a heartbeat is sent, so it needs no round-trip"
+            + " estimate; remove it");
     String readActor = "reads are served on the caller's thread; remove it";
     advice.put("raft.read_actor", readActor);
     advice.put("raft.read_actor_channel_capacity", readActor);
@@ -99,8 +99,8 @@ final class LegacyKeys {
             "receive_chunk_timeout_in_sec")) {
       advice.put(
           "raft.snapshot." + paced,
-          "the receiver requests pieces at its own speed and resumes an interrupted transfer;"
-              + " remove it");
+          "the receiver requests chunks at its own pace and resumes an interrupted"
+              + " transfer; remove it");
     }
     advice.put("raft.snapshot_rpc_timeout_ms", "a transfer has no time limit; remove it");
   }
@@ -112,12 +112,12 @@ final class LegacyKeys {
         "raft.membership.promotion.stale_learner_threshold",
         "members are never removed automatically; remove it");
     advice.put(
-        "raft.membership.zombie", "'dengine status' shows members that do not answer; remove it");
+        "raft.membership.zombie", "'dengine status' shows members that do not respond; remove it");
     advice.put(
         "raft.membership.verify_leadership_persistent_timeout",
         "a leader without a majority steps down within an election timeout; remove it");
     advice.put(
         "raft.membership.cluster_healthcheck_probe_service_name",
-        "health answers for every service; remove it");
+        "the health check responds for every service name; remove it");
   }
 }

@@ -1,4 +1,4 @@
 package dengine.server.config;
 
-/// The value of a setting as a source has it, such as a file or the environment; not checked yet.
+/// The unvalidated value of a setting, as read from a file or the environment.
 record RawValue(Object value, Origin origin) {}

@@ -25,24 +25,24 @@ import org.jspecify.annotations.Nullable;
 /// @param raft limits and intervals of the Raft core
 /// @param strategy when the node may acknowledge a log entry
 /// @param flushInterval with [Strategy#MEM_FIRST], the longest time until an entry is synced
-/// @param defaultReadPolicy the consistency of reads that do not ask for one
+/// @param defaultReadPolicy the consistency of reads that do not specify one
 /// @param allowClientOverride whether a read may ask for another policy
-/// @param defaultDeadline how long the server works on a request without a deadline
-/// @param limits the largest keys, values and requests
+/// @param defaultDeadline the timeout for a request without a deadline
+/// @param limits the maximum sizes of keys, values and requests
 /// @param snapshots when snapshots are taken, how many are kept, and how they are sent
 /// @param watch limits of watches and their history
 /// @param join how the node joins an existing cluster; null if it starts a new one with `members`.
-///     A node that joins has no other initial members than itself
+///     For a joining node, `members` contains only the node itself
 /// @param stateMachine where keys and values are stored
 /// @param httpAddress the address for health and metrics over HTTP; empty for none
 /// @param effective every setting with its value and the origin of that value
 /// @param warnings one line for each setting that is accepted but has no effect
-/// @param tls how connections with peers and clients are protected
+/// @param tls the TLS settings for peer and client connections
 /// @param administratorFile name and password of a user who becomes an administrator
-/// @param auditFile where `dengine server` writes who did what; an application configures the
+/// @param auditFile where `dengine server` writes the audit log; an application configures the
 ///     logger `dengine.audit` instead
-/// @param keepsHistory whether the node keeps replaced versions from the start
-/// @param history how much of them it keeps
+/// @param keepsHistory whether the node records history from startup
+/// @param history the history retention limits
 public record ServerConfig(
     int nodeId,
     OptionalLong clusterId,
@@ -75,7 +75,7 @@ public record ServerConfig(
     warnings = List.copyOf(warnings);
   }
 
-  /// Without TLS, users, and a history of versions.
+  /// Creates a configuration without TLS, users or history.
   public ServerConfig(
       int nodeId,
       OptionalLong clusterId,
@@ -191,8 +191,8 @@ public record ServerConfig(
     return builder().file(file).environment(System.getenv()).build();
   }
 
-  /// Combines the defaults, a file, environment variables and values set by the program; later ones
-  /// override earlier ones.
+  /// Returns a builder that combines the defaults, a file, environment variables and values set in
+  /// code; later ones override earlier ones.
   public static ServerConfigBuilder builder() {
     return new ServerConfigBuilder();
   }
@@ -202,7 +202,7 @@ public record ServerConfig(
     return Environment.variable(key);
   }
 
-  /// The members as one text, in the form of the environment variable and of `--initial-cluster`.
+  /// Formats the members as the environment variable and `--initial-cluster` expect them.
   public static String text(List<ClusterMember> members) {
     return InitialCluster.text(members);
   }

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Builds a [ServerConfig]. Independent of the order of calls, values set by the program override
-/// the environment, the environment overrides the file, and the file overrides the defaults. Not
+/// Builds a [ServerConfig]. Regardless of the order of calls, values set in code override the
+/// environment, the environment overrides the file, and the file overrides the defaults. Not
 /// thread-safe.
 public final class ServerConfigBuilder {
 
@@ -87,7 +87,7 @@ public final class ServerConfigBuilder {
   }
 
   /// Declares that the configuration is for a `Replica`. It stores no keys, so
-  /// `limits.max_request_size` may be smaller than the largest key and value.
+  /// `limits.max_request_size` may be smaller than `limits.max_value_size`.
   public ServerConfigBuilder forReplica() {
     storesKeys = false;
     return this;
@@ -165,7 +165,7 @@ public final class ServerConfigBuilder {
     if (members.stream().noneMatch(member -> member.id() == self)) {
       values.rejectCombination(Settings.NODE_ID, notAMember(values, members, self));
     } else if (members.stream().allMatch(ClusterMember::learner)) {
-      values.rejectValue(Settings.INITIAL_CLUSTER, "no member has a vote");
+      values.rejectValue(Settings.INITIAL_CLUSTER, "at least one member must be a voter");
     }
     Duration election = values.get(Settings.ELECTION_TIMEOUT_MIN);
     if (values.get(Settings.HEARTBEAT).compareTo(election) >= 0) {
@@ -267,7 +267,7 @@ public final class ServerConfigBuilder {
     if (values.get(Settings.JOIN_READ_ONLY) && values.get(Settings.JOIN_REPLACES) != 0) {
       values.rejectValue(
           Settings.JOIN_REPLACES,
-          "a read-only node never gets a vote, so it cannot replace a member");
+          "a read-only node never becomes a voter, so it cannot replace a member");
     }
   }
 
@@ -358,8 +358,8 @@ public final class ServerConfigBuilder {
                     + Settings.ELECTION_TIMEOUT_MAX.key()
                     + " = "
                     + Settings.ELECTION_TIMEOUT_MAX.type().toml(max)
-                    + " has no effect: the election timeout is between election_timeout_min and"
-                    + " twice that, "
+                    + " has no effect: election timing depends only on"
+                        + " election_timeout_min; remove the setting, or set it to "
                     + Settings.ELECTION_TIMEOUT_MAX.type().toml(twice))
         .map(List::of)
         .orElse(List.of());

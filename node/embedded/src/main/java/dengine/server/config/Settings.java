@@ -41,7 +41,7 @@ final class Settings {
   private static final List<Setting<?>> DECLARED = new ArrayList<>();
 
   static final Setting<Integer> NODE_ID =
-      setting("cluster.node_id", wholeNumber(1, Integer.MAX_VALUE), 1, "this node's id");
+      setting("cluster.node_id", wholeNumber(1, Integer.MAX_VALUE), 1, "this node's id, unique within the cluster");
   static final Setting<Long> CLUSTER_ID =
       optional(
           "cluster.cluster_id",
@@ -63,44 +63,44 @@ final class Settings {
       optional(
           "cluster.join",
           ValueTypes.ADDRESSES,
-          "addresses of one or more members of an existing cluster to join; without them the node"
-              + " starts a new cluster with the initial members");
+          "addresses of members of an existing cluster to join; if unset, the node"
+              + " bootstraps a new cluster with the initial members");
   static final Setting<Boolean> JOIN_READ_ONLY =
       flag(
           "cluster.join_read_only",
           false,
-          "whether a joining node stays a learner and never gets a vote");
+          "whether a joining node remains a non-voting learner permanently");
   static final Setting<Integer> JOIN_REPLACES =
       setting(
           "cluster.join_replaces",
           wholeNumber(0, Integer.MAX_VALUE),
           0,
-          "the id of a member that leaves when the joining node gets its vote; 0 for none");
+          "the id of the member to remove when the joining node becomes a voter; 0 for none");
   static final Setting<Duration> JOIN_TIMEOUT =
       setting(
           "cluster.join_timeout",
           timeSpan(Duration.ofMillis(100), Duration.ofHours(1)),
           Duration.ofSeconds(30),
-          "a joining node that no member accepts within this time does not start");
+          "how long a joining node waits to be accepted before startup fails");
   static final Setting<Boolean> AUTO_UPGRADE =
       flag(
           "cluster.auto_upgrade",
           true,
-          "whether the cluster version rises automatically once all members support a higher one;"
-              + " false on any member keeps a rollback possible until 'dengine upgrade' is run");
+          "whether the cluster version is raised automatically once all members support a"
+              + " higher one");
   static final Setting<Boolean> AUTO_REPAIR =
       flag(
           "cluster.auto_repair",
           true,
-          "whether this node rebuilds its state from a healthy member when the state is corrupt or"
-              + " differs from the majority's; with false, the node stops instead");
+          "whether a corrupt or diverged node rebuilds its state from a healthy member"
+              + " instead of stopping");
   static final Setting<Integer> PRIORITY =
       setting(
           "cluster.priority",
           wholeNumber(0, Placement.MAX_PRIORITY),
           Placement.DEFAULT.priority(),
-          "the voter with the highest priority takes over as leader; one with 0 leads only until"
-              + " it can hand over");
+          "leader priority: the voter with the highest value becomes the leader; one with"
+              + " 0 leads only until it can hand over");
   static final Setting<String> ZONE =
       optional(
           "cluster.zone",
@@ -111,72 +111,70 @@ final class Settings {
           "cluster.db_root_dir",
           ValueTypes.FOLDER,
           Path.of("data"),
-          "the directory for all files of the node");
+          "the data directory, which holds all of the node's files");
 
   static final Setting<Duration> DEADLINE =
       setting(
           "raft.general_raft_timeout_duration_in_ms",
           timeSpan(MILLISECOND, Duration.ofHours(1)),
           Duration.ofSeconds(5),
-          "how long the server works on a request without a deadline");
+          "the timeout for requests that have no deadline of their own");
   static final Setting<Long> CATCHUP_THRESHOLD =
       setting(
           "raft.learner_catchup_threshold",
           longNumber(0, 1_000_000_000_000L),
           RAFT.promotionLag(),
-          "a learner gets a vote when it is at most this many entries behind");
+          "the maximum number of entries that a learner may lag behind to be promoted to voter");
 
   static final Setting<Duration> ELECTION_TIMEOUT_MIN =
       setting(
           "raft.election.election_timeout_min",
           timeSpan(Duration.ofMillis(10), Duration.ofMinutes(10)),
           RAFT.electionTimeout(),
-          "the election timeout: a follower that lost its connection to the leader starts an"
-              + " election after this time, and one that only hears nothing after two to three"
-              + " times this");
+          "the election timeout, which determines how soon followers replace a failed leader");
   static final Setting<Duration> ELECTION_TIMEOUT_MAX =
       optional(
           "raft.election.election_timeout_max",
           timeSpan(Duration.ofMillis(11), Duration.ofMinutes(20)),
-          "accepted for files of the original, without effect: the longest election timeout is"
-              + " always twice the minimum; must be more than the minimum");
+          "has no effect, and is accepted for compatibility with the original d-engine;"
+              + " must be greater than election_timeout_min");
 
   static final Setting<Duration> HEARTBEAT =
       setting(
           "raft.replication.rpc_append_entries_clock_in_ms",
           timeSpan(MILLISECOND, Duration.ofMinutes(5)),
           RAFT.heartbeatInterval(),
-          "interval of a leader's heartbeats; less than election_timeout_min");
+          "the leader's heartbeat interval; must be less than election_timeout_min");
   static final Setting<Long> MAX_MESSAGE =
       bytes(
           "raft.replication.max_message_size",
           RAFT.maxMessageBytes(),
-          "of entries in one message to a peer");
+          "of the log entries in one message to a peer");
   static final Setting<Integer> MAX_INFLIGHT_MESSAGES =
       setting(
           "raft.replication.max_inflight_messages",
           wholeNumber(1, 1024),
           RAFT.maxInflightMessages(),
-          "most unanswered messages per peer");
+          "the maximum number of unacknowledged replication messages per peer");
   static final Setting<Long> MAX_INFLIGHT =
       bytes(
           "raft.replication.max_inflight_size",
           RAFT.maxInflightBytes(),
-          "of unanswered entries per peer");
+          "of the unacknowledged log entries per peer");
 
   static final Setting<Strategy> STRATEGY =
       setting(
           "raft.persistence.strategy",
           choice(Map.of(Strategy.DISK_FIRST, "DiskFirst", Strategy.MEM_FIRST, "MemFirst")),
           Strategy.DISK_FIRST,
-          "an acknowledged write is synced to the disks of a majority (DiskFirst), or held by their"
-              + " operating systems (MemFirst)");
+          "durability: a write is acknowledged once a majority has synced it to disk"
+              + " (DiskFirst) or passed it to the operating system (MemFirst)");
   static final Setting<Duration> FLUSH_INTERVAL =
       setting(
           "raft.persistence.flush_interval",
           timeSpan(MILLISECOND, Duration.ofMinutes(1)),
           Duration.ofMillis(50),
-          "with MemFirst, the longest time until a write is synced to disk");
+          "with MemFirst, the maximum time until a write is synced to disk");
 
   static final Setting<ReadPolicy> DEFAULT_POLICY =
       setting(
@@ -187,48 +185,48 @@ final class Settings {
                   ReadPolicy.LEASE, "LeaseRead",
                   ReadPolicy.EVENTUAL, "EventualConsistency")),
           ReadPolicy.LINEARIZABLE,
-          "the consistency of reads that do not ask for one");
+          "the read consistency for requests that do not specify one");
   static final Setting<Boolean> ALLOW_CLIENT_OVERRIDE =
       flag(
           "raft.read_consistency.allow_client_override",
           true,
-          "whether a read may ask for another policy");
+          "whether clients may override the default read consistency");
   static final Setting<Double> CLOCK_DRIFT_BOUND =
       setting(
           "raft.read_consistency.clock_drift_bound",
           fraction(0, 0.5),
           RAFT.clockDriftBound(),
-          "how much faster one node's clock may run than another's, as a fraction; leases are"
-              + " shorter by it");
+          "the maximum clock drift between nodes, as a fraction; the leader lease is"
+              + " shortened accordingly");
 
   static final Setting<Integer> MAX_PENDING_READS =
       setting(
           "raft.backpressure.max_pending_reads",
           wholeNumber(1, 100_000_000),
           RAFT.maxPendingReads(),
-          "most linearizable reads that wait for a majority to confirm the leader; further ones are"
-              + " refused");
+          "the maximum number of linearizable reads waiting for a quorum; further reads"
+              + " are rejected");
   static final Setting<Long> MAX_UNAPPLIED =
       bytes(
           "raft.backpressure.max_unapplied_size",
           RAFT.maxUnappliedBytes(),
-          "of entries not applied yet; above it the leader refuses writes");
+          "of unapplied log entries before the leader rejects writes");
   static final Setting<Long> MAX_APPLY =
       bytes(
           "raft.backpressure.max_apply_size",
           RAFT.maxApplyBytes(),
-          "of entries applied in one batch");
+          "of the log entries applied in one batch");
   static final Setting<Long> MAX_TAIL =
       bytes(
           "raft.backpressure.max_tail_size",
           RAFT.maxTailBytes(),
-          "of recent entries kept in memory for slow followers");
+          "of the recent log entries kept in memory for slow followers");
 
   static final Setting<Boolean> ODD_VOTERS =
       flag(
           "raft.membership.odd_voters",
           RAFT.oddVoters(),
-          "whether learners get votes only when that makes the number of voters odd");
+          "whether learners are promoted only when that makes the number of voters odd");
 
   static final Setting<Boolean> SNAPSHOTS =
       flag("raft.snapshot.enable", true, "whether snapshots are taken automatically");
@@ -237,56 +235,58 @@ final class Settings {
           "raft.snapshot.max_log_entries_before_snapshot",
           longNumber(1, 1_000_000_000_000L),
           100_000L,
-          "a snapshot is taken after this many entries");
+          "the number of new log entries that triggers a snapshot");
   static final Setting<Long> SNAPSHOT_BYTES =
       setting(
           "raft.snapshot.max_log_size_before_snapshot",
           byteSize(1 << 10, 1L << 40),
           256L << 20,
-          "or after entries of this size");
+          "the total size of new log entries that triggers a snapshot");
   static final Setting<Duration> SNAPSHOT_AGE =
       setting(
           "raft.snapshot.max_age",
           timeSpan(Duration.ofSeconds(1), Duration.ofDays(3650)),
           Duration.ofHours(1),
-          "or after this time, if anything was applied");
+          "the time after which a new snapshot is taken, if any entry was applied");
   static final Setting<Integer> SNAPSHOT_RETAIN =
       setting(
           "raft.snapshot.cleanup_retain_count",
           wholeNumber(1, 1000),
           SNAPSHOT.retainCount(),
-          "how many snapshots are kept");
+          "the number of snapshots to keep");
   static final Setting<Long> RETAINED_ENTRIES =
       setting(
           "raft.snapshot.retained_log_entries",
           longNumber(0, 1_000_000_000_000L),
           SNAPSHOT.retainedLogEntries(),
-          "most log entries kept before the newest snapshot, for nodes that return after an"
-              + " outage");
+          "the maximum number of log entries kept before the latest snapshot, so that"
+              + " lagging nodes can catch up");
   static final Setting<Long> RETAINED_BYTES =
       setting(
           "raft.snapshot.retained_log_size",
           byteSize(0, 1L << 40),
           SNAPSHOT.retainedLogBytes(),
-          "and most bytes of them");
+          "the maximum size of the log entries kept before the latest snapshot");
   static final Setting<Long> WRITE_RATE =
       setting(
           "raft.snapshot.write_rate",
           byteSize(64 << 10, 1L << 40),
           SNAPSHOT.writeBytesPerSecond(),
-          "bytes per second for background snapshots and backups, unless a snapshot is overdue");
+          "the write rate limit for background snapshots and backups, in bytes per"
+              + " second; overdue snapshots ignore it");
   static final Setting<Long> CHUNK_SIZE =
       setting(
           "raft.snapshot.chunk_size",
           byteSize(1 << 10, 1 << 20),
           (long) SNAPSHOT.pieceBytes(),
-          "size of the pieces in which a snapshot is sent");
+          "the chunk size for snapshot transfers");
   static final Setting<Integer> MAX_BANDWIDTH =
       setting(
           "raft.snapshot.max_bandwidth_mbps",
           wholeNumber(0, 1_000_000),
           0,
-          "megabits per second for all snapshots together that this node sends; 0 for no limit");
+          "the total bandwidth limit for snapshots that this node sends, in megabits per"
+              + " second; 0 for no limit");
 
   static final Setting<Integer> WATCH_HISTORY =
       setting(
@@ -305,13 +305,14 @@ final class Settings {
           "raft.watch.watcher_buffer_size",
           wholeNumber(1, WatchOptions.LARGEST_BUFFER),
           WATCH.bufferSize(),
-          "the maximum number of buffered events of one watch; if it stays full, the watch ends");
+          "the maximum number of buffered events per watch; a watch whose buffer stays"
+              + " full is canceled");
   static final Setting<Long> WATCH_BUFFER_BYTES =
       setting(
           "raft.watch.watcher_buffer_bytes",
           byteSize(1, 1L << 40),
           WATCH.bufferBytes(),
-          "and most bytes of them, if there is more than one");
+          "the maximum size of the buffered events per watch; a single event may exceed it");
   static final Setting<Integer> MAX_WATCHERS =
       setting(
           "raft.watch.max_watcher_count",
@@ -323,14 +324,15 @@ final class Settings {
           "raft.watch.heartbeat_interval_ms",
           timeSpan(Duration.ZERO, Duration.ofDays(1)),
           WATCH.progressInterval(),
-          "about how often a watch gets a progress event, also of etcd's clients; 0 for never");
+          "the approximate interval between progress events on native and etcd watches; 0"
+              + " disables them");
 
   static final Setting<StateMachineKind> STATE_MACHINE =
       setting(
           "storage.state_machine",
           choice(Map.of(StateMachineKind.MEMORY, "memory", StateMachineKind.ROCKSDB, "rocksdb")),
           StateMachineKind.MEMORY,
-          "where keys and values are stored; members of one cluster may differ");
+          "the storage backend for keys and values; it may differ between members");
   static final Setting<Long> ROCKSDB_MEMORY =
       optional(
           "storage.rocksdb_memory",
@@ -379,7 +381,7 @@ final class Settings {
       optional(
           "limits.max_value_size",
           byteSize(1, Limits.LARGEST_REQUEST),
-          "largest size of a value. By default only max_request_size limits it");
+          "the maximum size of a value; by default only max_request_size limits it");
   static final Setting<Long> MAX_REQUEST =
       limit(
           "max_request_size",
@@ -391,32 +393,32 @@ final class Settings {
           "limits.max_keys_per_read",
           wholeNumber(1, 1_000_000),
           LIMITS.maxKeysPerRead(),
-          "most keys that one read may ask for");
+          "the maximum number of keys that one read may request");
   static final Setting<Integer> MAX_TXN_OPS =
       setting(
           "limits.max_txn_ops",
           wholeNumber(2, Limits.MAX_OPERATIONS_LIMIT),
           LIMITS.maxOperations(),
-          "maximum number of conditions in a transaction, and of operations in each branch");
+          "the maximum number of conditions in a transaction, and of operations in each branch");
   static final Setting<Long> MAX_DATA =
       optional(
           "limits.max_data_size",
           byteSize(1 << 20, 1L << 50),
-          "largest size of all keys and values together; beyond it only writes that need no more"
-              + " room are taken. By default 40 % of the largest heap, or with rocksdb 90 % of the"
-              + " disk");
+          "the storage quota for all keys and values; by default 40% of the maximum heap,"
+              + " or 90% of the disk with rocksdb");
 
   static final Setting<HostPort> HTTP_ADDRESS =
       optional(
           "monitoring.http_address",
           address(0),
-          "the address for health and metrics over HTTP; without it there is no HTTP");
+          "the HTTP address for health checks, metrics and the web console; if unset,"
+              + " that port is not opened");
   static final Setting<Duration> SLOW_REQUEST =
       setting(
           "monitoring.slow_request_threshold",
           timeSpan(Duration.ZERO, Duration.ofHours(1)),
           Duration.ofMillis(500),
-          "requests that take longer are logged; 0 turns this off");
+          "the latency above which a request is logged as slow; 0 disables the log");
   static final Setting<Path> BACKUP_DIRECTORY =
       optional(
           "backup.directory",
@@ -436,14 +438,13 @@ final class Settings {
       optional(
           "security.administrator_file",
           ValueTypes.EXISTING_FILE,
-          "the way back in without a password: as soon as this node leads, the user in this file's"
-              + " first line is an administrator with the password in the second");
+          "a file with a user name and a password on two lines, to reset a lost"
+              + " administrator password once this node is the leader");
   static final Setting<Path> AUDIT_FILE =
       optional(
           "security.audit_file",
           ValueTypes.FOLDER,
-          "who did what: a line for each call, with keys and without values; a new file at 100 MiB,"
-              + " ten are kept. Without it nothing is written");
+          "the audit log file, with one line per call; if unset, no audit log is written");
 
   static final Setting<TlsMode> TLS_MODE =
       setting(
@@ -455,32 +456,31 @@ final class Settings {
                   TlsMode.PREFER, "prefer",
                   TlsMode.REQUIRE, "require")),
           TlsMode.OFF,
-          "what the node speaks: in the clear only; both, and with peers in the clear; both, and"
-              + " with peers TLS; TLS only");
+          "the TLS mode: plaintext only (off), both with plaintext to peers (accept),"
+              + " both with TLS to peers (prefer), or TLS only (require)");
   static final Setting<Path> TLS_CERTIFICATE =
-      pem("certificate", "this node's certificate, followed by those that lead to its authority");
-  static final Setting<Path> TLS_KEY = pem("key", "its private key");
+      pem("certificate", "this node's certificate, followed by any intermediate certificates");
+  static final Setting<Path> TLS_KEY = pem("key", "the private key for this node's certificate");
   static final Setting<Path> TLS_KEY_PASSWORD =
       optional(
           "security.tls.key_password_file",
           ValueTypes.EXISTING_FILE,
-          "a file whose first line is the password of an encrypted key");
+          "a file whose first line is the password of an encrypted private key");
   static final Setting<Path> TLS_AUTHORITY =
-      pem("authority", "the certificates of the authorities of clients, and of peers");
+      pem("authority", "the CA certificates that verify clients and peers");
   static final Setting<Path> TLS_PEER_AUTHORITY =
-      pem("peer_authority", "those of peers, if they have an authority of their own");
+      pem("peer_authority", "the CA certificates that verify peers, if peers have a separate CA");
   static final Setting<List<String>> TLS_PEER_NAMES =
       setting(
           "security.tls.peer_names",
           ValueTypes.NAMES,
           NodeTls.OFF.peerNames(),
-          "a peer's certificate must have one of these names; *. at the start stands for one"
-              + " label");
+          "a peer's certificate must have one of these names; a leading *. matches one label");
   static final Setting<Boolean> TLS_CLIENT_CERTIFICATES =
       flag(
           "security.tls.client_certificates",
           false,
-          "whether clients have to show a certificate of the authority");
+          "whether clients must present a certificate signed by the CA (mutual TLS)");
 
   /// Every setting, in the order of the file. Settings of one TOML table stand together, because a
   /// file may open each table only once.
@@ -509,14 +509,14 @@ final class Settings {
   }
 
   private static Setting<Path> pem(String name, String what) {
-    return optional("security.tls." + name, ValueTypes.EXISTING_FILE, "a PEM file: " + what);
+    return optional("security.tls." + name, ValueTypes.EXISTING_FILE, "a PEM file with " + what);
   }
 
   private static Setting<Long> bytes(String key, long standard, String what) {
-    return setting(key, byteSize(1L << 10, 1L << 30), standard, "most bytes " + what);
+    return setting(key, byteSize(1L << 10, 1L << 30), standard, "the maximum size " + what);
   }
 
   private static Setting<Long> limit(String name, long largest, long standard, String what) {
-    return setting("limits." + name, byteSize(1, largest), standard, "largest size of " + what);
+    return setting("limits." + name, byteSize(1, largest), standard, "the maximum size of " + what);
   }
 }

@@ -1,6 +1,6 @@
 package dengine.server.config;
 
-/// When a node may acknowledge a log entry.
+/// The durability strategy, which determines when a node may acknowledge a log entry.
 public enum Strategy {
 
   /// After syncing it to disk. A power cut loses nothing that was acknowledged.

@@ -9,8 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// Reads text files as editors save them: in UTF-8, with a byte-order mark or without, or in the
-/// UTF-16 that some editors call Unicode; with the line ends of any system.
+/// Reads text files in UTF-8, with or without a byte-order mark, or in UTF-16, which some editors
+/// call Unicode. It accepts the line endings of any operating system.
 public final class TextFile {
 
   /// A converter such as `iconv` puts its own mark before the one that a file has.
@@ -18,16 +18,16 @@ public final class TextFile {
 
   private TextFile() {}
 
-  /// The text, with line ends as on Unix.
+  /// Reads a file and converts its line endings to LF.
   ///
-  /// @throws CharacterCodingException if the file is no such text
+  /// @throws CharacterCodingException if the file is not in a supported encoding
   public static String read(Path path) throws IOException {
     return decode(Files.readAllBytes(path));
   }
 
-  /// The text that these bytes are, as [#read] gives it.
+  /// Decodes bytes in the same way as [#read].
   ///
-  /// @throws CharacterCodingException if they are no such text
+  /// @throws CharacterCodingException if they are not in a supported encoding
   public static String decode(byte[] bytes) throws CharacterCodingException {
     String text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     return MARKS.matcher(text).replaceFirst("").replace("\r\n", "\n").replace('\r', '\n');

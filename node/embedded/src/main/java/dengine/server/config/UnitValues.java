@@ -83,7 +83,7 @@ final class UnitValues {
       }
       long factor = unit.isEmpty() ? plain : factor(unit, units, known);
       if (factor >= before) {
-        throw new InvalidValue("units in \"" + text + "\" must go from large to small");
+        throw new InvalidValue("units in \"" + text + "\" must go from largest to smallest");
       }
       sum = sum.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(factor)));
       before = factor;
@@ -101,7 +101,7 @@ final class UnitValues {
         return candidate.factor();
       }
     }
-    throw new InvalidValue("unknown unit " + unit + ", known: " + known);
+    throw new InvalidValue("unknown unit " + unit + ", expected " + known);
   }
 
   private static long whole(BigDecimal number, long factor) throws InvalidValue {

@@ -39,7 +39,7 @@ final class UnknownKeys {
         + key
         + ": unknown key"
         + LegacyKeys.adviceFor(key)
-            .map(advice -> " here, the original has it: " + advice)
+            .map(advice -> " (only the original d-engine has it): " + advice)
             .orElseGet(() -> suggestion(key, known));
   }
 

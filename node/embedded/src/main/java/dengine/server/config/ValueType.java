@@ -54,7 +54,7 @@ record ValueType<T>(String permitted, Parser<T> parser, Function<T, String> writ
     if (raw instanceof String text) {
       return text.strip();
     }
-    throw new InvalidValue("not a text");
+    throw new InvalidValue("not a string");
   }
 
   /// The parts of a list in one text, as people separate them: by commas, semicolons, blanks or

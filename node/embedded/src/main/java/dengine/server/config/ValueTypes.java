@@ -34,14 +34,14 @@ final class ValueTypes {
   /// A directory; a relative path starts at the working directory of the server.
   static final ValueType<Path> FOLDER =
       new ValueType<>(
-          "the path of a folder that exists or can be created",
+          "a path that exists or can be created",
           ValueTypes::parsePath,
           ValueType::quoted);
 
   /// A file that is read; a relative path starts at the working directory of the server.
   static final ValueType<Path> EXISTING_FILE =
       new ValueType<>(
-          "the path of a file that this user may read", ValueTypes::parseFile, ValueType::quoted);
+          "the path of a readable file", ValueTypes::parseFile, ValueType::quoted);
 
   /// An id of 64 bits in hexadecimal, not 0.
   static final ValueType<Long> HEX_ID =
@@ -210,7 +210,7 @@ final class ValueTypes {
       throw new InvalidValue("not hexadecimal");
     }
     if (number == 0) {
-      throw new InvalidValue("0 means none");
+      throw new InvalidValue("0 is reserved");
     }
     return number;
   }

@@ -69,10 +69,10 @@ final class ConfigProblemsTest {
   void aKeyThatOnlyTheOriginalHasSaysWhatToDoInstead() {
     assertThat(problems("[retry.election]\nmax_retries = 3\n[cluster]\nlog_dir = \"/tmp\""))
         .containsExactly(
-            "dengine.toml:1:1: retry: unknown key here, the original has it: retries are bounded by"
-                + " each request's deadline; remove it",
-            "dengine.toml:4:1: cluster.log_dir: unknown key here, the original has it: log lines go"
-                + " to standard error; remove it");
+            "dengine.toml:1:1: retry: unknown key (only the original d-engine has it): retries"
+                + " are bounded by each request's deadline; remove it",
+            "dengine.toml:4:1: cluster.log_dir: unknown key (only the original d-engine has it):"
+                + " log lines go to standard error; remove it");
   }
 
   @Test
@@ -121,22 +121,22 @@ final class ConfigProblemsTest {
           cluster.node_id | 0 | 0: out of range; permitted: a whole number from 1 to 2147483647
           cluster.node_id | "x" | "x": not a whole number; permitted: a whole number from 1 to \
           2147483647
-          cluster.cluster_id | "0" | "0": 0 means none; permitted: 1 to 16 hexadecimal digits in \
+          cluster.cluster_id | "0" | "0": 0 is reserved; permitted: 1 to 16 hexadecimal digits in \
           quotes, not 0, for example "c0ffee"
           cluster.cluster_id | "xyz" | "xyz": not hexadecimal; permitted: 1 to 16 hexadecimal \
           digits in quotes, not 0, for example "c0ffee"
           cluster.listen_address | "here" | "here": the port is missing; permitted: host:port \
           with a port from 0 to 65535, for example "127.0.0.1:9081"
-          cluster.listen_address | "http://a:80" | "http://a:80": leave out http://; permitted: \
-          host:port with a port from 0 to 65535, for example "127.0.0.1:9081"
+          cluster.listen_address | "http://a:80" | "http://a:80": remove the prefix http://; \
+          permitted: host:port with a port from 0 to 65535, for example "127.0.0.1:9081"
           cluster.listen_address | "::1:80" | "::1:80": an IPv6 address needs brackets; \
           permitted: host:port with a port from 0 to 65535, for example "127.0.0.1:9081"
           cluster.listen_address | "a:70000" | "a:70000": port 70000 is out of range; permitted: \
           host:port with a port from 0 to 65535, for example "127.0.0.1:9081"
-          cluster.db_root_dir | " " | " ": empty; permitted: the path of a folder that exists or \
+          cluster.db_root_dir | " " | " ": empty; permitted: a path that exists or \
           can be created
           raft.election.election_timeout_min | "400 parsecs" | "400 parsecs": unknown unit \
-          parsecs, known: ns, us, ms, s, m, h or d; permitted: 10ms to 10m, for example "500ms" \
+          parsecs, expected ns, us, ms, s, m, h or d; permitted: 10ms to 10m, for example "500ms" \
           or 500 (milliseconds)
           raft.election.election_timeout_min | "soon" | "soon": not a number with a unit; \
           permitted: 10ms to 10m, for example "500ms" or 500 (milliseconds)
@@ -149,7 +149,7 @@ final class ConfigProblemsTest {
           from 0.0 to below 0.5
           raft.read_consistency.clock_drift_bound | "x" | "x": not a number; permitted: a number \
           from 0.0 to below 0.5
-          raft.backpressure.max_apply_size | "2TiB" | "2TiB": unknown unit tib, known: B, KiB, \
+          raft.backpressure.max_apply_size | "2TiB" | "2TiB": unknown unit tib, expected B, KiB, \
           MiB, GiB, KB, MB or GB; permitted: 1KiB to 1GiB, for example "64MiB" or 67108864 \
           (bytes)
           raft.backpressure.max_apply_size | 1 | 1: out of range; permitted: 1KiB to 1GiB, for \
@@ -176,19 +176,19 @@ final class ConfigProblemsTest {
           """
           [] | no members
           [3] | line 1, column 28: not a table
-          [{ address = "a:1" }] | line 1, column 28: a member without id
-          [{ id = 1 }] | line 1, column 28: a member without address
+          [{ address = "a:1" }] | line 1, column 28: a member has no id
+          [{ id = 1 }] | line 1, column 28: a member has no address
           [{ id = 1, adress = "a:1" }] | line 1, column 38: unknown key adress, did you mean \
           address?
           [{ id = 0, address = "a:1" }] | line 1, column 30: id = 0: out of range (a whole \
           number from 1 to 2147483647)
-          [{ id = 1, address = "a:1", role = 7 }] | line 1, column 55: role = 7: permitted are \
-          "voter", "learner", and the original's 1 to 3 (voter) and 4 (learner)
+          [{ id = 1, address = "a:1", role = 7 }] | line 1, column 55: role = 7: permitted \
+          values are "voter", "learner", and the original's 1 to 3 (voter) and 4 (learner)
           [{ id = 1, address = "a:1", status = 9 }] | line 1, column 55: status = 9: permitted \
-          are 1 (promotable), 2 (read-only), 3 (active)
+          values are 1 (promotable), 2 (read-only), 3 (active)
           [{ id = 1, address = "a:1" }, { id = 1, address = "b:1" }] | two members with id 1
           [{ id = 1, address = "a:1" }, { id = 2, address = "a:1" }] | two members at a:1
-          [{ id = 1, address = "a:1", role = 4 }] | no member has a vote
+          [{ id = 1, address = "a:1", role = 4 }] | at least one member must be a voter
           "1:a:1" | "1:a:1" is not id=host:port
           """)
   void invalidMembersAreRefused(String toml, String reason) {
@@ -298,12 +298,12 @@ final class ConfigProblemsTest {
 
     assertThat(thrown.problems())
         .containsExactly(
-            "environment variable DENGINE_CLUSTER_NODE_ID: is not read, sections are separated by"
-                + " two underscores: did you mean DENGINE__CLUSTER__NODE_ID?",
+            "environment variable DENGINE_CLUSTER_NODE_ID: is ignored, because sections are"
+                + " separated by two underscores: did you mean DENGINE__CLUSTER__NODE_ID?",
             "environment variable DENGINE__CLUSTER__NODEID: cluster.nodeid: unknown key, did you"
                 + " mean cluster.node_id?",
             "environment variable RAFT__CLUSTER__NODE_ID: cluster.node_id: set by environment"
-                + " variable DENGINE__CLUSTER__NODE_ID too, keep one of them",
+                + " variable DENGINE__CLUSTER__NODE_ID too; remove one of them",
             "--listen: cluster.listen: unknown key, did you mean cluster.listen_address?",
             "environment variable DENGINE__LIMITS__MAX_KEY_SIZE: limits.max_key_size = \"0\":"
                 + " out of range; permitted: 1B to 65535B, for example \"65535B\" or 65535"

@@ -91,8 +91,8 @@ final class LegacyKeysTest {
     assertThat(problems)
         .containsExactly(
             file
-                + ":2:1: raft.snapshot.snapshot_cool_down_since_last_check: unknown key here, the"
-                + " original has it: use raft.snapshot.max_age");
+                + ":2:1: raft.snapshot.snapshot_cool_down_since_last_check: unknown key (only"
+                + " the original d-engine has it): use raft.snapshot.max_age");
   }
 
   @Test

@@ -207,8 +207,9 @@ final class ServerConfigTest {
         .singleElement()
         .asString()
         .isEqualTo(
-            "the program: raft.election.election_timeout_max = \"800ms\" has no effect: the"
-                + " election timeout is between election_timeout_min and twice that, \"1s\"");
+            "the program: raft.election.election_timeout_max = \"800ms\" has no effect:"
+                + " election timing depends only on election_timeout_min; remove the setting,"
+                + " or set it to \"1s\"");
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dengine.server.http;
 
-/// An answer over HTTP.
+/// An HTTP response.
 ///
 /// @param status the HTTP status
 /// @param type the media type of the body

@@ -56,8 +56,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// A small HTTP server for probes, load balancers, metric scrapers and browsers: each path has a
-/// function that produces its answer. Connections, headers and times are bounded. One port takes
-/// HTTP and HTTPS, as the node's does.
+/// function that produces its response. Connections, headers and times are bounded. One port
+/// accepts HTTP and HTTPS, as the node's gRPC port does.
 public final class HttpEndpoints implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(HttpEndpoints.class.getName());
@@ -66,7 +66,7 @@ public final class HttpEndpoints implements AutoCloseable {
       "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
   private static final int BACKLOG = 64;
   private static final int MAX_DOWNLOADS = 8;
-  private static final int MOST_CONNECTIONS = 256;
+  private static final int MAX_CONNECTIONS = 256;
 
   /// Fits two keys of 4 KiB in Base64.
   private static final int LONGEST_LINE = 16384;
@@ -94,7 +94,7 @@ public final class HttpEndpoints implements AutoCloseable {
   private final Semaphore uploads = new Semaphore(UploadLimit.SLOTS);
   private final Set<String> largePaths = ConcurrentHashMap.newKeySet();
   private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS);
-  private final ConnectionLimit connections = new ConnectionLimit(MOST_CONNECTIONS);
+  private final ConnectionLimit connections = new ConnectionLimit(MAX_CONNECTIONS);
   private final String address;
 
   /// Held while another thread gives work to the loop: Netty logs errors for work that comes while
@@ -151,7 +151,8 @@ public final class HttpEndpoints implements AutoCloseable {
               + at
               + " ("
               + e.getMessage()
-              + "); choose another monitoring.http_address, or stop the program that uses this one",
+              + "); choose another monitoring.http_address, or stop the process that"
+                  + " uses this one",
           e);
     }
   }
@@ -310,14 +311,14 @@ public final class HttpEndpoints implements AutoCloseable {
       try {
         query = query(context, request);
       } catch (IllegalArgumentException malformed) {
-        send(context, method, HttpAnswer.text(400, "not a request that can be understood\n"));
+        send(context, method, HttpAnswer.text(400, "malformed request\n"));
         return;
       }
       Function<HttpQuery, HttpAnswer> source = sources.get(query.path());
       Function<HttpPost, HttpAnswer> action = actions.get(query.path());
       allowed = action == null ? "GET, HEAD" : "POST";
       if (httpsOnly) {
-        send(context, method, HttpAnswer.text(400, "this port takes HTTPS only\n"));
+        send(context, method, HttpAnswer.text(400, "this port accepts HTTPS only\n"));
       } else if (source == null && action == null) {
         String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
         send(context, method, HttpAnswer.text(404, available));

@@ -4,11 +4,11 @@ import java.net.InetAddress;
 import java.util.Map;
 import java.util.Optional;
 
-/// What somebody asks for over HTTP.
+/// An HTTP request without its body.
 ///
-/// @param parameters the first of each name, from behind the path
+/// @param parameters the first value of each query parameter
 /// @param authorization the header of that name
-/// @param host the header of that name: how the client calls this server
+/// @param host the header of that name: the client's name for this server
 /// @param client where the request comes from
 public record HttpQuery(
     String path,

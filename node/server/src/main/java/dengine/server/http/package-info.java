@@ -1,4 +1,4 @@
-/// The node's HTTP port: connections, requests and answers. What is answered is decided elsewhere.
+/// The node's HTTP server. Other packages supply the request handlers.
 @NullMarked
 package dengine.server.http;
 

@@ -123,8 +123,8 @@ public final class ClusterPage {
     if (!visitor.seesKeys()) {
       AuditLog.refused(visitor.name(), visitor.origin(), "http-keys");
       throw new PermissionDeniedException(
-          "keys are not shown if clients need certificates; without users, they are shown only on"
-              + " the node's own machine, at localhost");
+          "keys are hidden when client certificates are required; without authentication,"
+              + " they are shown only on the node's own machine, at localhost");
     }
     return visitor;
   }

@@ -13,13 +13,13 @@ import dengine.server.http.HttpQuery;
 /// itself uses [KeyTree].
 final class KeyList {
 
-  private static final int MOST = 500;
+  private static final int MAX_KEYS = 500;
 
   private KeyList() {}
 
   /// One list at a time: however many browsers ask, one page of whole values is in memory.
   static synchronized JsonObject json(Visitor visitor, HttpQuery query) {
-    int limit = Math.clamp(Integer.parseInt(query.parameter("limit")), 1, MOST);
+    int limit = Math.clamp(Integer.parseInt(query.parameter("limit")), 1, MAX_KEYS);
     Scan scan = Scan.prefix(query.parameter("prefix")).limit(limit).policy(ReadPolicy.EVENTUAL);
     Page page = visitor.run(new Request.ScanPage(scan));
     JsonArray entries = new JsonArray();

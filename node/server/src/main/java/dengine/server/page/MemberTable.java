@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// The members of the cluster, each as it sees itself and as the leader sees it.
+/// Builds the console's member table from each member's own status and the leader's view of it.
 final class MemberTable {
 
   private static final Duration PATIENCE = Duration.ofSeconds(2);

@@ -12,10 +12,10 @@ import dengine.server.http.HttpQuery;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Decides what somebody sees who looks at the page. Where users have to sign in, the browser asks
-/// for name and password, and the page shows what the user may read. Elsewhere everybody who
-/// reaches the port sees the members, as in the metrics; keys are for browsers on this machine.
-/// Where clients need certificates no browser sees keys: a password must not stand in for one.
+/// Controls access to the web console. With authentication, the browser asks for a name and
+/// password, and the console shows what that user may read. Without it, anyone can see the members,
+/// as in the metrics, but only local browsers can see keys. If client certificates are required, no
+/// browser sees keys, because a password must not substitute for a certificate.
 ///
 /// @param certificatesDecide whether clients need a certificate, which browsers are not asked for
 record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificatesDecide) {
@@ -28,7 +28,7 @@ record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificat
   /// Answers those who may see the page, and asks others to sign in.
   HttpAnswer admit(HttpQuery query, Function<Visitor, HttpAnswer> page) {
     if (!engine.client().hasCaughtUp()) {
-      return HttpAnswer.no("the node is starting, and looks for its cluster");
+      return HttpAnswer.no("the node is starting and has not caught up with its cluster yet");
     }
     String origin = query.client().getHostAddress();
     AccessRules rules = callers.rules();
@@ -49,7 +49,7 @@ record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificat
       return HttpAnswer.text(429, tooMany.getMessage() + "\n");
     }
     if (!rules.knows(caller)) {
-      return HttpAnswer.text(401, "sign in as a user of the cluster\n");
+      return HttpAnswer.text(401, "authenticate as a user of the cluster\n");
     }
     return page.apply(
         new Visitor(caller, rules, origin, pipeline(caller, origin), !certificatesDecide));

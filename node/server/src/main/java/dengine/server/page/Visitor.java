@@ -101,7 +101,7 @@ record Visitor(
       return Optional.of("editing requires authentication, see 'dengine auth enable'");
     }
     if (!seesKeys) {
-      return Optional.of("keys cannot be edited here, because clients need certificates");
+      return Optional.of("keys cannot be edited here, because client certificates are required");
     }
     return rules.mayRead(caller, key) && rules.mayWrite(caller, key)
         ? Optional.empty()

@@ -43,7 +43,7 @@ const PLACEMENT = [
 export const overview = () => [
   h('div.bar', h('h1', 'Overview'), live(async () => h('span.quiet',
     `Cluster ${cluster.cluster}, seen from node ${cluster.node}; `,
-    cluster.leader ? `node ${cluster.leader} leads in term ${cluster.term}`
+    cluster.leader ? `node ${cluster.leader} is the leader in term ${cluster.term}`
       : cluster.hasLeader ? 'no status from the leader' : 'no leader'))),
   live(async () => charts(samples)),
   card('Members', live(async () => [
