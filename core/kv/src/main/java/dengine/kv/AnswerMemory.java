@@ -7,7 +7,7 @@ import dengine.engine.spi.MemoryBudget;
 /// between nodes: it may decide what a caller is told, but never what a command does.
 public final class AnswerMemory {
 
-  /// What the objects around a key and its value take, until they are encoded.
+  /// The memory overhead of one entry's objects until the response is encoded, in bytes.
   public static final int ENTRY_BYTES = 320;
 
   /// The maximum size of one response on a node whose [MemoryBudget] is the whole heap. Each entry

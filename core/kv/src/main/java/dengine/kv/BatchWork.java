@@ -4,8 +4,8 @@ import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
 
-/// The memory that the transactions of one batch take beyond their own bytes. A few bytes in the
-/// log can read, rewrite or remove megabytes, and all of that is kept until the batch ends.
+/// Tracks the memory that the transactions of one batch use beyond their encoded size. A few bytes
+/// in the log can read, rewrite or remove megabytes, and all of that is kept until the batch ends.
 public final class BatchWork {
 
   private static final int MAX_BYTES = 4 << 20;
@@ -13,12 +13,12 @@ public final class BatchWork {
   private final long maxResponseBytes;
   private long bytes;
 
-  /// A batch that has done nothing yet, on a node that has the whole heap.
+  /// Creates a tracker for a node whose memory budget is the whole heap.
   public BatchWork() {
     this(MemoryBudget.wholeHeap());
   }
 
-  /// A batch that has done nothing yet, on a node with this budget.
+  /// Creates a tracker for a node with the given memory budget.
   public BatchWork(MemoryBudget memory) {
     this.maxResponseBytes = MemoryShare.RESPONSE.of(memory);
   }
@@ -32,7 +32,7 @@ public final class BatchWork {
     bytes += more;
   }
 
-  /// The i-th entry is applied. Ends the batch there if it has taken enough.
+  /// Records that entry `i` was applied. Ends the batch there if it has used too much memory.
   public void applied(Batch batch, int i) {
     if (bytes > MAX_BYTES) {
       batch.endAfter(i);

@@ -5,7 +5,7 @@ import dengine.api.expiry.Expiry;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.Optional;
 
-/// A change to the store, as it travels through the log.
+/// A write to the store, in the form in which it is replicated through the log.
 ///
 /// The encoded form, integers big-endian:
 ///
@@ -26,12 +26,12 @@ public sealed interface Command {
   /// The key to change.
   Bytes key();
 
-  /// Whether the key keeps its present time to live.
+  /// Whether the key keeps its current time to live.
   default boolean keepsDeadline() {
     return false;
   }
 
-  /// Whether the key is to end with a lease.
+  /// Whether the key is to be attached to a lease.
   default boolean endsWithLease() {
     return false;
   }
@@ -130,7 +130,7 @@ public sealed interface Command {
   ///
   /// @param expected the bytes that must be stored now, possibly none ([Bytes#EMPTY]); empty if the
   ///     key must not exist
-  /// @param ttlMillis as of a put; a swap without a time to live clears an earlier one, as a put
+  /// @param ttlMillis as for a put; a swap without a time to live clears an earlier one, as a put
   ///     does
   record CompareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value, long ttlMillis)
       implements Command {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Applies log entries to a store. It implements the rules of commands, leases and expiry for both
 /// built-in stores, which only provide the [Records]. Internal.
 ///
-/// Belongs to the thread that applies entries.
+/// Confined to the thread that applies entries.
 public final class CommandInterpreter {
 
   /// The records of a store, including the changes of the current batch.

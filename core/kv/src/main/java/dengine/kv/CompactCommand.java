@@ -7,7 +7,7 @@ import java.util.Arrays;
 /// 8. Its result is the revision of the entry. A trailing byte 1 marks the leader's automatic
 /// compaction, which also removes the changes of the revision itself.
 ///
-/// @param revision the oldest that can still be read afterwards
+/// @param revision the oldest revision that can still be read afterwards
 public record CompactCommand(long revision) {
 
   private static final byte VERSION = 1;
@@ -15,7 +15,7 @@ public record CompactCommand(long revision) {
   private static final byte AUTOMATIC = 1;
   private static final int BYTES = 2 + Long.BYTES;
 
-  /// Whether these bytes are such a command.
+  /// Whether these bytes encode a history compaction.
   public static boolean is(byte[] encoded) {
     return (encoded.length == BYTES || (encoded.length == BYTES + 1 && encoded[BYTES] == AUTOMATIC))
         && encoded[0] == VERSION

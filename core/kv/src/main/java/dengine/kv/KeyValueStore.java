@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The key-value state machine: applies the [Command]s of the log, and answers reads. The stores in
-/// memory and on disk behave alike, and read each other's snapshots.
+/// The key-value state machine: applies the [Command]s of the log, and serves reads. The in-memory
+/// and on-disk stores behave identically, and read each other's snapshots.
 ///
 /// **Writing.** [#apply] is called by one thread at a time. The result of a command, see
 /// [StateMachine.Batch#complete], is
@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// - a [dengine.api.TransactionResult] for a [TransactionCommand],
 /// - a list of [LeaseStatus] for a [dengine.kv.lease.LeaseCommand],
 /// - a [dengine.api.NotFoundException] for a write with a lease that has ended,
-/// - an [InvalidRequestException], returned and not thrown, for bytes that are no command. They
-///   change nothing, on every node alike. [Limits] are not checked here: they may differ from node
-///   to node, and every committed command is applied.
+/// - an [InvalidRequestException], returned and not thrown, for bytes that are not a command. They
+///   change nothing on any node. [Limits] are not checked here: they may differ from node to node,
+///   and every committed command is applied.
 ///
 /// **Revisions.** The revision of a change is the log index of its entry. The store's revision is
 /// the index of the last applied entry; entries that change nothing advance it too. The revision
@@ -43,16 +43,16 @@ import org.jspecify.annotations.Nullable;
 /// **Time to live.** A key expires with the first entry whose cluster time has reached the key's
 /// deadline. From that entry on, neither readers nor commands see the key. Its removal, which
 /// watches see as an event, may come later: an entry removes at most as many expired keys as
-/// [ExpiryBudget] allows, the earliest deadline first, of equal ones the earliest revision. The key
-/// of a command is removed before the command is applied. While expired keys are left,
-/// [#nextDeadline] is a time that has passed.
+/// [ExpiryBudget] allows, ordered by deadline and then by revision. The key of a command is removed
+/// before the command is applied. While expired keys are left, [#nextDeadline] is a time that has
+/// passed.
 ///
 /// **Reading.** Any number of threads may read. They never wait for the writer or for each other,
 /// and never make them wait. A read sees everything at one revision, and no read sees an older
 /// revision than a read before it. Requests are not checked here: [Limits] does that.
 ///
 /// **Snapshots.** The view writes, and [#restore] reads, the stream that `docs/disk-formats.md`
-/// describes; it is the same for every store. [#restore] refuses a snapshot that is older than the
+/// describes; it is the same for every store. [#restore] rejects a snapshot that is older than the
 /// state: readers would go back in time.
 ///
 /// **Digest.** The [#digest] covers keys, values, revisions, deadlines, leases, sessions, access
@@ -60,8 +60,8 @@ import org.jspecify.annotations.Nullable;
 /// records.
 public interface KeyValueStore extends StateMachine {
 
-  /// Sets the recorder of all changes; the thread that applies calls it. Call this at most once,
-  /// before anything is applied.
+  /// Sets the change listener, which the apply thread calls for every change. Call this at most
+  /// once, before anything is applied.
   void tell(ChangeRecorder recorder);
 
   /// Sizes the store's memory limits for a budget. The engine calls this once, before anything is
@@ -107,7 +107,7 @@ public interface KeyValueStore extends StateMachine {
     return Optional.ofNullable(find(key));
   }
 
-  /// Reads a key; null if it does not exist. As [#get], without the allocation of an [Optional].
+  /// Reads a key; null if it does not exist. Like [#get], but does not allocate an [Optional].
   @Nullable KeyValue find(Bytes key);
 
   /// A copy of the bytes stored under a key; null if it does not exist.
@@ -121,13 +121,14 @@ public interface KeyValueStore extends StateMachine {
 
   /// Reads several keys, all at one revision.
   ///
-  /// @throws InvalidRequestException if keys and values together are more than
+  /// @throws InvalidRequestException if the total size of keys and values exceeds
   ///     [Limits#maxResponseBytes] and there is more than one key
   Values getMany(List<Bytes> keys);
 
   /// Reads the keys that begin with a prefix, in ascending order of unsigned bytes, all at one
-  /// revision. The page ends at the scan's limit, or before it would have more than
-  /// [Limits#maxResponseBytes] of keys and values; it has at least one entry if there is one.
+  /// revision. The page ends at the scan's limit, or before it would exceed
+  /// [Limits#maxResponseBytes] of keys and values. It contains at least one entry if any key
+  /// matches.
   ///
   /// Ignores [Scan#policy].
   Page scan(Scan scan);
@@ -138,17 +139,17 @@ public interface KeyValueStore extends StateMachine {
     return found == null ? null : new Entry(found, 0);
   }
 
-  /// Reads a range of keys, at the present revision or at a past one. Ignores [RangeQuery#policy].
+  /// Reads a range of keys, at the current revision or at a past one. Ignores [RangeQuery#policy].
   ///
-  /// @throws CompactedException if the history does not reach back so far
-  /// @throws InvalidRequestException if the result is too large, or the revision in the future
+  /// @throws CompactedException if the history does not contain the revision
+  /// @throws InvalidRequestException if the result is too large, or the revision is in the future
   default RangeResult query(RangeQuery query) {
     return collect(
         new RangeCollector(
             query, Limits.LARGEST_RESPONSE, MemoryShare.RESPONSE.of(memoryBudget())));
   }
 
-  /// The same with a collector that decides how much of the range is read.
+  /// Like [#query], but the collector decides how much of the range is read.
   default RangeResult collect(RangeCollector collector) {
     throw new UnsupportedOperationException("this store does not support range queries");
   }
@@ -169,7 +170,7 @@ public interface KeyValueStore extends StateMachine {
     return Optional.empty();
   }
 
-  /// Number of the keys of a lease; 0 if there is no such lease.
+  /// The number of keys attached to a lease; 0 if there is no such lease.
   default int keysOfLease(long id) {
     return lease(id).map(lease -> lease.keys().size()).orElse(0);
   }
@@ -179,11 +180,11 @@ public interface KeyValueStore extends StateMachine {
     return Optional.empty();
   }
 
-  /// Keeps what changes replace, for reads at past revisions. Call this at most once, before
-  /// anything is applied.
+  /// Sets the history that keeps replaced versions for reads at past revisions. Call this at most
+  /// once, before anything is applied.
   default void keepHistory(VersionHistory versions) {}
 
-  /// What changes have replaced.
+  /// The history of replaced versions.
   default VersionHistory history() {
     return new VersionHistory(VersionHistory.Bounds.NONE);
   }
@@ -192,8 +193,8 @@ public interface KeyValueStore extends StateMachine {
   /// Reads and writes continue meanwhile. Does nothing if the store has no files.
   default void defragment() {}
 
-  /// Digest of all keys with their values and revisions, see [StateDigest]: two stores that applied
-  /// the same log up to the same revision have the same. Reads every record: for tests and for
-  /// troubleshooting.
+  /// A digest of all keys with their values and revisions, see [StateDigest]. Two stores that
+  /// applied the same log up to the same revision have the same digest. This method reads every
+  /// record, so it is meant for tests and troubleshooting.
   long stateHash();
 }

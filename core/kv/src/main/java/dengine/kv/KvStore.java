@@ -25,17 +25,17 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The key-value store in memory.
+/// The in-memory key-value store.
 ///
-/// **A view** is ready at once and does not slow down writes. Until it is closed, no memory is
-/// freed, so the store grows by about what is written meanwhile: a record of key, value and 44 to
-/// 51 bytes per write, 8 bytes of index per deleted key, and the changed parts of the ordered
-/// index.
+/// **A snapshot view** is ready immediately and does not slow down writes. Until it is closed, no
+/// memory is freed, so the store grows by about what is written meanwhile: a record of key, value
+/// and 44 to 51 bytes per write, 8 bytes of index per deleted key, and the changed parts of the
+/// ordered index.
 ///
-/// **Restoring** builds the new state beside the old one, and then switches readers over at once;
-/// reads and views that are under way finish on the old state. If memory does not suffice for both,
-/// the old state goes first: until the new one is complete, reads are refused with
-/// [ClusterUnavailableException].
+/// **Restoring** builds the new state alongside the old one, and then switches readers over
+/// atomically; reads and views that are in flight finish on the old state. If there is not enough
+/// memory for both, the old state is dropped first: until the new one is complete, reads are
+/// rejected with [ClusterUnavailableException].
 ///
 /// **Its size** is limited, by default to 40 % of its [MemoryBudget]: see [#capacity].
 public final class KvStore implements KeyValueStore {
@@ -64,15 +64,15 @@ public final class KvStore implements KeyValueStore {
 
   /// An empty store.
   ///
-  /// @param limits bound the answers of [#getMany] and [#scan]
+  /// @param limits limit the response size of [#getMany] and [#scan]
   public KvStore(Limits limits) {
     this(limits, ExpiryBudget.DEFAULT);
   }
 
   /// An empty store.
   ///
-  /// @param limits bound the answers of [#getMany] and [#scan]
-  /// @param budget the same on all nodes
+  /// @param limits limit the response size of [#getMany] and [#scan]
+  /// @param budget must be the same on all nodes
   public KvStore(Limits limits, ExpiryBudget budget) {
     // The seed differs from process to process, so no client can choose keys that collide in the
     // hash index.
@@ -94,7 +94,7 @@ public final class KvStore implements KeyValueStore {
     return limits.maxDataBytes() == 0 ? MemoryShare.DATA.of(memory) : limits.maxDataBytes();
   }
 
-  /// True: reads and writes touch nothing but memory.
+  /// Returns true, because reads and writes access only memory.
   @Override
   public boolean neverWaits() {
     return true;
@@ -130,9 +130,8 @@ public final class KvStore implements KeyValueStore {
     return now == null ? Long.MAX_VALUE : now.nextDeadline();
   }
 
-  /// The size of all newest records and of the indexes. Superseded records do not count as long as
-  /// they take no more than half of the limit; what is beyond that counts while an open view
-  /// keeps it in memory.
+  /// The size of all current records and of the indexes. Superseded records do not count up to half
+  /// of the limit. Any excess counts while an open view keeps it in memory.
   @Override
   public Capacity capacity() {
     MvccState now = state;

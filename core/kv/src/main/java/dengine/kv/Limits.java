@@ -11,17 +11,17 @@ import dengine.kv.encoding.EncodedCommand;
 import java.util.List;
 
 /// The size limits of requests. They are checked before a command reaches the log. A command in the
-/// log is applied whatever the local limits say: limits may differ between nodes, the state must
-/// not.
+/// log is applied regardless of the local limits: limits may differ between nodes, but the state
+/// must not.
 ///
 /// @param maxKeyBytes longest key, 1 to [#LONGEST_KEY] bytes
 /// @param maxValueBytes longest value, 0 to [#LARGEST_REQUEST] bytes
-/// @param maxRequestBytes largest encoded command, and largest sum of the keys of one read, 1 to
-///     [#LARGEST_REQUEST] bytes
-/// @param maxKeysPerRead most keys in one multi-read, at least 1
-/// @param maxDataBytes most bytes of all keys and values together, with what the store needs for
-///     each; beyond it writes that need more room are refused. 0 lets the store derive the limit:
-///     from the heap in memory, from the disk on RocksDB
+/// @param maxRequestBytes largest encoded command, and largest total size of the keys of one read,
+///     1 to [#LARGEST_REQUEST] bytes
+/// @param maxKeysPerRead the maximum number of keys in one multi-read, at least 1
+/// @param maxDataBytes the data quota: the maximum total size of keys and values, including the
+///     store's overhead. Beyond it, writes that need more space are rejected. 0 lets the store
+///     derive the limit: from the heap for the in-memory store, and from the disk for RocksDB
 /// @param maxOperations the maximum number of a transaction's conditions, of its operations and of
 ///     its alternatives, each; 2 to [#MAX_OPERATIONS_LIMIT]
 public record Limits(
@@ -41,7 +41,7 @@ public record Limits(
   /// Longest time to live, in milliseconds: a hundred years.
   public static final long LONGEST_TTL_MILLIS = EncodedCommand.LONGEST_TTL_MILLIS;
 
-  /// Largest request that can be permitted, in bytes: what every node's log can hold.
+  /// The highest configurable request size in bytes. Every node's log can hold such a request.
   public static final int LARGEST_REQUEST = StateMachine.MAX_COMMAND_BYTES;
 
   /// The default for [#maxOperations].
@@ -53,29 +53,32 @@ public record Limits(
   /// Keys up to 4 KiB, values and requests up to 1.5 MiB, 1024 keys per read, 128 operations.
   public static final Limits DEFAULT = new Limits(4096, 3 << 19, 3 << 19, 1024);
 
-  /// Most transactions that lie within each other.
+  /// The maximum nesting depth of transactions.
   public static final int DEEPEST_TRANSACTION = 8;
 
-  /// The most parts (conditions, operations and alternatives, including nested ones) that release
-  /// 0.2.0 accepts in a transaction. Larger transactions require cluster version 2.2.
+  /// The maximum number of parts (conditions, operations and alternatives, including nested ones)
+  /// that release 0.2.0 accepts in a transaction. Larger transactions require cluster version 2.2.
   public static final int MOST_PARTS = 1024;
 
   /// The most parts that a transaction in the log may have. The same on all nodes.
   static final int MAX_PARTS = 4 * MAX_OPERATIONS_LIMIT;
 
-  /// The most ranges in a transaction, including nested ones. A single key is not a range.
+  /// The maximum number of ranges in a transaction, including nested ones. A single key is not a
+  /// range.
   public static final int MOST_RANGES = 1024;
 
-  /// Most bytes that a transaction changes without having them in it: the values that it touches,
-  /// and the keys that it removes as ranges, each with 100 more. The same on all nodes, because it
-  /// is checked when the transaction is applied.
+  /// The maximum number of bytes that a transaction changes indirectly: the values that it touches,
+  /// and the keys that its range deletes remove. Each removed key counts as its length plus 100
+  /// bytes. The limit is the same on all nodes, because it is checked when the transaction is
+  /// applied.
   public static final int LARGEST_CHANGE = 64 << 20;
 
-  /// Most keys in the ranges of a transaction's conditions and queries: no write is applied while
-  /// every node goes through them. The same on all nodes, as [#LARGEST_CHANGE].
+  /// The maximum number of keys in the ranges of a transaction's conditions and queries. Every node
+  /// scans them, and applies no writes meanwhile. Like [#LARGEST_CHANGE], it is the same on all
+  /// nodes.
   public static final int MOST_VISITED = 1_000_000;
 
-  /// Most bytes of keys and values in any response.
+  /// The maximum total size of the keys and values in any response, in bytes.
   public static final int LARGEST_RESPONSE = 56 << 20;
 
   // The names of these limits in a server's configuration: a refused client may want to raise them.
@@ -85,7 +88,7 @@ public record Limits(
   static final String OPERATIONS_SETTING = " (limits.max_txn_ops)";
   private static final String KEYS_SETTING = " (limits.max_keys_per_read)";
 
-  /// Limits whose store derives how much data it takes.
+  /// Creates limits that let the store derive its data quota.
   public Limits(int maxKeyBytes, int maxValueBytes, int maxRequestBytes, int maxKeysPerRead) {
     this(maxKeyBytes, maxValueBytes, maxRequestBytes, maxKeysPerRead, 0);
   }
@@ -112,28 +115,28 @@ public record Limits(
     }
   }
 
-  /// The same limits for requests, and this one for all data.
+  /// Returns a copy with the given data quota.
   public Limits withMaxDataBytes(long bytes) {
     return new Limits(
         maxKeyBytes, maxValueBytes, maxRequestBytes, maxKeysPerRead, bytes, maxOperations);
   }
 
-  /// The same limits with another [#maxOperations].
+  /// Returns a copy with the given [#maxOperations].
   public Limits withMaxOperations(int count) {
     return new Limits(
         maxKeyBytes, maxValueBytes, maxRequestBytes, maxKeysPerRead, maxDataBytes, count);
   }
 
-  /// The most parts that a transaction may have: all its conditions, operations and alternatives,
-  /// including nested ones.
+  /// The maximum number of parts that a transaction may have: all its conditions, operations and
+  /// alternatives, including nested ones.
   public int maxParts() {
     return Math.min(64 * maxOperations, MAX_PARTS);
   }
 
-  /// Most bytes of keys and values in one response: twice a request, so that with the default
-  /// limits it stays below the 4 MiB that gRPC clients accept by default; at most 56 MiB, so that
-  /// it stays, with all that is around them, below the 64 MiB that `GrpcClient` accepts. A response
-  /// may always have one entry, however large.
+  /// The maximum total size of the keys and values in one response. It is twice the request limit,
+  /// so default responses stay below the 4 MiB that gRPC clients accept by default. It is capped at
+  /// 56 MiB, so a response with its overhead stays below the 64 MiB that `GrpcClient` accepts. A
+  /// response may always contain one entry, however large.
   public int maxResponseBytes() {
     return Math.min(2 * maxRequestBytes, LARGEST_RESPONSE);
   }
@@ -167,7 +170,7 @@ public record Limits(
     checkRequest(new TransactionCheck(this).check(transaction));
   }
 
-  /// Whether [#check(Transaction)] has refused a transaction because it writes a key twice.
+  /// Whether [#check(Transaction)] rejected a transaction because it writes a key twice.
   public static boolean isWrittenTwice(InvalidRequestException refused) {
     return String.valueOf(refused.getMessage()).endsWith(TransactionCheck.TWICE);
   }
@@ -206,7 +209,7 @@ public record Limits(
     checkRequest(bytes);
   }
 
-  /// Checks prefix and start of a scan; [Scan] itself checks its limit.
+  /// Checks the prefix and start key of a scan; [Scan] itself checks its limit.
   ///
   /// @throws InvalidRequestException if either is too long
   public void checkScan(Scan scan) {
@@ -214,7 +217,7 @@ public record Limits(
     scan.from().ifPresent(this::checkFrom);
   }
 
-  /// Checks the ends of a range.
+  /// Checks the bounds of a range.
   ///
   /// @throws InvalidRequestException if either is too long
   public void checkRange(KeyRange keys) {
@@ -234,9 +237,9 @@ public record Limits(
     }
   }
 
-  /// Checks a response while it is put together.
+  /// Checks a response while it is being built.
   ///
-  /// @param bytes of keys and values so far
+  /// @param bytes the total size of keys and values so far
   /// @param keys how many keys the request has
   /// @throws InvalidRequestException if the response is too large, unless the request has one key
   public void checkResponse(long bytes, int keys) {

@@ -3,8 +3,8 @@ package dengine.kv;
 import dengine.api.InvalidRequestException;
 import dengine.kv.encoding.EncodedCommand;
 
-/// Bytes that are no [Command] of this store: another format version, an unknown operation, or
-/// lengths that do not add up. The message says what is wrong, and at which byte.
+/// Thrown if bytes are not a valid [Command], because of an unsupported format version, an unknown
+/// operation or inconsistent lengths. The message says what is wrong, and at which byte.
 public final class MalformedCommandException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Collects the entries of one page of a scan, and decides where the page ends: the same for every
-/// store.
+/// Collects the entries of one page of a scan, and decides where the page ends. All stores use it.
 ///
-/// For one thread.
+/// Not thread-safe.
 public final class PageBuilder {
 
   /// Most expired records that one page skips.
@@ -41,7 +40,7 @@ public final class PageBuilder {
     return prefix;
   }
 
-  /// Where the page begins: at this key, or at the next one above it.
+  /// The inclusive lower bound of the page's keys.
   public Bytes from() {
     return from;
   }
@@ -59,8 +58,8 @@ public final class PageBuilder {
 
   /// Skips the record of an expired key that is not removed yet.
   ///
-  /// @return whether to go on with the next record; if not, the page ends before this one, because
-  ///     there may be very many of them
+  /// @return whether to continue with the next record; if not, the page ends before this one,
+  ///     because there may be very many expired keys
   public boolean goesOnAfter(Bytes key) {
     skipped++;
     if (skipped > MAX_SKIPPED) {

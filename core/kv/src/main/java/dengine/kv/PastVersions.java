@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the current records of a range into those of a past revision. The work depends on the keys
+/// Reconstructs a range at a past revision from its current records. The work depends on the keys
 /// that the range has or had, and not on changes elsewhere.
 public final class PastVersions implements RecordVisitor {
 
@@ -40,9 +40,9 @@ public final class PastVersions implements RecordVisitor {
 
   private boolean stopped;
 
-  /// @param revision to read at
-  /// @param present revision of the records that are passed, which must be pinned already
-  /// @param visitor gets the records of that revision
+  /// @param revision the revision to read at
+  /// @param present the revision of the records that are passed, which must be pinned already
+  /// @param visitor receives the records of the past revision
   public PastVersions(
       VersionHistory history, KeyRange keys, long revision, long present, RecordVisitor visitor) {
     this.history = history.current();
@@ -123,7 +123,7 @@ public final class PastVersions implements RecordVisitor {
     stopped = old != null && !visitor.visit(old.create, old.mod, () -> old.entry(key));
   }
 
-  /// Passes the keys after the last current one.
+  /// Passes the remaining keys, which sort after the last current record, to the visitor.
   ///
   /// @throws dengine.api.CompactedException if the history was compacted meanwhile
   public void finish() {

@@ -19,8 +19,8 @@ import java.util.PriorityQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Collects what a [RangeQuery] asks for, from records that a store passes in ascending order of
-/// their keys. Keeps no more entries than the answer will have. For one thread.
+/// Collects the result of a [RangeQuery] from records that a store passes in ascending order of
+/// their keys. Keeps no more entries than the response will contain. Not thread-safe.
 public final class RangeCollector implements RecordVisitor {
 
   /// The least key that a request can name: the empty one has the rules of access.
@@ -60,7 +60,7 @@ public final class RangeCollector implements RecordVisitor {
   private long bytes;
   private boolean lacksMemory;
 
-  /// A collector for the answer to a query, which is refused if it is too large.
+  /// Creates a collector that rejects the query if its result is too large.
   ///
   /// @deprecated ignores the node's memory budget; use [KeyValueStore#query] instead
   @Deprecated(since = "0.3.0")
@@ -101,11 +101,11 @@ public final class RangeCollector implements RecordVisitor {
     return new RangeCollector(query, mostBytes, mostMemory, Excess.CUT_OFF);
   }
 
-  /// A collector that stops at the first entry without room, so its work does not grow with the
-  /// range. The result's `count` means nothing.
+  /// A collector that stops at the first entry that does not fit, so its work does not grow with
+  /// the range. The result's `count` is undefined.
   ///
-  /// @param query in ascending order of keys
-  /// @param mostMemory that the page takes, unless it has one entry; see [AnswerMemory]
+  /// @param query must use ascending key order
+  /// @param mostMemory the page's memory limit, which a single entry may exceed; see [AnswerMemory]
   public static RangeCollector ofPage(RangeQuery query, long mostMemory) {
     RangeCollector page = new RangeCollector(query, Long.MAX_VALUE, mostMemory, Excess.NEXT_PAGE);
     if (!page.inOrder) {
@@ -120,17 +120,17 @@ public final class RangeCollector implements RecordVisitor {
     return new RangeCollector(query, MAX_MESSAGE_BYTES, MemoryShare.ETCD_RANGE.of(budget));
   }
 
-  /// What is asked for.
+  /// The query whose result is being collected.
   public RangeQuery query() {
     return query;
   }
 
-  /// Where a range begins: at this key, or at the next one above it.
+  /// The inclusive lower bound of a range.
   public static Bytes from(KeyRange keys) {
     return keys.from().length() == 0 ? FIRST : keys.from();
   }
 
-  /// @param entry with its value if [#needsValue]
+  /// @param entry must include the value if [#needsValue]
   /// @throws InvalidRequestException if the result becomes too large
   @Override
   public boolean visit(long create, long mod, Supplier<Entry> entry) {
@@ -239,7 +239,7 @@ public final class RangeCollector implements RecordVisitor {
 
   /// The finished result.
   ///
-  /// @param revision the present one
+  /// @param revision the store's current revision
   public RangeResult result(long revision) {
     if (excess == Excess.REFUSED && !inOrder && leftOut != null && !isFull()) {
       throw tooLarge();

@@ -2,9 +2,9 @@ package dengine.kv;
 
 import dengine.kv.encoding.ByteHash;
 
-/// A digest of records in ascending order of keys: the same for the same records, whatever store
-/// holds them. It finds damage, and differences between nodes; it is not cryptographic, so it does
-/// not protect against forged records.
+/// A digest of records in ascending key order. Equal records have the same digest in every store.
+/// It detects corruption and differences between nodes. It is not cryptographic, so it does not
+/// protect against forged records.
 ///
 /// Used by one thread.
 public final class StateDigest {
@@ -18,7 +18,7 @@ public final class StateDigest {
 
   /// Adds the next record.
   ///
-  /// @param content holds the key at `at`, and the value right behind it
+  /// @param content holds the key at `at`, directly followed by the value
   /// @param deadline cluster time at which the record expires, 0 for never
   public void add(
       byte[] content,

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
-/// The start of a key-value state in a snapshot, for tools that copy one.
+/// The header of a key-value state in a snapshot, for tools that copy one.
 ///
 /// @param revision the index of the last applied entry
 /// @param time the cluster time of that entry in milliseconds

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the stream that [StateOutput] wrote, record by record, and verifies it: the stream is the
 /// complete state at the requested revision, or an [IOException] says what is wrong and at which
-/// byte. The digest comes last, so keep no record for good until [#next] has returned false.
+/// byte. The digest comes last, so do not commit any record until [#next] has returned false.
 ///
-/// Holds one record at a time, in memory that grows with the bytes received: a damaged length
-/// cannot make it allocate more. For one thread. Does not close the stream below.
+/// Holds one record at a time, in memory that grows with the bytes received: a corrupt length
+/// cannot make it allocate more. Not thread-safe. Does not close the underlying stream.
 public final class StateInput {
 
   private static final int BUFFER_BYTES = 1 << 16;
@@ -176,7 +176,7 @@ public final class StateInput {
 
   /// Reads the next record.
   ///
-  /// @return false at the end of the stream: then it was complete and undamaged
+  /// @return false at the end of the stream, which is then known to be complete and intact
   public boolean next() throws IOException {
     if (ended) {
       return false;
@@ -215,17 +215,17 @@ public final class StateInput {
     readRecord();
   }
 
-  /// The current record: its key, and right behind it the value. [#next] overwrites it.
+  /// The current record's key, directly followed by its value. [#next] overwrites the array.
   public byte[] content() {
     return content;
   }
 
-  /// Bytes of the key; 0 for the rules of access.
+  /// The key's length in bytes; 0 for the record that holds the access rules.
   public int keyLength() {
     return keyLength;
   }
 
-  /// Bytes of the value.
+  /// The value's length in bytes.
   public int valueLength() {
     return valueLength;
   }
@@ -245,7 +245,7 @@ public final class StateInput {
     return version;
   }
 
-  /// Cluster time at which the key expires, 0 for never; minus the number of its lease.
+  /// The cluster time at which the key expires, 0 for never, or the negated id of its lease.
   public long deadline() {
     return deadline;
   }

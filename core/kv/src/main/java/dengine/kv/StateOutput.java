@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
 /// Writes the records of a key-value store as the stream that a snapshot holds; [StateInput] reads
 /// it back. `docs/disk-formats.md` describes the format.
 ///
-/// For one thread. Does not close the stream below.
+/// Not thread-safe. Does not close the underlying stream.
 public final class StateOutput {
 
   /// Version byte of the format, and that of a state with leases.
@@ -128,9 +128,9 @@ public final class StateOutput {
 
   /// Writes the next record; keys must ascend.
   ///
-  /// @param content holds the key at `at`, and the value right behind it
-  /// @param deadline cluster time at which the record expires, 0 for never; minus the number of its
-  ///     lease
+  /// @param content holds the key at `at`, directly followed by the value
+  /// @param deadline cluster time at which the record expires, 0 for never, or the negated id of
+  ///     its lease
   public void add(
       byte[] content,
       int at,
@@ -170,7 +170,7 @@ public final class StateOutput {
     }
   }
 
-  /// Writes the end mark, without which a stream counts as cut off, and flushes.
+  /// Writes the end marker and flushes. A stream without the marker is treated as truncated.
   public void finish() throws IOException {
     if (hasContent(history)) {
       writeHistory();

@@ -29,8 +29,8 @@ import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// A transaction as it travels through the log. Its writes are [Command]s, so that a store applies
-/// each of them as if it had come alone.
+/// A transaction in the form in which it is replicated through the log. Its writes are [Command]s,
+/// so that a store applies each of them as if it were a standalone command.
 ///
 /// ```
 /// version      1 byte   1
@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// The end of a range is 1 byte, 1 if there is one, and then 2 bytes length and the bytes. Nothing
-/// may follow, and no key may be empty: that one has the rules of access. There are at most
+/// may follow, and no key may be empty: the empty key holds the access rules. There are at most
 /// 131,072 conditions, operations and alternatives, nested ones included.
 public record TransactionCommand(Transaction transaction) {
 
@@ -93,16 +93,16 @@ public record TransactionCommand(Transaction transaction) {
   private static final List<Order> ORDERS =
       List.of(Order.KEY, Order.VERSION, Order.CREATE_REVISION, Order.MOD_REVISION, Order.VALUE);
 
-  /// What a store does for a transaction, at its revision.
+  /// The store operations that a transaction uses, all at the transaction's revision.
   public interface Steps {
 
-    /// Reads a key as the steps before have left it.
+    /// Reads a key, including the changes of earlier steps.
     @Nullable Entry find(Bytes key);
 
     /// Applies an encoded command.
     void execute(byte[] command);
 
-    /// Passes the keys of a range, as the steps before have left it, in ascending order.
+    /// Passes the keys of a range, including the changes of earlier steps, in ascending order.
     ///
     /// @param values whether entries need their values
     void visit(KeyRange keys, boolean values, RecordVisitor visitor);
@@ -111,7 +111,7 @@ public record TransactionCommand(Transaction transaction) {
     boolean hasLease(long id);
   }
 
-  /// Whether these bytes are a transaction, and no [Command].
+  /// Whether these bytes encode a transaction rather than a [Command].
   public static boolean is(byte[] encoded) {
     return encoded.length > HEAD_BYTES && encoded[0] == VERSION && encoded[1] == KIND;
   }
@@ -145,18 +145,18 @@ public record TransactionCommand(Transaction transaction) {
         : range.stream().allMatch(entry -> TransactionRun.holds(each, entry));
   }
 
-  /// Does what is due.
+  /// Evaluates the conditions and applies the selected branch.
   ///
-  /// @return a [dengine.api.TransactionResult], or a [dengine.api.RejectedException]: then nothing
-  ///     was done
+  /// @return a [dengine.api.TransactionResult], or a [dengine.api.RejectedException] if the
+  ///     transaction had no effect
   public Object apply(long revision, Steps store, BatchWork work) {
     return new TransactionRun(store, revision, work).run(transaction);
   }
 
-  /// How much the state grows at most.
+  /// An upper bound on how much the transaction grows the state.
   ///
-  /// @param ofCommand by how much for an encoded [Command]
-  /// @param ofLeasedKey by how much if a key of this length gets a lease
+  /// @param ofCommand the growth for an encoded [Command]
+  /// @param ofLeasedKey the growth if a key of this length is attached to a lease
   /// @deprecated It ignores the values that a touch rewrites. Use [KeyValueStore#growth].
   @Deprecated
   public static long growth(

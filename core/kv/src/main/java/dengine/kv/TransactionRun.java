@@ -22,8 +22,9 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Applies one transaction. All conditions, those of nested transactions too, are about the state
-/// before it; so it is known what will be done, and whether it can be, before anything is.
+/// Applies one transaction. All conditions, including nested ones, are evaluated against the state
+/// before the transaction. The operations to run can therefore be selected and validated before
+/// anything changes.
 final class TransactionRun {
 
   /// What a store keeps for a removed key until the batch ends, besides the key.

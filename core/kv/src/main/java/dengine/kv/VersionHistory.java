@@ -47,8 +47,8 @@ public final class VersionHistory {
   /// The leader may be this far behind with compacting before a node drops changes on its own.
   private static final long LEADER_SLACK_BYTES = 64L << 20;
 
-  /// How much a history keeps. It is compacted when it exceeds any of the bounds, or takes half of
-  /// the quota that the data leaves free.
+  /// The retention limits of a history. It is compacted when it exceeds any of the bounds, or takes
+  /// half of the quota that the data leaves free.
   ///
   /// @param versions the maximum number of changes; 0 for no history
   /// @param bytes their maximum size
@@ -75,7 +75,7 @@ public final class VersionHistory {
     }
   }
 
-  /// A change of a key, and through it all later ones in the order of the log.
+  /// A change of a key, linked to all later changes in log order.
   ///
   /// @deprecated use a watch
   @Deprecated(since = "0.3.0")
@@ -202,12 +202,12 @@ public final class VersionHistory {
     return current;
   }
 
-  /// Starts recording with the next batch. Any thread.
+  /// Starts recording with the next batch. Any thread may call this.
   public void switchOn() {
     wanted = true;
   }
 
-  /// A batch begins.
+  /// Marks the start of a batch.
   ///
   /// @param revision of its first entry
   /// @param time of the entry before it
@@ -230,7 +230,7 @@ public final class VersionHistory {
     lastForgotten = revision;
   }
 
-  /// An entry is applied.
+  /// Records that an entry has been applied.
   ///
   /// @param leavesExpired whether keys may be left that have expired by its time
   public void end(long revision, long time, boolean leavesExpired) {
@@ -249,7 +249,7 @@ public final class VersionHistory {
     return current.floor();
   }
 
-  /// The number of recorded changes. Any thread.
+  /// The number of recorded changes. Any thread may call this.
   public int size() {
     return (int) Math.min(Integer.MAX_VALUE, current.size());
   }
@@ -285,8 +285,8 @@ public final class VersionHistory {
 
   /// Records a change of a custom store, before readers see it.
   ///
-  /// @param before what it replaces; null if there was no such key
-  /// @param deadline cluster time at which that expires; 0 or less if it has no time to live
+  /// @param before the replaced entry; null if there was no such key
+  /// @param deadline cluster time at which that entry expires; 0 or less if it has no time to live
   public void changed(long revision, long time, Bytes key, @Nullable Entry before, long deadline) {
     EncodedCommand write = new EncodedCommand();
     write.setDelete(key.unsafeArray());
@@ -303,7 +303,7 @@ public final class VersionHistory {
     record(LoggedChange.Kind.UNKNOWN, revision, time, write, old);
   }
 
-  /// The batch is over, and visible to readers.
+  /// Records that the batch is complete and visible to readers.
   ///
   /// @param revision of its last entry
   public void published(long revision) {
@@ -340,7 +340,7 @@ public final class VersionHistory {
   }
 
   /// The compaction that the leader should propose to keep the history within its bounds; null if
-  /// none is needed. For a task of [#whenPublished].
+  /// none is needed. Call this from a listener registered with [#whenPublished].
   public byte @Nullable [] dueCompaction() {
     History history = current;
     long minTime = latestTime - bounds.millis;
@@ -363,7 +363,7 @@ public final class VersionHistory {
     return published;
   }
 
-  /// Grows whenever a snapshot replaces the store.
+  /// A counter that increases whenever a snapshot replaces the store's state.
   public int generation() {
     return generation;
   }
@@ -373,7 +373,7 @@ public final class VersionHistory {
     listeners.add(listener);
   }
 
-  /// The oldest revision from which on all changes are recorded.
+  /// The oldest revision since which all changes are recorded.
   public long oldestChanges() {
     return current.oldestChanges();
   }
@@ -385,8 +385,8 @@ public final class VersionHistory {
     current.requireChanges(from);
   }
 
-  /// Applies a client's compaction: drops what was before a revision. The revision itself can still
-  /// be read, and its changes watched. For the applying thread.
+  /// Applies a client's compaction: drops the history before a revision. The revision itself can
+  /// still be read, and its changes watched. Only the apply thread may call this.
   ///
   /// Revision 0 switches the history on instead.
   public void compact(long revision) {
@@ -418,7 +418,8 @@ public final class VersionHistory {
   }
 
   /// Whether a client had already compacted at a revision, or a later one, when the entry at an
-  /// index was applied. Ask soon after that entry: a further compaction makes the answer false.
+  /// index was applied. Call this soon after that entry: a further compaction makes the result
+  /// false.
   public boolean wasCompactedBefore(long revision, long index) {
     return revision > 0 && revision <= compacted() && compactedAt < index;
   }
@@ -439,12 +440,13 @@ public final class VersionHistory {
     return Math.max(compacted, current.compactions().byClient());
   }
 
-  /// A snapshot without a history has replaced the store.
+  /// Restarts the history after a snapshot without one has replaced the store's state.
   public void restart(long revision, long time) {
     replace(new History(new MemoryChangeLog()), revision, time);
   }
 
-  /// A snapshot has replaced the store. Call this before readers see the new state.
+  /// Replaces the history after a snapshot has replaced the store's state. Call this before readers
+  /// see the new state.
   ///
   /// @param restored the history of the snapshot, which is off if it had none
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the applying thread writes it
@@ -477,7 +479,7 @@ public final class VersionHistory {
     return current.expiredUntil(revision);
   }
 
-  /// A place in the history that the changes after a revision follow.
+  /// Returns a cursor positioned just before the changes that follow a revision.
   ///
   /// @throws CompactedException if changes after the revision may be missing
   /// @deprecated use a watch
@@ -488,7 +490,8 @@ public final class VersionHistory {
     return new Change(history, Position.endOf(revision), Bytes.EMPTY, false);
   }
 
-  /// What a change has replaced; empty if there was no such key, null if that is no longer known.
+  /// The entry that a change replaced; empty if there was no such key, null if that is no longer
+  /// known.
   ///
   /// @deprecated use a watch with previous values
   @Deprecated(since = "0.3.0")
@@ -502,8 +505,8 @@ public final class VersionHistory {
     return found == null || !isKnown ? null : replaced(found, 0);
   }
 
-  /// What a change has made of its key, if that has changed again since; null if that is not known.
-  /// Takes time for each change in between.
+  /// The entry that a change produced, if its key has changed again since; null if it is not known.
+  /// The cost is linear in the number of changes in between.
   ///
   /// @deprecated use [KeyValueStore#query] at the revision of the change
   @Deprecated(since = "0.3.0")
@@ -514,8 +517,9 @@ public final class VersionHistory {
     return change.revision() < floor() ? null : found;
   }
 
-  /// What the keys of a range were at a revision, if they have changed since, up to a later one.
-  /// Takes time for each change in between. Call [#require] afterwards.
+  /// Returns the entries at a revision for those keys of a range that changed between it and a
+  /// later revision. The cost is linear in the number of changes in between. Call [#require]
+  /// afterwards.
   ///
   /// @deprecated use [PastVersions]
   @Deprecated(since = "0.3.0")

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/// The applied index with its term and time, whose state the database is, and totals. Stored in the
-/// same write as the changes of a batch, so that the two never disagree.
+/// The database's metadata: the applied index with its term and time, the owning node, and totals.
+/// Stored in the same write as the changes of a batch, so that the two never disagree.
 ///
 /// @param owner the node whose state it is
 /// @param revision log index of the last applied entry

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/// The records as one batch changes them. Collects the changes in memory, then writes them together
-/// with the history and the new [AppliedPosition] in one write. Belongs to the writer thread.
+/// Applies the changes of one batch to the database. Collects the changes in memory, then writes
+/// them together with the history and the new [AppliedPosition] in one write. Belongs to the writer
+/// thread.
 final class BatchWriter implements CommandInterpreter.Records {
 
   private final Database database;

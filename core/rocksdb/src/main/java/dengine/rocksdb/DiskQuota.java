@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// How much a store may hold: a configured size of its data, or what its disk has room for. Asking
-/// RocksDB and the disk takes microseconds, so an answer is used for a while.
+/// The data quota of a store: either a configured size, or a limit derived from the free disk
+/// space. Querying RocksDB and the disk takes microseconds, so the result is cached briefly.
 ///
-/// Any thread.
+/// Thread-safe.
 final class DiskQuota {
 
   /// The part of the disk that stays free, as a divisor: log, snapshots and compaction need it.

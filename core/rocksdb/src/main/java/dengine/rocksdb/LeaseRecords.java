@@ -11,9 +11,9 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 
-/// The leases in the database: a key `03 id:8` has the lease's `ttl:8 deadline:8 answers`; for each
-/// record that ends with it there is a key `04 id:8 key` without a value. They are written together
-/// with the records, so the two never disagree.
+/// The database format of leases. The key `03 id:8` holds the lease's `ttl:8 deadline:8 answers`.
+/// Each record attached to the lease has a key `04 id:8 key` without a value. They are written
+/// together with the records, so the two never disagree.
 final class LeaseRecords {
 
   private static final byte LEASE = 3;

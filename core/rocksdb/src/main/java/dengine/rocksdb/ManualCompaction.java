@@ -7,7 +7,7 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.RocksDBException;
 
-/// Rewrites all files of a database on request, one request at a time. Any thread.
+/// Rewrites all files of a database on request, one request at a time. Thread-safe.
 final class ManualCompaction {
   private final ReentrantLock turn = new ReentrantLock();
 

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/// RocksDB's errors as [StorageException]s that say what happened, where, and what to do.
+/// Translates RocksDB's errors into [StorageException]s that say what happened, where, and what to
+/// do.
 final class RocksErrors {
 
   private static final String ADVICE =

@@ -3,16 +3,16 @@ package dengine.rocksdb;
 import dengine.kv.Limits;
 import java.nio.file.Path;
 
-/// The options of a [RocksStore]: `RocksOptions.of(directory)`, then a `with…` method for each
-/// option that differs.
+/// The options of a [RocksStore]. Start with `RocksOptions.of(directory)`, then call a `with…`
+/// method for each option that you want to change.
 ///
-/// @param directory of this store alone, created if it does not exist. Not the log's directory:
-///     what is here can be built again from snapshot and log
+/// @param directory used only by this store, and created if it does not exist. It must not be the
+///     log's directory. Its contents can be rebuilt from the snapshot and the log
 /// @param blockCacheBytes memory for blocks read from files, indexes included, at least 1 MiB
 /// @param writeBufferBytes memory for writes that are not in files yet, 64 KiB to 2 GiB; up to
 ///     three times this while files are written. The larger the buffer, the more of its log a node
-///     applies again after a crash
-/// @param limits bound the responses of reads
+///     replays after a crash
+/// @param limits limit the response size of reads
 public record RocksOptions(
     Path directory, long blockCacheBytes, long writeBufferBytes, Limits limits) {
 
@@ -26,13 +26,13 @@ public record RocksOptions(
     inRange("writeBufferBytes", writeBufferBytes, MIN_BUFFER, MAX_BUFFER);
   }
 
-  /// A cache of 256 MiB, write buffers of 64 MiB, [Limits#DEFAULT].
+  /// Returns the defaults: a cache of 256 MiB, write buffers of 64 MiB and [Limits#DEFAULT].
   public static RocksOptions of(Path directory) {
     return new RocksOptions(directory, 256L << 20, 64L << 20, Limits.DEFAULT);
   }
 
-  /// The same options with this much memory for the cache and the write buffers together. Each of
-  /// the three buffers gets a seventh, up to 64 MiB, and the cache gets the rest.
+  /// Returns a copy with the given total memory for the cache and the write buffers. Each of the
+  /// three buffers gets a seventh, up to 64 MiB, and the cache gets the rest.
   ///
   /// @param bytes at least 16 MiB; the defaults add up to 448 MiB
   public RocksOptions withMemoryBytes(long bytes) {
@@ -41,17 +41,17 @@ public record RocksOptions(
     return new RocksOptions(directory, bytes - WRITE_BUFFERS * buffer, buffer, limits);
   }
 
-  /// The same options with another size of the cache.
+  /// Returns a copy with the given block cache size.
   public RocksOptions withBlockCacheBytes(long bytes) {
     return new RocksOptions(directory, bytes, writeBufferBytes, limits);
   }
 
-  /// The same options with another size of the write buffers.
+  /// Returns a copy with the given write buffer size.
   public RocksOptions withWriteBufferBytes(long bytes) {
     return new RocksOptions(directory, blockCacheBytes, bytes, limits);
   }
 
-  /// The same options with other limits of requests.
+  /// Returns a copy with the given request limits.
   public RocksOptions withLimits(Limits other) {
     return new RocksOptions(directory, blockCacheBytes, writeBufferBytes, other);
   }

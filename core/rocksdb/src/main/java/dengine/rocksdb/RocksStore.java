@@ -43,27 +43,27 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The key-value store on RocksDB, for more data than fits into memory. It behaves like the one in
-/// memory, and reads and writes the same snapshots.
+/// The key-value store on RocksDB, for more data than fits into memory. It behaves like the
+/// in-memory store, and reads and writes the same snapshots.
 ///
 /// **Durability.** RocksDB's own write-ahead log is off, because the engine's log has everything. A
-/// batch and its applied index are one write. So after a crash the store is as it was after some
-/// earlier batch; [#appliedIndex] says which, and the engine applies the log from there. The log
-/// may be cut off at a snapshot, so everything that a view has written, or [#restore] has read, is
-/// durable when the call returns.
+/// batch and its applied index are written atomically. So after a crash the store is as it was
+/// after some earlier batch; [#appliedIndex] says which, and the engine applies the log from there.
+/// The log may be compacted up to a snapshot, so everything that a view has written, or [#restore]
+/// has read, is durable when the call returns.
 ///
-/// **Reading.** After each batch the store publishes a RocksDB snapshot. Every read works at one,
-/// so no read sees part of a batch.
+/// **Reading.** After each batch the store publishes a RocksDB snapshot. Every read uses one
+/// snapshot, so no read sees part of a batch.
 ///
 /// **History.** A durable [VersionHistory] is in the database, and is written with each batch.
 ///
-/// **Restoring** builds a new database beside the old one. Meanwhile it needs disk space for both,
-/// and a second cache and write buffers. The new database replaces the old one once it is complete;
-/// after a crash at any point, one of the two is there.
+/// **Restoring** builds a new database alongside the old one. Meanwhile it needs disk space for
+/// both, and a second cache and write buffers. The new database replaces the old one once it is
+/// complete; after a crash at any point, one of the two is there.
 ///
-/// **Ownership.** Each write also stores the node and data directory that it was made for, and term
-/// and time of its entry. By these the engine finds a state that is ahead of its log after a power
-/// cut, or was copied from elsewhere; it discards such a state and builds it again.
+/// **Ownership.** Each write also stores the node and data directory that it was made for, and the
+/// term and time of its entry. The engine uses these to detect a state that is ahead of its log
+/// after a power cut, or was copied from elsewhere; it discards such a state and rebuilds it.
 ///
 /// **Failures.** After a failed write, all later ones fail with the same cause, and the next start
 /// finds out what is on disk. A failed read throws a [StorageException] to its caller. If either
@@ -237,7 +237,7 @@ public final class RocksStore implements KeyValueStore {
     return StateVerification.run(directory);
   }
 
-  /// Index of the last applied entry that is on disk after a start.
+  /// The index of the last applied entry. After a start, this is the index found on disk.
   @Override
   public long appliedIndex() {
     return revision();
@@ -351,9 +351,9 @@ public final class RocksStore implements KeyValueStore {
     return current().nextDeadline;
   }
 
-  /// The size of keys and values against the configured limit or, without one, against what the
-  /// disk has room for, less a tenth of it; or that of the leases, once memory has room for no
-  /// more.
+  /// The size of keys and values, compared with the configured limit. Without one, the limit is the
+  /// available disk space minus a tenth of the disk's total size. If there is no memory for more
+  /// leases, returns the capacity for leases instead.
   @Override
   public Capacity capacity() {
     Capacity full = fullOfLeases();
@@ -616,8 +616,8 @@ public final class RocksStore implements KeyValueStore {
     return reading(ReadSnapshot::stateHash);
   }
 
-  /// Makes everything durable, and unlocks the directory. Views and reads that are under way
-  /// finish; no further ones may begin.
+  /// Makes everything durable, and unlocks the directory. Views and reads that are in flight
+  /// finish, but no new ones may begin.
   @Override
   public void close() {
     Database last = database;

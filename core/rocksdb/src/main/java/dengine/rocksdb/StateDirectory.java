@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// is opened, unless they are marked to be kept. The latest database that was found corrupt is kept
 /// as `corrupt`.
 ///
-/// Locked while it is open. For the writer thread.
+/// Locked while it is open. Confined to the writer thread.
 final class StateDirectory implements AutoCloseable {
 
   private static final String FORMAT = "dengine-rocksdb 1";

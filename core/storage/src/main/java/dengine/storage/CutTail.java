@@ -2,12 +2,12 @@ package dengine.storage;
 
 import java.nio.file.Path;
 
-/// The incomplete end of a log, which recovery removed. It was written but not synced when the node
-/// or the machine stopped, so no acknowledged entry is in it.
+/// The torn (incomplete) tail of a log, which recovery removed. It was written but not synced when
+/// the node or the machine stopped, so no acknowledged entry is in it.
 ///
 /// @param file the log file
 /// @param offset where the incomplete batch starts in the file, in bytes
-/// @param bytes how many recovery overwrote with zeros
+/// @param bytes the number of bytes that recovery overwrote with zeros
 public record CutTail(Path file, long offset, long bytes) {
   @Override
   public String toString() {

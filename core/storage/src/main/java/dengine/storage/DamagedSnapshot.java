@@ -3,7 +3,7 @@ package dengine.storage;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 
-/// A finished snapshot whose file is not what was written.
+/// A corrupt snapshot: a finished snapshot whose file differs from what was written.
 ///
 /// @param position the snapshot's position, as its file name says
 /// @param damage what is wrong with the file, and at which offset

@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Marks a data directory as moved: its entries now belong to a new cluster, and no node may start
-/// on it. The identity file is renamed, and a note names the new directory. Nothing else changes.
+/// Fences a data directory: its entries now belong to a new cluster, and no node may start on it.
+/// The identity file is renamed, and a note names the new directory. Nothing else changes.
 final class DirectoryFence {
 
   /// The name of the identity file in a fenced directory.

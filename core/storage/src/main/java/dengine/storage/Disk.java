@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// The file operations that storage needs from an operating system: few enough to simulate all of
-/// them.
+/// The file operations that storage needs from an operating system. The interface is small enough
+/// to be simulated completely.
 ///
 /// What implementations guarantee, and what callers must expect:
 ///  - Until [File#force] returns, written bytes may reach the disk in any order and in part, in
@@ -19,27 +19,27 @@ import java.util.function.BooleanSupplier;
 ///  - After a failed [File#force] the state of everything written before it is unknown.
 ///
 /// Calls block. The calling threads must not be interrupted: an interrupt during a call closes the
-/// file for good.
+/// file permanently.
 public interface Disk {
 
-  /// The disk of this machine.
+  /// The local file system.
   static Disk system() {
     return SystemDisk.INSTANCE;
   }
 
   /// Creates an empty file that only its owner can read and write.
   ///
-  /// @throws IOException when the file exists already, or the disk refuses
+  /// @throws IOException when the file already exists, or an I/O error occurs
   File create(Path file) throws IOException;
 
   /// Opens a file for reading and writing.
   ///
-  /// @throws IOException when the file does not exist, or the disk refuses
+  /// @throws IOException when the file does not exist, or an I/O error occurs
   File open(Path file) throws IOException;
 
-  /// Opens a file for reading only; writing, filling and syncing it are refused.
+  /// Opens a file for reading only; attempts to write, zero or sync it fail.
   ///
-  /// @throws IOException when the file does not exist, or the disk refuses
+  /// @throws IOException when the file does not exist, or an I/O error occurs
   File openToRead(Path file) throws IOException;
 
   /// Renames a file atomically. Replaces the file that has the new name, if there is one.
@@ -51,27 +51,27 @@ public interface Disk {
   void delete(Path file) throws IOException;
 
   /// Deletes a file that is not open. Where freeing much space at once would delay other users of
-  /// the disk, the file shrinks step by step first. By default the same as [#delete].
+  /// the disk, the file shrinks step by step first. The default calls [#delete].
   ///
-  /// @param givenUp asked between steps: once it is true, this method returns and leaves the rest
-  ///     of the file
+  /// @param givenUp a cancellation flag, checked between steps. Once it is true, this method
+  ///     returns and leaves the rest of the file
   default void deleteInSteps(Path file, BooleanSupplier givenUp) throws IOException {
     delete(file);
   }
 
-  /// Whether a file has no other hard link, which may be a backup whose content must stay. `false`
-  /// if that is unknown: then the log does not use the file again.
+  /// Whether a file has exactly one hard link. Another link may be a backup that must not change.
+  /// Returns `false` if the link count is unknown, in which case the log does not reuse the file.
   default boolean hasOneName(Path file) throws IOException {
     return false;
   }
 
-  /// Bytes of a block, which writes should cover as a whole where they can. Before part of a block
-  /// is written that is not in memory, the operating system reads it from the disk.
+  /// The block size in bytes. Writes should cover whole blocks where possible, because the
+  /// operating system must read an uncached block from disk before it can write part of it.
   default int blockBytes() {
     return 4096;
   }
 
-  /// The files and folders in a directory, in the order of their names.
+  /// The files and subdirectories of a directory, sorted by name.
   List<Path> list(Path directory) throws IOException;
 
   /// Creates a directory that only its owner can use, and its missing parents, durably. Does
@@ -81,13 +81,14 @@ public interface Disk {
   /// Makes the creation, renaming and deletion of names in a directory durable.
   void forceDirectory(Path directory) throws IOException;
 
-  /// Free bytes on the disk of a directory. An estimate: other programs may use them up meanwhile.
+  /// Free bytes on the disk of a directory. This is an estimate: other processes may use them up
+  /// meanwhile.
   long freeBytes(Path directory) throws IOException;
 
   /// Locks a directory against other engines, in this process and in others.
   ///
-  /// @param file the lock's file in that directory, created if necessary
-  /// @return closing this releases the lock; empty if another engine holds it
+  /// @param file the lock file in that directory, created if necessary
+  /// @return a handle that releases the lock when closed; empty if another engine holds it
   Optional<Closeable> lock(Path file) throws IOException;
 
   /// An open file. One thread may write while others read other parts of it.
@@ -101,7 +102,7 @@ public interface Disk {
       ALL
     }
 
-    /// Bytes in the file.
+    /// The file's size in bytes.
     long size() throws IOException;
 
     /// Fills the buffer from its position to its limit.
@@ -110,7 +111,7 @@ public interface Disk {
     /// @return bytes read; less than asked for only at the end of the file
     int read(ByteBuffer target, long position) throws IOException;
 
-    /// Writes the buffer from its position to its limit, all of it.
+    /// Writes all remaining bytes of the buffer.
     ///
     /// @param position of the first byte in the file
     void write(ByteBuffer source, long position) throws IOException;

@@ -26,9 +26,9 @@ import java.util.Optional;
 /// `docs/disk-formats.md` describes the formats and recovery.
 ///
 /// A directory is new until [MetaStore#establish] is called; nothing can be appended before that.
-/// One thread opens and establishes; [LogStore] says which threads use the log. Calling threads
-/// must not be interrupted: an interrupt during a call closes the file, which is final for the
-/// node.
+/// One thread opens the directory and establishes its identity; [LogStore] says which threads use
+/// the log. Calling threads must not be interrupted: an interrupt during a call closes the file,
+/// which is fatal to the node.
 public final class FileStorageEngine implements StorageEngine {
 
   private static final System.Logger LOGGER = System.getLogger("dengine.storage");
@@ -58,7 +58,7 @@ public final class FileStorageEngine implements StorageEngine {
   ///
   /// @param directory used by this node only
   /// @param expected the node that the data must belong to
-  /// @throws StorageException when the directory is in use, not writable, damaged, or belongs to
+  /// @throws StorageException when the directory is in use, not writable, corrupt, or belongs to
   ///     another node
   public static FileStorageEngine open(Path directory, Identity expected, StorageOptions options) {
     FileStorageEngine engine = recover(directory, expected, options);
@@ -71,7 +71,7 @@ public final class FileStorageEngine implements StorageEngine {
   /// The node that a directory belongs to; empty if the directory is new. Reads the identity only,
   /// and changes nothing.
   ///
-  /// @throws StorageException when the identity is damaged
+  /// @throws StorageException when the identity is corrupt
   public static Optional<Identity> owner(Path directory, StorageOptions options) {
     Disk disk = options.disk();
     try {
@@ -163,7 +163,7 @@ public final class FileStorageEngine implements StorageEngine {
     return snapshots;
   }
 
-  /// The incomplete end that recovery cut off the log, if there was one.
+  /// The incomplete tail that recovery truncated from the log, if there was one.
   public Optional<CutTail> cut() {
     return log.cut();
   }

@@ -17,13 +17,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The text file that names the owner of a data directory. It is written last when a directory is
-/// set up, so where it exists, everything else does too. It is replaced as a whole when the
-/// founding members are known, and before that at each start of a restored directory.
+/// set up, so where it exists, everything else does too. It is replaced as a whole when the initial
+/// members are known, and before that at each start of a restored directory.
 ///
 /// @param owner the node that the directory belongs to
 /// @param incarnation the random number the directory was set up with, not 0
-/// @param founders the members the cluster was founded with
-/// @param restored the members for which a backup was restored, until they have founded their
+/// @param founders the members the cluster was bootstrapped with
+/// @param restored the members for which a backup was restored, until they have bootstrapped their
 ///     cluster
 /// @param versioned whether the directory may hold a cluster version or a quarantine
 record IdentityFile(

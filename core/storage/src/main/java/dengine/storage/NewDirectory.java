@@ -28,10 +28,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Makes data directories for new clusters from a backup, or from the one surviving node of an old
-/// cluster.
+/// Creates data directories for new clusters from a backup, or from the one surviving node of an
+/// old cluster.
 ///
-/// The new directory has the id of the new cluster, so it refuses members of the old one. Every
+/// The new directory has the id of the new cluster, so it rejects members of the old one. Every
 /// configuration in its log and snapshot is replaced by the given members, but keeps its cluster
 /// version. The identity is written last, when everything else is durable: a failure leaves nothing
 /// behind, and what a crash leaves is not a data directory yet and can be deleted.
@@ -75,7 +75,7 @@ public final class NewDirectory {
     void writeTo(OutputStream out) throws IOException;
   }
 
-  /// The node and the cluster for which a directory is made.
+  /// The bootstrap configuration: the node and the cluster for which a directory is created.
   ///
   /// @param owner the node, in a cluster with an id that was not used before
   /// @param incarnation random, not 0
@@ -99,20 +99,20 @@ public final class NewDirectory {
     this.founding = founding;
   }
 
-  /// Makes a node's directory for a new cluster from a snapshot file. Each member needs its own,
-  /// made from the same file for the same members. When they are started they found the cluster
-  /// like members with empty disks: only then do they agree on each other's disks.
+  /// Creates a node's directory for a new cluster from a snapshot file. Each member needs its own,
+  /// made from the same file for the same members. When the members start, they bootstrap the
+  /// cluster like members with empty disks: only then do they agree on each other's disks.
   ///
   /// @param snapshot the file, which is verified while it is copied
-  /// @param directory must not exist, or be empty
-  /// @throws StorageException when the file is damaged, the directory is not empty, or the disk
-  ///     refuses
+  /// @param directory must not exist, or must be empty
+  /// @throws StorageException when the file is corrupt, the directory is not empty, or an I/O error
+  ///     occurs
   public static void restore(
       StorageOptions options, Path snapshot, Path directory, Founding founding) {
     restore(options, snapshot, directory, founding, Gap.NONE);
   }
 
-  /// The same with a gap between the backup and the first entry of the new cluster.
+  /// Restores a snapshot file, and leaves an index gap before the new cluster's first entry.
   public static void restore(
       StorageOptions options, Path snapshot, Path directory, Founding founding, Gap gap) {
     NewDirectory made = new NewDirectory(options, directory, founding);
@@ -156,26 +156,27 @@ public final class NewDirectory {
     engine.identityFile().establish(identity, log -> log.append(List.of(start)));
   }
 
-  /// Makes the directory of a new cluster with one member from the directory of a surviving node,
-  /// after the old cluster lost its majority for good. All entries of the survivor's log are kept
+  /// Creates the directory of a new cluster with one member from the directory of a surviving node,
+  /// after the old cluster permanently lost its quorum. All entries of the survivor's log are kept
   /// and become committed; entries that only lost nodes had are lost. The old directory is fenced:
   /// it keeps its data, but no node starts on it.
   ///
   /// @param survivor the old directory; its node must not be running
-  /// @param directory must not exist, or be empty
+  /// @param directory must not exist, or must be empty
   /// @param founding must have one member
-  /// @return empty if all went well; otherwise why the old directory could not be fenced in the
-  ///     end. The new one is complete then, and the operator must not start a node on the old one
-  /// @throws StorageException when the old directory is in use, damaged or cannot be fenced, the
-  ///     new one is not empty, or the disk refuses
+  /// @return empty on success; otherwise why the old directory could not be fenced in the last
+  ///     step. In that case the new one is complete, and the operator must not start a node on the
+  ///     old one
+  /// @throws StorageException when the old directory is in use, corrupt or cannot be fenced, the
+  ///     new one is not empty, or an I/O error occurs
   public static Optional<StorageException> recover(
       StorageOptions options, Path survivor, Path directory, Founding founding) {
     return recover(options, survivor, directory, founding, NewDirectory::copyLog);
   }
 
-  /// The same with a gap between the survivor's last entry and the first one of the new cluster. A
-  /// log cannot have a gap, so the survivor's entries are applied to a state machine, and the new
-  /// cluster starts from a snapshot of it.
+  /// Recovers from a surviving node, and leaves an index gap between the survivor's last entry and
+  /// the first one of the new cluster. A log cannot have a gap, so the survivor's entries are
+  /// applied to a state machine, and the new cluster starts from a snapshot of it.
   ///
   /// @param machine creates an empty state machine that supports snapshots. Its argument is a
   ///     scratch directory on the real file system. Both are disposed of when the state is written

@@ -26,20 +26,20 @@ import org.jspecify.annotations.Nullable;
 /// or written. Opening it verifies all checksums of the log.
 ///
 /// No node can start on the directory while it is open here, unless this user cannot write to it.
-/// One thread at a time.
+/// Not thread-safe.
 public final class OfflineDirectory implements AutoCloseable {
 
-  /// What is in a directory.
+  /// A description of a data directory's contents.
   ///
   /// @param owner the node that it belongs to
   /// @param incarnation the random number that the directory was set up with
-  /// @param founders the members the cluster was founded with, if the node was there
+  /// @param founders the cluster's initial members, if the node took part in the bootstrap
   /// @param recovered the log as a node would find it
   /// @param files of the log, oldest first
-  /// @param cut the incomplete end that a node would cut off the log
+  /// @param cut the incomplete tail that a node would truncate from the log
   /// @param snapshots those whose header and footer are intact, oldest first
-  /// @param damaged the other snapshots, newest first; what they held is also in the intact ones
-  ///     and the log, as far as the log reaches
+  /// @param damaged the corrupt snapshots, newest first; their data is also in the intact ones and
+  ///     the log, as far as the log reaches
   public record Inspection(
       Identity owner,
       long incarnation,
@@ -50,10 +50,10 @@ public final class OfflineDirectory implements AutoCloseable {
       List<Snapshot> snapshots,
       List<DamagedSnapshot> damaged) {}
 
-  /// A file of the log.
+  /// A log segment file.
   ///
   /// @param bytes its size
-  /// @param after the end of the log when the file was begun
+  /// @param after the end of the log when the file was started
   public record LogFile(Path path, long number, long bytes, Position after) {}
 
   private final Disk disk;
@@ -92,7 +92,7 @@ public final class OfflineDirectory implements AutoCloseable {
 
   /// Opens a directory.
   ///
-  /// @throws StorageException when it is in use, damaged, or written by another version
+  /// @throws StorageException when it is in use, corrupt, or written by another version
   public static OfflineDirectory open(Disk disk, Path directory) {
     Optional<Closeable> lock = Optional.empty();
     try {
@@ -146,17 +146,17 @@ public final class OfflineDirectory implements AutoCloseable {
         snapshots.damaged());
   }
 
-  /// Entries of the log, see [dengine.engine.spi.LogStore#read].
+  /// Reads entries from the log, see [dengine.engine.spi.LogStore#read].
   ///
   /// @throws StorageException.OutOfRange when `from` is not in the log
   public List<Entry> read(long from, long upTo, long maxBytes) {
     return log.read(from, upTo, maxBytes);
   }
 
-  /// Verifies every snapshot as a whole. The log was verified when the directory was opened.
+  /// Verifies every snapshot in full. The log was verified when the directory was opened.
   ///
-  /// @throws StorageException.Corrupt when one is not what was written
-  /// @throws StorageException.Inconsistent if the node has found its own data wrong
+  /// @throws StorageException.Corrupt when a snapshot is corrupt
+  /// @throws StorageException.Inconsistent if the node has quarantined its own data
   public void verify() {
     requireTrusted();
     for (Path path : SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory))) {
@@ -166,7 +166,7 @@ public final class OfflineDirectory implements AutoCloseable {
     }
   }
 
-  /// Refuses a directory whose node has found its own data wrong.
+  /// Rejects a quarantined directory, whose node has detected that its own data is wrong.
   ///
   /// @throws StorageException.Inconsistent with the node's reason
   public void requireTrusted() {
@@ -194,10 +194,10 @@ public final class OfflineDirectory implements AutoCloseable {
     DirectoryFence.requirePossible(disk, directory);
   }
 
-  /// The newest snapshot that verifies as a whole. Newer, damaged ones are passed over if the log
-  /// holds what was in them. The caller closes it.
+  /// The newest snapshot that passes full verification. Newer, corrupt ones are skipped if the log
+  /// contains their data. The caller closes it.
   ///
-  /// @throws StorageException.Corrupt when some data was in a damaged one only
+  /// @throws StorageException.Corrupt when some data exists only in a corrupt snapshot
   public Optional<SnapshotFile> newestIntact() {
     RecoveredLog found = log.recovered().log();
     List<Snapshot> left = new ArrayList<>(snapshots.list());

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/// Files that are read and replaced as a whole.
+/// Reads and replaces small files as a whole.
 final class SmallFiles {
 
   private SmallFiles() {}

@@ -8,8 +8,8 @@ import dengine.storage.snapshot.SnapshotNames;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Checks that log and snapshots together hold every entry (rule C5): what is missing at the
-/// beginning of the log must be in a snapshot, also when the newest one is damaged.
+/// Checks that the log and the snapshots together cover every entry (rule C5). Entries before the
+/// start of the log must be in a snapshot, even if the latest snapshot is corrupt.
 final class SnapshotCoverage {
 
   private SnapshotCoverage() {}

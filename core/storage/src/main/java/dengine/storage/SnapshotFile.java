@@ -37,7 +37,7 @@ public final class SnapshotFile implements SnapshotStore.Reading {
 
   /// Opens a snapshot's file.
   ///
-  /// @throws StorageException when the file does not exist, is damaged, or was written by another
+  /// @throws StorageException when the file does not exist, is corrupt, or was written by another
   ///     version
   public static SnapshotFile open(Disk disk, Path path) {
     Disk.File file = null;
@@ -135,7 +135,7 @@ public final class SnapshotFile implements SnapshotStore.Reading {
 
   /// Verifies the whole file.
   ///
-  /// @throws StorageException.Corrupt when it is not what was written
+  /// @throws StorageException.Corrupt when the file is corrupt
   public void verify() {
     try {
       new SnapshotInputStream(file, path, header).verifyRest();

@@ -2,8 +2,8 @@ package dengine.storage;
 
 import java.time.InstantSource;
 
-/// How a data directory is written. The directory does not store these options: the next start may
-/// use others.
+/// Options for writing a data directory. The directory does not store these options: the next start
+/// may use others.
 ///
 /// @param disk where the files are
 /// @param segmentBytes size of a full log file in bytes, [#MIN_SEGMENT_BYTES] to
@@ -14,7 +14,7 @@ import java.time.InstantSource;
 /// @param inBackground whether background threads allocate the next log file in advance and free
 ///     the space of deleted files; `false` for simulations, which need the same calls to the disk
 ///     in every run
-/// @param wallClock dates the snapshots
+/// @param wallClock provides the timestamps of snapshots
 public record StorageOptions(
     Disk disk, int segmentBytes, int maxBatchBytes, boolean inBackground, InstantSource wallClock) {
 
@@ -28,7 +28,7 @@ public record StorageOptions(
   /// which is one entry of [dengine.raft.Entry#MAX_PAYLOAD_BYTES].
   public static final int MAX_CHANGE_BYTES = 256 << 20;
 
-  /// Files of 64 MiB on the disk of this machine.
+  /// Log files of 64 MiB on the local file system.
   public static final StorageOptions DEFAULT =
       new StorageOptions(Disk.system(), 64 << 20, 4 << 20, true, InstantSource.system());
 
@@ -37,22 +37,22 @@ public record StorageOptions(
     within("maxBatchBytes", maxBatchBytes, 4 << 10, 64 << 20);
   }
 
-  /// The same with another disk.
+  /// Returns a copy with the given disk.
   public StorageOptions withDisk(Disk other) {
     return new StorageOptions(other, segmentBytes, maxBatchBytes, inBackground, wallClock);
   }
 
-  /// The same with another size of log files, in bytes.
+  /// Returns a copy with the given log file size in bytes.
   public StorageOptions withSegmentBytes(int bytes) {
     return new StorageOptions(disk, bytes, maxBatchBytes, inBackground, wallClock);
   }
 
-  /// The same without background threads: the log's thread allocates each file when it needs it.
+  /// Returns a copy without background threads. The log thread then allocates files on demand.
   public StorageOptions withoutBackground() {
     return new StorageOptions(disk, segmentBytes, maxBatchBytes, false, wallClock);
   }
 
-  /// The same with another clock.
+  /// Returns a copy with the given clock.
   public StorageOptions withWallClock(InstantSource clock) {
     return new StorageOptions(disk, segmentBytes, maxBatchBytes, inBackground, clock);
   }

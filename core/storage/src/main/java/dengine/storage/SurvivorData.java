@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// What a recovery keeps of a surviving node: its newest intact snapshot, and the log after it.
+/// The data recovered from a surviving node: its latest intact snapshot and the log after it.
 final class SurvivorData implements AutoCloseable {
 
   private static final int BATCH_BYTES = 1 << 20;

@@ -15,8 +15,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// The disk of this machine, through [FileChannel]. Mapped memory is avoided: when the disk is
-/// full, a write to a mapped page kills the virtual machine.
+/// The [Disk] implementation for the local file system, based on [FileChannel]. Mapped memory is
+/// avoided: when the disk is full, a write to a mapped page kills the virtual machine.
 final class SystemDisk implements Disk {
 
   static final SystemDisk INSTANCE = new SystemDisk();

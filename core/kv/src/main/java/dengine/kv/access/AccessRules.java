@@ -24,8 +24,9 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Who may do what, at one revision. The store keeps it as the value of the empty key, which no
-/// request can name: so it is changed through the log, and is in every snapshot and backup.
+/// The users, roles and permissions at one revision. The store keeps them as the value of the empty
+/// key, which no request can address. They are therefore changed through the log, and are part of
+/// every snapshot and backup.
 ///
 /// Immutable.
 public final class AccessRules {
@@ -37,10 +38,10 @@ public final class AccessRules {
   /// Where the store keeps the rules.
   public static final Bytes KEY = Bytes.EMPTY;
 
-  /// Most users, and most roles.
+  /// The maximum number of users, and of roles.
   static final int MAX_NAMES = 10_000;
 
-  /// Most permissions of a role, and most roles of a user.
+  /// The maximum number of permissions per role, and of roles per user.
   static final int MAX_PARTS = 1000;
 
   /// The longest name of a user or role. Keeps tokens within the length that all releases accept.
@@ -57,7 +58,7 @@ public final class AccessRules {
   /// The permissions of each user, of all roles together.
   private final Map<String, List<Permission>> permissions = new HashMap<>();
 
-  /// @param tokenKey secret by which nodes sign what users show instead of a password
+  /// @param tokenKey the secret with which nodes sign authentication tokens
   AccessRules(
       boolean enabled,
       byte[] tokenKey,
@@ -84,7 +85,7 @@ public final class AccessRules {
     return accounts.isEmpty() && !enabled;
   }
 
-  /// Whether users have to sign in.
+  /// Whether authentication is enabled.
   public boolean isEnabled() {
     return enabled;
   }
@@ -99,7 +100,7 @@ public final class AccessRules {
     return List.copyOf(accounts.values());
   }
 
-  /// All roles that were made, by name.
+  /// All user-defined roles, by name.
   public List<Role> roles() {
     return List.copyOf(roles.values());
   }
@@ -109,7 +110,7 @@ public final class AccessRules {
     return Optional.ofNullable(accounts.get(name));
   }
 
-  /// Whether the caller's account is still the one that signed in.
+  /// Whether the caller's account is still the one that authenticated.
   public boolean knows(Caller caller) {
     Account account = accounts.get(caller.user());
     return account != null && account.generation() == caller.generation();
@@ -120,7 +121,7 @@ public final class AccessRules {
     return may(caller, one -> one.access().reads() && one.includes(key));
   }
 
-  /// Whether the caller may read every key with this beginning.
+  /// Whether the caller may read every key with this prefix.
   public boolean mayReadAll(Caller caller, Bytes prefix) {
     return isAdministrator(caller) || mayReadAll(caller, KeyRange.prefix(prefix));
   }
@@ -140,8 +141,9 @@ public final class AccessRules {
     return mayAll(caller, keys, Permission.Access::writes);
   }
 
-  /// What of a transaction a caller may not do; empty if he may do all of it. The alternatives
-  /// count too: which of the two takes place would tell him about keys that he may not read.
+  /// The part of a transaction that the caller may not run; empty if all is permitted. The
+  /// alternatives count too: the branch taken would reveal something about keys that the caller may
+  /// not read.
   public Optional<String> forbidden(Caller caller, Transaction transaction) {
     for (Condition condition : transaction.conditions()) {
       boolean permitted =
@@ -256,7 +258,7 @@ public final class AccessRules {
             "authenticate first: a user with a password or certificate is required to " + what, true);
   }
 
-  /// The same with users asked, or not asked, to sign in.
+  /// Returns a copy with authentication enabled or disabled.
   public AccessRules withEnabled(boolean now) {
     if (now && !isGranted(Role.ADMIN)) {
       throw new InvalidRequestException(
@@ -265,7 +267,7 @@ public final class AccessRules {
     return new AccessRules(now, tokenKey, accounts, roles);
   }
 
-  /// The same with a new user, without roles.
+  /// Returns a copy with a new user, without roles.
   ///
   /// @param newKey becomes the secret for tokens if there is none yet
   public AccessRules withUser(Account account, byte[] newKey) {
@@ -277,19 +279,19 @@ public final class AccessRules {
     return with(tokenKey.length == 0 ? newKey : tokenKey, put(accounts, account.name(), account));
   }
 
-  /// The same with another account in the place of the user's.
+  /// Returns a copy with the user's account replaced.
   public AccessRules withAccount(Account account) {
     existing(account.name());
     checkCount("roles of " + account.name(), account.roles().size(), MAX_PARTS);
     return with(tokenKey, put(accounts, account.name(), account)).orRefuseLockout();
   }
 
-  /// The same with another secret for tokens.
+  /// Returns a copy with a new secret for signing tokens.
   AccessRules withTokenKey(byte[] key) {
     return with(key, accounts);
   }
 
-  /// The same without a user.
+  /// Returns a copy without the user.
   public AccessRules withoutUser(String name) {
     existing(name);
     SortedMap<String, Account> fewer = new TreeMap<>(accounts);
@@ -297,7 +299,7 @@ public final class AccessRules {
     return with(tokenKey, fewer).orRefuseLockout();
   }
 
-  /// The same with a role given to a user.
+  /// Returns a copy with a role granted to a user.
   public AccessRules withGrant(String user, String role) {
     Account account = existing(user);
     checkRole(role);
@@ -309,7 +311,7 @@ public final class AccessRules {
     return withAccount(new Account(account.name(), account.generation(), more, account.password()));
   }
 
-  /// The same with a role taken from a user.
+  /// Returns a copy with a role revoked from a user.
   public AccessRules withoutGrant(String user, String role) {
     Account account = existing(user);
     List<String> fewer = new ArrayList<>(account.roles());
@@ -320,7 +322,7 @@ public final class AccessRules {
         new Account(account.name(), account.generation(), fewer, account.password()));
   }
 
-  /// The same with a new or changed role.
+  /// Returns a copy with a new or changed role.
   public AccessRules withRole(Role role) {
     checkName("role", role.name());
     if (isBuiltIn(role.name())) {
@@ -341,7 +343,7 @@ public final class AccessRules {
     return new AccessRules(enabled, tokenKey, accounts, put(roles, role.name(), role));
   }
 
-  /// The same without a role, which all users lose.
+  /// Returns a copy without the role, which all users lose.
   public AccessRules withoutRole(String name) {
     if (!roles.containsKey(name)) {
       throw new InvalidRequestException("there is no role " + name);

@@ -2,12 +2,12 @@ package dengine.kv.access;
 
 /// The user on whose behalf a request came over the network.
 ///
-/// @param user the name; empty without a sign-in
-/// @param generation of the user's account when it signed in: an account that was removed, or got
-///     another password, is another one
+/// @param user the name; empty if the caller is not authenticated
+/// @param generation the account's generation at authentication. Removing the account or changing
+///     its password invalidates that generation
 public record Caller(String user, long generation) {
 
-  /// Has not signed in.
+  /// An unauthenticated caller.
   public static final Caller NOBODY = new Caller("", 0);
 
   @Override

@@ -4,10 +4,10 @@ import dengine.api.Auth;
 import dengine.api.Client;
 import java.util.function.Consumer;
 
-/// The client of an engine that can also act with the rights of a caller from the network.
+/// An engine client that can also act with the permissions of a remote caller.
 public interface CallerAware {
 
-  /// A client with the rights of this caller. Closing it does nothing.
+  /// A client with the permissions of this caller. Closing it does nothing.
   Client as(Caller caller);
 
   /// Like [#as], for a server. Futures may complete on the engine's own threads, so their callbacks
@@ -33,10 +33,10 @@ public interface CallerAware {
   /// must refuse all callers.
   boolean hasCaughtUp();
 
-  /// Whether the node leads, and has not applied yet what its predecessors have committed: an
-  /// administrator may not be one any more.
+  /// Whether the node is the leader but has not yet applied the entries that earlier leaders
+  /// committed. Those entries may have revoked an administrator's role.
   boolean isNewLeader();
 
-  /// Calls this after each change of the rules. It must be quick.
+  /// Registers a listener that runs after each change of the rules. It must be quick.
   void whenRulesChange(Runnable task);
 }

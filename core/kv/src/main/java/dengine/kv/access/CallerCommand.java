@@ -7,8 +7,8 @@ import dengine.kv.encoding.CallerHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// A command in the log together with its caller. Every node checks the caller's rights when it
-/// applies the command, at the same revision, so all nodes decide alike.
+/// A command in the log together with its caller. Every node checks the caller's permissions when
+/// it applies the command, at the same revision, so all nodes reach the same decision.
 ///
 /// ```
 /// version    1 byte   1
@@ -41,8 +41,8 @@ public record CallerCommand(Caller caller, byte[] command) {
     return CallerHeader.isIn(encoded);
   }
 
-  /// Reads a command for which [#is] is true. If its lengths are wrong, what it holds is no
-  /// command, and gets that answer.
+  /// Reads a command for which [#is] is true. If its lengths are wrong, the wrapped command is
+  /// reported as malformed.
   static CallerCommand decode(byte[] encoded) {
     int length = (short) BigEndian.SHORT.get(encoded, 2) & 0xffff;
     int at = USER_AT + length;

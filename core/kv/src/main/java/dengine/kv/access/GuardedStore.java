@@ -41,13 +41,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A store that applies a command with a caller only if the rules permit it at the command's
-/// revision. Every node has the same rules there, so all decide alike. Commands without a caller
-/// are the application's own, and permitted.
+/// A store wrapper that enforces access control. It applies a caller's command only if the rules
+/// permit it at the command's revision. All nodes have the same rules there, so they reach the same
+/// decision. Commands without a caller come from the application and are always permitted.
 ///
-/// The rules are data of the store behind, see [AccessRules#KEY]. They become visible before
-/// any data that was applied after them. So a reader that takes data first, and the [#rules] then,
-/// never serves data by a right that ended before the data was written.
+/// The rules are kept in the wrapped store, see [AccessRules#KEY]. They become visible before any
+/// data that was applied after them. A reader that reads the data first and the [#rules] second
+/// therefore never serves data under a permission that was revoked before the data was written.
 public final class GuardedStore implements KeyValueStore {
 
   /// Copying a larger command out of its wrapping costs more than waking a thread for it.
@@ -85,7 +85,7 @@ public final class GuardedStore implements KeyValueStore {
     return MARKER.clone();
   }
 
-  /// The store behind.
+  /// The wrapped store.
   public KeyValueStore unguarded() {
     return inner;
   }
@@ -102,8 +102,8 @@ public final class GuardedStore implements KeyValueStore {
     return from >= 0 && inner.revision() != from ? readRules() : rules;
   }
 
-  /// Calls this after each change of the rules, on the applying thread, before the change is
-  /// acknowledged.
+  /// Registers a listener that runs after each change of the rules, on the applying thread, before
+  /// the change is acknowledged.
   public void whenRulesChange(Runnable task) {
     listeners.add(task);
   }
@@ -589,7 +589,7 @@ public final class GuardedStore implements KeyValueStore {
     return inner.stateHash();
   }
 
-  /// The name of the store behind, which messages to users contain.
+  /// The name of the wrapped store, which messages to users contain.
   @Override
   public String toString() {
     return inner.toString();

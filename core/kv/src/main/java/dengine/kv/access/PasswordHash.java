@@ -8,12 +8,12 @@ import java.util.Properties;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
-/// A password as it is stored: PBKDF2 with HMAC-SHA-512 (RFC 8018). Its parameters are part of it,
-/// so they can be raised for passwords that are set later.
+/// A stored password hash: PBKDF2 with HMAC-SHA-512 (RFC 8018). Its parameters are part of it, so
+/// they can be raised for passwords that are set later.
 ///
-/// @param iterations how slow it is
-/// @param salt makes equal passwords different
-/// @param hash what the password must give
+/// @param iterations the work factor
+/// @param salt gives equal passwords different hashes
+/// @param hash the key derived from the password
 public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
 
   /// What OWASP recommends for this function; about 0.1 s.
@@ -47,7 +47,7 @@ public record PasswordHash(int iterations, byte[] salt, byte[] hash) {
     return new PasswordHash(ITERATIONS, salt, hash(password, salt, ITERATIONS));
   }
 
-  /// Compared for a name without a user, so that the time of an answer does not reveal which exist.
+  /// A dummy hash for unknown users, so that response times do not reveal which users exist.
   public static PasswordHash ofNobody() {
     return OF_NOBODY;
   }

@@ -7,7 +7,8 @@ import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.NumberedCommand;
 
-/// Tells the commands of the key-value store from those of an application's own state machine.
+/// Distinguishes the commands of the key-value store from those of an application's own state
+/// machine.
 public final class StoreCommands {
 
   private StoreCommands() {}

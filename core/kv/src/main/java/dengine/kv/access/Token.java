@@ -16,11 +16,11 @@ import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/// A signed-in client's proof, sent instead of the password. It is signed with a secret that all
-/// nodes have, so any of them can check it without asking another.
+/// An authentication token, which a client sends instead of its password. It is signed with a
+/// secret that all nodes have, so any of them can check it without asking another.
 public final class Token {
 
-  /// Clients get a new one at half that time.
+  /// The lifetime of a token. Clients get a new one after half of it.
   public static final Duration VALIDITY = Duration.ofMinutes(10);
 
   private static final String ALGORITHM = "HmacSHA256";
@@ -29,7 +29,7 @@ public final class Token {
 
   private Token() {}
 
-  /// A new token for a user who has just signed in.
+  /// A new token for a user who has just authenticated.
   public static String issue(Caller caller, AccessRules rules, Instant now) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {

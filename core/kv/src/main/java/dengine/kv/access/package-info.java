@@ -1,6 +1,5 @@
-/// Users and what they may do: the rules as replicated state, and the store that enforces them.
-/// Internal: exported for the network's modules, not for applications, which have
-/// `admin().auth()`.
+/// Access control: users, roles and permissions as replicated state, and the store that enforces
+/// them. Internal: exported for the network modules. Applications use `admin().auth()`.
 @NullMarked
 package dengine.kv.access;
 

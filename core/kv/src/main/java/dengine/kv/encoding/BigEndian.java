@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/// Big-endian integers in byte arrays, the byte order of commands and snapshots.
+/// Reads and writes big-endian integers, the byte order of commands and snapshots.
 public final class BigEndian {
 
   public static final VarHandle SHORT =

@@ -1,6 +1,6 @@
 package dengine.kv.encoding;
 
-/// Takes the records of a store in ascending order of keys, for a digest or a snapshot.
+/// Receives the records of a store in ascending key order, for a digest or a snapshot.
 @FunctionalInterface
 public interface RecordSink<E extends Exception> {
 

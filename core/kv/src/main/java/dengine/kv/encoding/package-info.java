@@ -1,5 +1,5 @@
-/// Bytes of commands and snapshots: commands read in place, big-endian integers, and the hash that
-/// digests and indexes are made of.
+/// Low-level encoding of commands and snapshots: in-place command parsing, big-endian integers, and
+/// the hash function for digests and indexes.
 @NullMarked
 package dengine.kv.encoding;
 

@@ -4,7 +4,7 @@ import dengine.api.Bytes;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Where a [History] keeps its records and its index: in memory, or in RocksDB.
+/// The storage for a [History]'s records and index, either in memory or in RocksDB.
 ///
 /// The thread that applies entries writes it. Any thread may read, and sees at least everything
 /// that was written before the store published its latest batch.

@@ -1,6 +1,6 @@
 package dengine.kv.history;
 
-/// What the compaction entries of the log have decided. This is replicated state.
+/// The combined result of the history compaction entries in the log. This is replicated state.
 ///
 /// @param byClient the highest revision at which a client compacted; 0 if none did
 /// @param oldestChanges the oldest revision whose changes no compaction has removed; 0 if there was

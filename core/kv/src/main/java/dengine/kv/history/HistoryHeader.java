@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// Everything about a stored history except its records:
+/// The metadata of a stored history:
 ///
 /// ```
 /// byClient:8 oldestUncompacted:8 started:1 floor:8 oldestChanges:8 changes:8 bytes:8

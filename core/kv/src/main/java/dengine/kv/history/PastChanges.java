@@ -6,7 +6,7 @@ import dengine.api.Entry;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What watches need from the history of a store.
+/// Gives watches access to the history of a store.
 ///
 /// @param history the store's current history
 /// @param records reads a key at a past revision

@@ -1,6 +1,6 @@
 package dengine.kv.history;
 
-/// The place of a change in the history.
+/// The position of a change in the history.
 ///
 /// @param ordinal the number of changes that precede it in its revision
 public record Position(long revision, int ordinal) implements Comparable<Position> {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// or from the current record if there is none. The index keeps the walk short, and also lists the
 /// keys that were deleted since.
 ///
-/// For one thread. The caller must call [History#require] after its last lookup.
+/// Not thread-safe. The caller must call [History#require] after its last lookup.
 public final class VersionLookup {
 
   private final History history;

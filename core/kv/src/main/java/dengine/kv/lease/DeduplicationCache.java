@@ -8,14 +8,15 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the numbered writes of one client have brought, until the client says that it knows.
+/// Caches the results of a client's writes until the client acknowledges them, so that a retry
+/// returns the original result.
 ///
-/// A swap that found another value is here too: a delayed attempt must not succeed after the client
-/// was told that it did not. An answer is a revision and its kind, in one number. Errors are not
-/// kept, nor what a transaction has read.
+/// A failed compare-and-swap is cached too: a delayed attempt must not succeed after the client was
+/// told that it failed. Each result is a revision and a kind, packed into one `long`. Errors and
+/// the reads of transactions are not cached.
 final class DeduplicationCache {
 
-  /// Most numbers from the oldest that is still needed to the newest.
+  /// The maximum span of write numbers, from the oldest unacknowledged one to the newest.
   static final int MAX_UNACKNOWLEDGED = 4096;
 
   /// The highest number that a client can have the answer of: counting on from it cannot overflow.
@@ -49,7 +50,7 @@ final class DeduplicationCache {
     this.owner = owner;
   }
 
-  /// A number that depends on all answers; 0 if there are none.
+  /// A digest of all cached results; 0 if there are none.
   long digest() {
     return digest + mix(answered, owner);
   }
@@ -70,7 +71,7 @@ final class DeduplicationCache {
     return (long) Integer.highestOneBit(2 * needed - 1) * Long.BYTES;
   }
 
-  /// Forgets what the client knows.
+  /// Drops the results that the client has acknowledged.
   void forget(long upTo) {
     long last = Math.min(upTo, answered + slots.length);
     for (long number = answered + 1; number <= last; number++) {

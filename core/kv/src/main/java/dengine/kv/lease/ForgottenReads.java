@@ -1,7 +1,7 @@
 package dengine.kv.lease;
 
-/// The answer to a transaction that has taken place, without what it has read: it was sent again
-/// too late, or this node has no memory for that much.
+/// The result of an applied transaction whose reads are unavailable, because the retry came too
+/// late or this node does not have enough memory for them.
 ///
 /// @param succeeded whether its conditions were true
 /// @param revision at which it took place

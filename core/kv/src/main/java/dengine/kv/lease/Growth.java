@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Estimates, for the quota, how much a command adds to a store's records, leases and sessions.
 /// Deletes always count as 0, so that they work when the store is full.
 ///
-/// Any thread.
+/// Thread-safe.
 public final class Growth {
 
   /// What the estimate needs to know about a store.

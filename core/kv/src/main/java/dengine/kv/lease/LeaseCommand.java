@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A request about leases as it travels through the log, integers big-endian:
+/// The log entry for a key lease request. Integers are big-endian:
 ///
 /// ```
 /// version   1 byte   1
@@ -21,7 +21,7 @@ import java.util.List;
 /// ttl       8 bytes  milliseconds; to grant only
 /// ```
 ///
-/// Looking at a lease goes through the log as well, because only there the cluster's time is known.
+/// Inspecting a lease goes through the log as well, because the cluster time is known only there.
 ///
 /// @param request never [LeaseRequest.ListAll]
 public record LeaseCommand(LeaseRequest request) {
@@ -52,7 +52,7 @@ public record LeaseCommand(LeaseRequest request) {
 
   /// The encoded form.
   ///
-  /// @throws InvalidRequestException for an id or a time that no lease can have
+  /// @throws InvalidRequestException if the id or the TTL is out of range
   public byte[] encode() {
     return switch (request) {
       case LeaseRequest.Grant(long id, Duration ttl) ->

@@ -24,8 +24,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The leases of a store, with the keys that end with each. A lease ends with the first entry whose
-/// cluster time has reached its deadline, unless that entry has too many keys to remove already.
+/// The key leases of a store, and the keys attached to each. A lease ends with the first entry
+/// whose cluster time has reached its deadline, unless that entry has too many keys to remove
+/// already.
 ///
 /// The thread that applies entries writes it; any thread may read.
 public final class LeaseTable {
@@ -33,13 +34,13 @@ public final class LeaseTable {
   /// Bytes of memory for a lease.
   public static final int LEASE_BYTES = 240;
 
-  /// Most bytes of [Stored#answers].
+  /// The maximum size in bytes of [Stored#answers].
   public static final int MOST_ANSWER_BYTES = (1 + DeduplicationCache.MAX_UNACKNOWLEDGED) * 2 * Long.BYTES;
 
-  /// And for each of its keys, besides the key.
+  /// The memory overhead of each leased key, in bytes.
   private static final int KEY_BYTES = 96;
 
-  /// A look at a lease with more keys is answered without them: every node would sort them while
+  /// Inspecting a lease with more keys than this omits the keys: every node would sort them while
   /// writes wait. [#status] has them.
   private static final int FEW_KEYS = 256;
 
@@ -56,7 +57,7 @@ public final class LeaseTable {
   ///
   /// @param ttl milliseconds from each renewal
   /// @param deadline cluster time at which it ends
-  /// @param answers to the numbered writes of a client; empty if it is no client's session
+  /// @param answers the encoded deduplication cache; empty if the lease is not a client session
   public record Stored(long id, long ttl, long deadline, byte[] answers) {
 
     private static final byte[] NONE = {};
@@ -183,7 +184,7 @@ public final class LeaseTable {
   /// Bytes that the keys take.
   private long keyBytes;
 
-  /// Bytes that the answers to clients take.
+  /// The size of all deduplication caches in bytes.
   private long answerBytes;
 
   /// Term of the last entry; 0 if it is not known.
@@ -201,7 +202,7 @@ public final class LeaseTable {
     return order.isEmpty() ? Long.MAX_VALUE : order.first().deadline;
   }
 
-  /// A number that depends on all leases; 0 if there are none.
+  /// A digest of all leases; 0 if there are none.
   public long digest() {
     return digest;
   }
@@ -216,7 +217,7 @@ public final class LeaseTable {
     return LEASE_BYTES * (long) order.size() + keyBytes + answerBytes;
   }
 
-  /// Bytes of memory that a key takes here if it ends with a lease.
+  /// Bytes of memory that a key takes here if it is attached to a lease.
   public static long bytesOf(int keyLength) {
     return (long) KEY_BYTES + keyLength;
   }
@@ -226,7 +227,7 @@ public final class LeaseTable {
     return leases.size();
   }
 
-  /// Begins an entry: the first of a new leader gives every lease its full time again, because none
+  /// Starts an entry. A new leader's first entry resets every lease to its full TTL, because none
   /// could be renewed while there was no leader.
   public void begin(long entryTerm, long time) {
     if (entryTerm != term) {
@@ -244,7 +245,7 @@ public final class LeaseTable {
     term = entryTerm;
   }
 
-  /// Ends leases that are over, the earliest deadline first.
+  /// Removes expired leases, the earliest deadline first.
   ///
   /// @param most number of keys after which no further lease ends; one may end in any case
   public void expire(long time, int most, Keys store) {
@@ -299,8 +300,8 @@ public final class LeaseTable {
     };
   }
 
-  /// Applies a numbered write, unless it was applied before: then it gets the answer that it got.
-  /// The first one makes a lease the session of its user; each leaves it half its time or more.
+  /// Applies a deduplicated write, or returns the original result for a retry. The first write
+  /// turns the lease into its user's session. Each write leaves the lease at least half of its TTL.
   ///
   /// @param execute applies a command
   /// @return also a [NotFoundException] if the session is over, and [ForgottenReads]
@@ -362,9 +363,9 @@ public final class LeaseTable {
   private Object grant(long id, long ttl, long time, Keys store) {
     if (live(id, time, store) != null) {
       return new InvalidRequestException(
-          "lease "
+          "there is a lease "
               + Long.toHexString(id)
-              + " already exists: renew it, or choose another id");
+              + " already: renew it, or choose another id");
     }
     Lease lease = new Lease(id, ttl, time + ttl);
     add(lease);
@@ -410,12 +411,12 @@ public final class LeaseTable {
     return lease;
   }
 
-  /// Whether there is such a lease, over or not.
+  /// Whether the lease exists, even if it has expired.
   public boolean has(long id) {
     return leases.containsKey(id);
   }
 
-  /// Whether there is such a lease, for a key that is to end with it.
+  /// Whether there is such a lease, for a key that is to be attached to it.
   public boolean has(long id, long time, Keys store) {
     return live(id, time, store) != null;
   }
@@ -486,7 +487,7 @@ public final class LeaseTable {
 
   /// All leases but the sessions of clients, without their keys. Any thread.
   ///
-  /// @param time the present cluster time
+  /// @param time the current cluster time
   public List<LeaseStatus> list(long time) {
     return leases.values().stream()
         .filter(lease -> !lease.isOnlyASession())
@@ -498,7 +499,7 @@ public final class LeaseTable {
   /// Milliseconds until a lease ends, 1 if it is over but not removed yet; 0 if there is none. Any
   /// thread.
   ///
-  /// @param time the present cluster time
+  /// @param time the current cluster time
   public long timeLeft(long id, long time) {
     Lease lease = leases.get(id);
     return lease == null ? 0 : Math.max(1, lease.deadline - time);
@@ -517,7 +518,7 @@ public final class LeaseTable {
 
   /// A lease with its keys. Any thread.
   ///
-  /// @param time the present cluster time
+  /// @param time the current cluster time
   public Optional<LeaseStatus> status(long id, long time) {
     return Optional.ofNullable(leases.get(id)).map(lease -> lease.status(time, true));
   }

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// A write with a number, by which the state machine knows it again: a client that got no answer
-/// sends the same once more, and it is applied once (Raft thesis, 6.3). Integers are big-endian:
+/// A deduplicated write. A client that gets no response retries with the same sequence number, and
+/// the state machine applies the write only once (Raft thesis, 6.3). Integers are big-endian:
 ///
 /// ```
 /// version   1 byte   1
@@ -21,7 +21,7 @@ import java.util.Arrays;
 /// command   the rest, see dengine.kv.Command and dengine.kv.TransactionCommand
 /// ```
 ///
-/// @param owner stands for the user who writes, see [#ownerOf]; 0 for none
+/// @param owner identifies the user who writes, see [#ownerOf]; 0 for none
 /// @param command the encoded write
 public record NumberedCommand(
     long session, long number, long answered, long owner, byte[] command) {
@@ -31,7 +31,7 @@ public record NumberedCommand(
   private static final byte KIND_WITH_OWNER = 10;
   private static final int HEAD_BYTES = 2 + 3 * Long.BYTES;
 
-  /// A write of no user.
+  /// Creates a write without an owner.
   public NumberedCommand(long session, long number, long answered, byte[] command) {
     this(session, number, answered, 0, command);
   }
@@ -49,7 +49,7 @@ public record NumberedCommand(
     return kind == KIND ? HEAD_BYTES : HEAD_BYTES + Long.BYTES;
   }
 
-  /// Whether the command writes keys. Leases and the rules of access have no numbers.
+  /// Whether the command writes keys. Lease and access commands are not deduplicated.
   boolean isWrite() {
     return TransactionCommand.is(command)
         || (command.length > 3
@@ -68,7 +68,7 @@ public record NumberedCommand(
     return encoded.put(command).array();
   }
 
-  /// Whether these bytes are a numbered write.
+  /// Whether these bytes are a deduplicated write.
   public static boolean is(byte[] encoded) {
     return skip(encoded, 0) != 0;
   }
@@ -84,7 +84,7 @@ public record NumberedCommand(
     return numbered ? at + headBytes(encoded[at + 1]) : at;
   }
 
-  /// The session of the numbered write that begins at `at`.
+  /// The session of the deduplicated write that begins at `at`.
   static long sessionAt(byte[] encoded, int at) {
     return (long) BigEndian.LONG.get(encoded, at + 2);
   }

@@ -7,9 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// What the latest numbered transactions have read, for a client that lost the answer and sends one
-/// again. Every node computes the same results, so the next leader has them too. They are no part
-/// of the state: snapshots do not have them. For the applying thread.
+/// Caches the reads of recent deduplicated transactions, for clients that lose the response and
+/// retry. Every node computes the same results, so the next leader has them too. They are not part
+/// of the replicated state or of snapshots. Confined to the apply thread.
 final class RecentReads {
 
   private static final int MAX_BYTES = 4 << 20;

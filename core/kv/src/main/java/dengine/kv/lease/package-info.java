@@ -1,4 +1,4 @@
-/// Leases as a part of the replicated state, the same for every store.
+/// Key leases and write deduplication, which are part of the replicated state of every store.
 @NullMarked
 package dengine.kv.lease;
 

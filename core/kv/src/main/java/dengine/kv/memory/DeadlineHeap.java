@@ -10,7 +10,7 @@ import java.util.Arrays;
 ///
 /// With four children per node the heap is half as deep as with two, and the children that are
 /// compared lie together. Memory: 20 bytes per key with a deadline, and 4 per slot up to the
-/// highest that ever had one, each at most doubled by growing. For the writer thread.
+/// highest that ever had one, each at most doubled by growing. Confined to the writer thread.
 final class DeadlineHeap {
 
   private static final int CHILDREN = 4;

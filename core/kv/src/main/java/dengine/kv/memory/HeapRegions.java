@@ -4,9 +4,9 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.PlatformManagedObject;
 import java.lang.reflect.Method;
 
-/// What an array really takes of the heap. G1 divides the heap into regions, and gives an array
-/// that is larger than half a region whole regions of its own: with regions of 1 MiB, a value of
-/// 1 MiB takes 2 MiB.
+/// Calculates how much heap an array actually occupies. G1 divides the heap into regions, and gives
+/// an array that is larger than half a region whole regions of its own: with regions of 1 MiB, a
+/// value of 1 MiB takes 2 MiB.
 final class HeapRegions {
 
   private static final int OBJECT_HEADER = 16;

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 /// Point reads work at the newest revision and need no pin. Multi-key reads, scans and views pin
 /// their revision, and the writer keeps every record of it until the pin is released.
 ///
-/// A restore replaces the whole state by a new one. Readers take hold of the state once, so those
-/// under way finish on the old one.
+/// A restore replaces the whole state by a new one. Readers load the state once, so those in flight
+/// finish on the old one.
 public final class MvccState {
 
   /// What the indexes need for a key, roughly.

@@ -4,9 +4,9 @@ import dengine.kv.memory.Slabs.Slab;
 import org.jspecify.annotations.Nullable;
 
 /// The compacting collector of the slabs: copies live records out of the emptiest slab, a bounded
-/// piece after each batch, until nothing live is left there and the slab can be freed.
+/// amount after each batch, until nothing live is left there and the slab can be freed.
 ///
-/// For the writer thread.
+/// Confined to the writer thread.
 final class SlabCompactor {
 
   /// Compacts while there is more than one dead byte for this many live ones...

@@ -6,9 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The memory that records live in: large arrays, called slabs, instead of an object per value. A
-/// garbage collector that has to trace a million values pauses for long. Records are appended to
-/// the open slab, as in a log; [SlabCompactor] wins back the space of dead ones.
+/// Allocates records in large arrays, called slabs, instead of an object per value. A garbage
+/// collector that has to trace a million values has long pauses. Records are appended to the open
+/// slab, as in a log; [SlabCompactor] reclaims the space of dead ones.
 ///
 /// An **address** names a record: the slab's generation, its index in the directory, and the
 /// record's offset in units of 8 bytes. The address of a freed slab resolves to null, also when

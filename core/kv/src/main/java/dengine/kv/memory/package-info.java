@@ -1,4 +1,4 @@
-/// The key-value store in memory: versioned records in large arrays, a hash index and an ordered
+/// The in-memory key-value store: versioned records in large arrays, a hash index and an ordered
 /// index that are read without locks, and a compacting collector that frees what no reader needs.
 @NullMarked
 package dengine.kv.memory;

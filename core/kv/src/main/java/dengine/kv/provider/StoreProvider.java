@@ -5,7 +5,7 @@ import dengine.kv.Limits;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Opens a kind of store. `dengine-rocksdb` provides one as a service, which the setting
+/// A factory for one type of store. `dengine-rocksdb` provides one as a service, which the setting
 /// `storage.state_machine = "rocksdb"` selects.
 public interface StoreProvider {
 

@@ -12,7 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/// The native watches, whose events wait in buffers: their limits, permissions and progress events.
+/// Manages the limits, permissions and progress events of native watches, which buffer their
+/// events.
 ///
 /// A watch whose buffer is full catches up later, and ends if it is not read for five seconds.
 /// Without a history it may be unable to catch up, so it ends at once, unless a single large

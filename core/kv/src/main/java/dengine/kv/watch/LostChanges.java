@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A Bloom filter of the keys, and their prefixes up to a slash, whose changes the ring overwrote
 /// before the dispatcher read them. It tells which watches may have lost an event, so that the
-/// others can go on. A false positive ends a watch without need; a lost event is never missed.
+/// others can continue. A false positive ends a watch unnecessarily; a lost event is never missed.
 ///
 /// The thread that applies batches adds a change before it overwrites it in the ring. The later
 /// write publishes the filter's bits: a thread that finds the change gone finds it here. Costs

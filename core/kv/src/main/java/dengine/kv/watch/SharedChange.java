@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A change on its way to the watches. Its events are made once and shared by all of them.
+/// A change that is being delivered to watches. Its events are made once and shared by all of them.
 /// Internal: public for the etcd module. Belongs to the dispatcher's thread.
 public final class SharedChange {
 

@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// Bounds the events in the buffers of all watches together, also of those that have ended and were
-/// not read to their end. An event that many wait for is in memory once, and counts once.
+/// Limits the total size of the events in all watch buffers, including those of watches that ended
+/// with unread events. An event that several watches share is stored and counted once.
 ///
-/// Nothing is counted when an event is read. Instead the buffers are looked at whenever a quarter
-/// of the bound has been made anew. Belongs to the dispatcher's worker.
+/// Reading an event does not update the count. Instead, the buffers are measured whenever new
+/// events add up to a quarter of the limit. Confined to the dispatcher's worker.
 final class UnreadEvents {
 
   private static final int SHARED_EVENTS = 4096;

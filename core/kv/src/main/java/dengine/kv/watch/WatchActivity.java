@@ -1,9 +1,9 @@
 package dengine.kv.watch;
 
-/// Figures about the watches of a node.
+/// Statistics about the watches of a node.
 ///
 /// @param watchers number of open watches
-/// @param delivered events of changes delivered so far
+/// @param delivered change events delivered so far
 /// @param overflows watches that ended so far because they, or the node, were too slow
 /// @param oldestRevision the oldest revision that a watch may start from
 /// @param historySize changes in the history

@@ -7,9 +7,10 @@ import java.time.Duration;
 ///
 /// @param historySize the maximum number of recent changes that are queued for watches, 1 to
 ///     16,777,216. Without a [dengine.kv.VersionHistory], a watch can only start within these
-/// @param historyBytes most bytes of these changes, at least 1
-/// @param bufferSize most events in the buffer of a watch, 1 to [WatchOptions#LARGEST_BUFFER]
-/// @param bufferBytes most bytes of these events if there is more than one, at least 1
+/// @param historyBytes the maximum total size of these changes, at least 1
+/// @param bufferSize the maximum number of events in the buffer of a watch, 1 to
+///     [WatchOptions#LARGEST_BUFFER]
+/// @param bufferBytes the maximum total size of these events if there is more than one, at least 1
 /// @param maxWatchers the maximum number of watches of all protocols, at least 0. The memory budget
 ///     limits them too
 /// @param progressInterval time between two progress events of a watch, roughly; zero for none

@@ -4,7 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import java.util.Arrays;
 
-/// What a watch covers: one key, or all keys that begin with a prefix.
+/// The target of a watch: one key, or all keys that begin with a prefix.
 ///
 /// @param bytes the key, or the prefix; an empty prefix covers all keys
 public record Watched(Bytes bytes, boolean prefix) {

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A set of watches that finds those of a key. That takes one pass over the key, and a lookup for
-/// each length that watched prefixes have. The number of watches does not matter.
+/// An index that finds the watches that match a key. That takes one pass over the key, and a lookup
+/// for each length that watched prefixes have. The number of watches does not matter.
 final class WatcherIndex {
 
   /// Some bytes of an array, with their hash. The one for look-ups changes; those in the map do

@@ -24,9 +24,9 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The watches of a store. The store must get the [#recorder] before it applies anything.
+/// Manages the watches of a store. The store must get the [#recorder] before it applies anything.
 ///
-/// For any thread. One worker delivers the events of all watches; it starts with the first watch.
+/// Thread-safe. One worker delivers the events of all watches; it starts with the first watch.
 public final class Watches implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(Watches.class.getName());
@@ -57,7 +57,7 @@ public final class Watches implements AutoCloseable {
   private volatile boolean rightsChanged;
   private volatile boolean closed;
 
-  /// No watches yet. Their buffers are sized for the whole heap.
+  /// Creates an instance without watches. Buffers are sized for the whole heap.
   ///
   /// @param name of the worker's thread
   /// @param revision of the store: history begins after it
@@ -72,7 +72,7 @@ public final class Watches implements AutoCloseable {
     this(name, limits, MemoryBudget.wholeHeap(), revision, clock, execution, random);
   }
 
-  /// No watches yet.
+  /// Creates an instance without watches.
   ///
   /// @param name the name of the worker's thread
   /// @param memory limits the unread events of all watches together
@@ -127,8 +127,8 @@ public final class Watches implements AutoCloseable {
     return watch(what, options, () -> true);
   }
 
-  /// The same for a caller who may lose the right to read these keys. The watch then ends, without
-  /// events of later revisions.
+  /// Starts a watch for a caller who may lose permission to read these keys. The watch then ends,
+  /// without events of later revisions.
   ///
   /// @param permitted asked before each event, and after [#checkRights]; must be quick
   public CompletableFuture<Watch> watch(
@@ -136,7 +136,7 @@ public final class Watches implements AutoCloseable {
     return watch(what, null, options, permitted);
   }
 
-  /// The same for all keys of a range. Changes find it by the prefix that its two ends share.
+  /// Starts a watch on a key range. It is indexed by the common prefix of the range's bounds.
   public CompletableFuture<Watch> watchRange(
       KeyRange keys, WatchOptions options, BooleanSupplier permitted) {
     return watch(Watched.covering(keys), keys, options, permitted);
@@ -224,7 +224,7 @@ public final class Watches implements AutoCloseable {
     worker.wake();
   }
 
-  /// Rights have changed: ends the watches of those who may not watch any more.
+  /// Rechecks permissions, and ends the watches that are no longer permitted.
   public void checkRights() {
     rightsChanged = true;
     worker.wake();
@@ -291,7 +291,7 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /// Figures about all watches.
+  /// Statistics about all watches.
   public WatchActivity activity() {
     RecentChanges.Head head = history.head();
     return new WatchActivity(

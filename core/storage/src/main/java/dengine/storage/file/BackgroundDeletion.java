@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 /// Deletes large files in small steps on a background thread, because freeing hundreds of MiB at
 /// once blocks the file system's journal, and with it every sync, for tens of milliseconds.
 ///
-/// A file goes in two phases: [#retire] renames it, so that it is never found again, and [#delete]
-/// frees its space. The thread exists only while there is something to delete. Files that are left
-/// when the directory is closed, or after a crash, are deleted at the next start.
+/// A file is deleted in two phases: [#retire] renames it, so that it is never found again, and
+/// [#delete] frees its space. The thread exists only while there is something to delete. Files that
+/// are left when the directory is closed, or after a crash, are deleted at the next start.
 ///
-/// Any thread.
+/// Thread-safe.
 public final class BackgroundDeletion {
 
   private static final System.Logger LOGGER = System.getLogger(BackgroundDeletion.class.getName());

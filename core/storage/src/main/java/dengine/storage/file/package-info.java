@@ -1,5 +1,5 @@
-/// What all files of a data directory share: checksums, the version of their format, the meaning of
-/// the disk's errors, and deletion in the background.
+/// Utilities for all files of a data directory: checksums, the format version, translation of I/O
+/// errors, and background deletion.
 @NullMarked
 package dengine.storage.file;
 

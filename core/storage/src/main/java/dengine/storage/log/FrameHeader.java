@@ -7,7 +7,7 @@ import java.util.Optional;
 /// The header of a frame: `magic:4 crc:4 bodyLength:4 bodyCrc:4 number:8 previous:4 synced:4 type:1
 /// flags:1 zero:2 entries:4`. Its checksum covers the fields after it, the body's checksum
 /// included, and is bound to the file's seed and the frame's offset. So a header can be trusted on
-/// its own, even if the bytes around it are damaged.
+/// its own, even if the bytes around it are corrupt.
 ///
 /// @param offset of the frame in its file
 /// @param bodyLength bytes that follow the header

@@ -7,9 +7,9 @@ import dengine.raft.RecoveredLog.TermRun;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The result of all changes to the log: term, vote, first and last position, and where each term
-/// begins. Writing and recovery apply changes through this class alike, so nothing is written that
-/// recovery would refuse. Belongs to the log thread.
+/// The current state of the log: term, vote, first and last position, and where each term begins.
+/// Both writing and recovery apply changes through this class, so nothing is written that recovery
+/// would reject. Belongs to the log thread.
 final class LogState {
 
   private HardState hardState;

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// An open file of the log, and the format of its header.
+/// An open log segment file, and the format of its header.
 public record Segment(Path path, Disk.File file, Header header) {
 
   /// Bytes at the end of a file that frames leave free for two marks: one right after the last

@@ -18,11 +18,11 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Creates and deletes log files. A file has its size before it gets its name, because each sync of
-/// a growing file costs about twice as much. So a new file is filled with zeros, by a background
-/// thread while the current one is being written. That costs as much as the writes themselves;
-/// therefore files that compaction drops are used again, as they are: the seed in the new header
-/// invalidates what they hold. Belongs to the log thread.
+/// Creates and deletes log files. A file is preallocated before it gets its final name, because
+/// each sync of a growing file costs about twice as much. So a new file is filled with zeros, by a
+/// background thread while the current one is being written. That costs as much as the writes
+/// themselves; therefore files that compaction drops are reused without zeroing: the seed in the
+/// new header invalidates what they hold. Belongs to the log thread.
 public final class SegmentFiles {
 
   /// Size of a log's first file in bytes. Each later one is twice as large, up to the configured

@@ -6,8 +6,8 @@ import dengine.storage.file.DiskErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The disk space that snapshots must leave free for the log's next file: a node survives a
-/// snapshot that cannot be written, but not a log.
+/// The disk space that snapshots must leave free for the log's next file. A node survives a failed
+/// snapshot write, but not a failed log write.
 ///
 /// @param reservedBytes the space to keep free
 public record FreeSpaceReserve(Disk disk, Path directory, long reservedBytes) {

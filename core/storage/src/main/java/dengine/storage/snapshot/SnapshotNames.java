@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// The names of snapshot files: finished ones, those being written, and those being received. All
-/// names begin with the snapshot's position, in digits of fixed number, so they sort by it.
+/// names begin with the snapshot's position, in fixed-width digits, so they sort by it.
 public final class SnapshotNames {
 
   /// The order of snapshots: by index, then by term.

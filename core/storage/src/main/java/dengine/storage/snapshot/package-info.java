@@ -1,5 +1,4 @@
-/// Snapshot files: their format, writing one, receiving one from another node, and which of them to
-/// keep.
+/// Snapshot files: their format, creation, transfer from another node, and retention.
 @NullMarked
 package dengine.storage.snapshot;
 
