@@ -226,7 +226,7 @@ class OfflineDirectoryTest {
 
     assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, snapshotFile(), made, FOUNDING))
         .isInstanceOf(StorageException.NotEmpty.class)
-        .hasMessageContaining("it has notes.txt");
+        .hasMessageContaining("it contains notes.txt");
     assertThatThrownBy(() -> NewDirectory.recover(OPTIONS, old, made, FOUNDING))
         .isInstanceOf(StorageException.NotEmpty.class);
     Changes.open(old, OPTIONS).close();
