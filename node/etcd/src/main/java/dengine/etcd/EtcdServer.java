@@ -10,7 +10,7 @@ import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// A port at which an embedded engine is an etcd:
+/// Serves the etcd v3 API for an embedded engine, on a dedicated port:
 ///
 /// ```java
 /// try (EmbeddedEngine engine = EmbeddedEngine.start(Path.of("data"));
@@ -19,7 +19,7 @@ import java.util.function.Function;
 /// }
 /// ```
 ///
-/// Close it before the engine. It speaks TLS as the engine does, with the same certificates.
+/// Close it before the engine. It uses the engine's TLS settings and certificates.
 public final class EtcdServer implements AutoCloseable {
 
   private final GrpcTransport transport;
@@ -30,17 +30,17 @@ public final class EtcdServer implements AutoCloseable {
     this.services = services;
   }
 
-  /// For [EmbeddedEngine.Builder#serve]: a port that opens and closes with its engine.
+  /// Returns a factory for [EmbeddedEngine.Builder#serve]. The server stops with its engine.
   ///
   /// @param address `host:port`
   public static Function<EmbeddedEngine, EtcdServer> at(String address) {
     return engine -> start(engine, address);
   }
 
-  /// Listens for etcd's clients.
+  /// Starts listening for etcd clients.
   ///
-  /// @param address `host:port`; with port 0 a free one
-  /// @throws UncheckedIOException if the address cannot be listened on
+  /// @param address `host:port`; port 0 picks a free port
+  /// @throws UncheckedIOException if the address cannot be bound
   public static EtcdServer start(EmbeddedEngine engine, String address) {
     try {
       TransportOptions options =
@@ -64,12 +64,12 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /// Where it listens: `host:port`.
+  /// Returns the listen address as `host:port`.
   public String address() {
     return transport.address();
   }
 
-  /// Ends all calls and watches, and releases the port. The engine goes on.
+  /// Ends all calls and watches, and releases the port. The engine keeps running.
   @Override
   public void close() {
     services.close();

@@ -56,17 +56,17 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// The services of etcd's third protocol on a node, beside ours and on the same data. Every node
-/// serves them: what the leader has to decide, it passes on.
+/// Registers the etcd v3 services on a node. They share their data with the native services. Every
+/// node serves them, and forwards requests to the leader where necessary.
 public final class EtcdServices implements AutoCloseable {
 
-  /// Least time between notifications of progress, as in etcd.
-  private static final Duration LEAST_PROGRESS = Duration.ofMillis(100);
+  /// The minimum interval between progress notifications, as in etcd.
+  private static final Duration MIN_PROGRESS = Duration.ofMillis(100);
 
   /// See [HistoryStart#spread].
   private static final Duration SPREAD = Duration.ofSeconds(20);
 
-  /// For administrators, as soon as users have to sign in.
+  /// Methods that only administrators may call while authentication is enabled.
   private static final Set<String> ADMINISTRATION =
       Set.of(
           "MemberAdd",
@@ -179,7 +179,7 @@ public final class EtcdServices implements AutoCloseable {
     all.add(every(SPREAD, history::spread, timer));
     Duration progress = config.watch().progressInterval();
     if (progress.isPositive()) {
-      Duration interval = progress.compareTo(LEAST_PROGRESS) < 0 ? LEAST_PROGRESS : progress;
+      Duration interval = progress.compareTo(MIN_PROGRESS) < 0 ? MIN_PROGRESS : progress;
       all.add(every(interval, watches::notifyProgress, timer));
     }
     return all;
@@ -214,7 +214,7 @@ public final class EtcdServices implements AutoCloseable {
     return timer.scheduleAtFixedRate(task, time.toNanos(), time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /// Adds the services to the port that the node has as a member.
+  /// Registers the services on the port that the node also uses for its peers.
   public static EtcdServices on(
       GrpcTransport transport, EmbeddedEngine engine, ServiceOptions options) {
     return new EtcdServices(transport, engine, options, Optional.empty());

@@ -64,8 +64,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Users and roles, as etcd's clients manage them. They are the node's own; what etcd calls the
-/// role `root` is our [Role#ADMIN].
+/// Implements etcd's Auth service on the node's own users and roles. etcd's role `root` is our
+/// [Role#ADMIN].
 public record EtcdAuthService(
     EtcdContext context, OperatorCalls calls, CallerAware engine, PasswordAuthenticator signIns)
     implements AuthGrpc.AsyncService {
@@ -190,7 +190,7 @@ public record EtcdAuthService(
 
   private static void refuseHash(String hash) {
     if (!hash.isEmpty()) {
-      throw invalid("d-engine hashes passwords in another way: send the password itself");
+      throw invalid("d-engine does not accept etcd's password hashes; send the password itself");
     }
   }
 

@@ -9,8 +9,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/// Gives refusals that come from our own layers, such as a missing sign-in, the texts by which
-/// etcd's clients know them: with an invalid token they sign in again by themselves.
+/// Translates our own rejections, such as missing credentials, to the messages that etcd clients
+/// recognize. After an invalid token, they authenticate again automatically.
 public final class EtcdStatusInterceptor implements ServerInterceptor {
 
   private static final String PREFIX = "etcdserver: ";

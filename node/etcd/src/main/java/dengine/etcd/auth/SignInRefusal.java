@@ -4,7 +4,7 @@ import dengine.grpc.call.RequestHeaders;
 import io.grpc.Metadata;
 import io.grpc.Status;
 
-/// What etcd says to a caller who is no user. Its clients compare the texts.
+/// etcd's errors for an unauthenticated caller. Its clients compare the texts.
 public enum SignInRefusal {
   INVALID_TOKEN(Status.Code.UNAUTHENTICATED, "Unauthenticated", "invalid auth token"),
   NO_TOKEN(Status.Code.INVALID_ARGUMENT, "InvalidArgument", "user name is empty");

@@ -17,12 +17,13 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.function.Supplier;
 
-/// Keeps a token valid at this node while it is in use, as etcd does: some of its clients sign in
-/// once, and never again. A newer token of the same user takes its place in each call. Any thread.
+/// Keeps a token valid on this node while it is in use, as etcd does, because some clients
+/// authenticate only once. A newer token of the same user takes its place in each call.
+/// Thread-safe.
 public final class SlidingTokens implements ServerInterceptor {
 
   private static final Duration RENEWAL = Duration.ofMinutes(1);
-  private static final int MOST = 10_000;
+  private static final int MAX_TOKENS = 10_000;
 
   private record Successor(String token, Instant issued) {}
 
@@ -63,7 +64,7 @@ public final class SlidingTokens implements ServerInterceptor {
     }
     Successor next = new Successor(Token.issue(caller.get(), present, now), now);
     successors.putLast(token, next);
-    if (successors.size() > MOST) {
+    if (successors.size() > MAX_TOKENS) {
       successors.pollFirstEntry();
     }
     return next.token;

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/// Reads a file of bbolt, see [PageFormat]. One thread at a time.
+/// Reads a bbolt file; see [PageFormat]. One thread at a time.
 ///
 /// The file stays mapped until this object, and every key and value from it, is garbage-collected.
 public final class BoltFile {
@@ -85,7 +85,7 @@ public final class BoltFile {
       }
     }
     if (newest == null) {
-      throw new DamagedException("it does not begin as a file of etcd's store does");
+      throw new DamagedException("it does not start with the header of an etcd database");
     }
     return newest;
   }
@@ -142,12 +142,12 @@ public final class BoltFile {
 
   private void walk(ByteBuffer page, Elements elements) {
     if (++visited > pages) {
-      throw new DamagedException("its pages form a circle");
+      throw new DamagedException("its pages form a cycle");
     }
     int flags = page.getShort(Long.BYTES);
     int count = Short.toUnsignedInt(page.getShort(Long.BYTES + Short.BYTES));
     if (flags != PageFormat.BRANCH && flags != PageFormat.LEAF) {
-      throw new DamagedException("a page is of no known kind (" + flags + ")");
+      throw new DamagedException("a page has an unknown type (" + flags + ")");
     }
     for (int i = 0; i < count; i++) {
       ByteBuffer element = PageFormat.slice(page, PageFormat.PAGE_HEADER + i * PageFormat.ELEMENT);

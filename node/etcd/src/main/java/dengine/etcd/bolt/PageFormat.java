@@ -3,8 +3,8 @@ package dengine.etcd.bolt;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// Pages of bbolt, whose numbers are little-endian. A file is a tree: leaves have keys in ascending
-/// order, branches the first key of each page below. Buckets are trees within it.
+/// The bbolt page format. Numbers are little-endian. A file is a tree: leaves hold sorted keys, and
+/// branches hold the first key of each child page. Buckets are nested trees.
 ///
 /// ```
 /// page     number 8, kind 2, number of elements 2, number of further pages 4; elements; their data

@@ -1,4 +1,4 @@
-/// The file format of bbolt, the store below etcd, in which its snapshots travel.
+/// Reads and writes bbolt files, the format of etcd's database and snapshots.
 @NullMarked
 package dengine.etcd.bolt;
 

@@ -12,7 +12,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// What the services share.
+/// The dependencies that all etcd services share.
 ///
 /// @param node for the headers of responses
 /// @param store what this node has applied

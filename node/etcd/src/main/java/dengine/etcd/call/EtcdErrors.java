@@ -20,7 +20,7 @@ import dengine.grpc.call.WireError;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
-/// Failures with etcd's codes and texts, which its clients compare.
+/// Maps failures to etcd's status codes and messages, which its clients compare.
 public final class EtcdErrors {
 
   public static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";

@@ -33,7 +33,7 @@ public final class LongLivedStreams implements ServerInterceptor {
   private static final Status REMOVED =
       unavailable("the node was removed from its cluster; use another one");
   private static final Status ISOLATED =
-      unavailable("this learner has lost its cluster; use another node");
+      unavailable("this learner has lost contact with its cluster; use another node");
 
   private static final Set<String> WAITING = Set.of("Lock", "Campaign");
   private static final Pattern ETCD_PATH =

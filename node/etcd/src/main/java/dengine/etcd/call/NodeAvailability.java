@@ -6,8 +6,8 @@ import dengine.raft.Membership;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Whether a node has a leader, and if not, why and for how long. Any thread may read it; only the
-/// timer calls [#check].
+/// Tracks whether a node has a leader, and if not, why and for how long. Any thread may read it;
+/// only the timer calls [#check].
 public final class NodeAvailability {
 
   /// What a node can do for its clients.

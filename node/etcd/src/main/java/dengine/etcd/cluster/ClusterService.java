@@ -41,7 +41,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The members of the cluster, as etcd's clients see them.
+/// Implements etcd's Cluster service, which lists and changes members.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   /// How the caller has reached this node.

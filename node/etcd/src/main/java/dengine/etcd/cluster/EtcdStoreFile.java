@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 
-/// Writes a snapshot as a file of etcd's store, which `etcdutl snapshot restore` accepts: all keys
+/// Writes a snapshot as an etcd database file, which `etcdutl snapshot restore` accepts: all keys
 /// with their revisions, and the leases.
 ///
 /// etcd orders keys by the revision of their last change, and our snapshots by name. So the

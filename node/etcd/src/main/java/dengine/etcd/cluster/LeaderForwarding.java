@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Passes changes of the members on to the leader: etcd's clients ask any node for them. That takes
-/// an address at which the leader serves clients. It is known if nodes serve each other and their
-/// clients at the same one, as servers do.
+/// Forwards membership changes to the leader, because etcd clients send them to any node. This
+/// requires the leader's client address, which is known only if nodes use one address for both
+/// peers and clients, as servers do.
 public record LeaderForwarding(Node node, GrpcTransport transport, Supplier<AccessRules> rules)
     implements ServerInterceptor {
 

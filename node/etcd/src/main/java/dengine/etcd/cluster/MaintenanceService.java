@@ -41,7 +41,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
-/// What operators ask an etcd node for.
+/// Implements etcd's Maintenance service, such as status, alarms and snapshots.
 public record MaintenanceService(EtcdContext context, OperatorCalls calls, Semaphore defragmenting)
     implements MaintenanceGrpc.AsyncService {
 

@@ -37,8 +37,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A call of a gRPC method that did not arrive by gRPC. The connection's event
-/// loop starts it and gets the answers; the service may answer on any thread.
+/// Adapts a JSON gateway request to a gRPC server call. The connection's event loop starts it and
+/// receives the responses; the service may respond on any thread.
 final class GatewayCall<Q, R> extends ServerCall<Q, R> {
 
   /// The call is not ready while this much waits to be sent.

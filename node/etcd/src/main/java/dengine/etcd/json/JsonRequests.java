@@ -21,12 +21,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the headers and messages of a gRPC call from an HTTP request.
+/// Converts an HTTP request to the headers and messages of a gRPC call.
 final class JsonRequests {
 
   /// Most JSON values of a request. Each is two bytes of text and a hundred as an object, and they
   /// are parsed before it is known who asks.
-  private static final int MOST_VALUES = 32 << 10;
+  private static final int MAX_VALUES = 32 << 10;
 
   private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
 
@@ -72,7 +72,7 @@ final class JsonRequests {
     if (text.isBlank()) {
       return List.of(route.request());
     }
-    if (text.chars().filter(sign -> ",;[{".indexOf(sign) >= 0).count() > MOST_VALUES) {
+    if (text.chars().filter(sign -> ",;[{".indexOf(sign) >= 0).count() > MAX_VALUES) {
       throw EtcdErrors.tooLarge();
     }
     try {

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Which method a path of etcd's JSON interface stands for.
+/// Maps the paths of etcd's JSON gateway to gRPC methods.
 public final class JsonRoutes {
 
   private static final String PREFIX = "/v3/";
@@ -133,7 +133,7 @@ public final class JsonRoutes {
         && known.getMessagePrototype() instanceof Message message) {
       return message;
     }
-    throw new IllegalStateException("no protobuf messages: " + marshaller);
+    throw new IllegalStateException("not a protobuf method: " + marshaller);
   }
 
   /// The method for a path; those of earlier releases of etcd begin with `/v3beta/` or

@@ -1,4 +1,4 @@
-/// etcd's JSON gateway: the same services over HTTP/1.1.
+/// etcd's JSON gateway: the same services over HTTP/1.1 and HTTP/2.
 @NullMarked
 package dengine.etcd.json;
 

@@ -21,9 +21,9 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The ranges of a transaction that are read at past revisions, as those of etcd's software
-/// transactional memory are. The past does not change, so they are read before the transaction and
-/// are no part of it: how far back a node remembers must not decide what a transaction writes.
+/// Reads the ranges of a transaction that ask for past revisions, as etcd's STM does. History is
+/// immutable, so they are read before the transaction and outside it. The amount of history that a
+/// node retains must not affect what a transaction writes.
 final class HistoricalReads {
 
   static final HistoricalReads NONE = new HistoricalReads(0);

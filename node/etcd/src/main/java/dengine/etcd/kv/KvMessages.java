@@ -14,7 +14,7 @@ import dengine.proto.etcd.RangeRequest;
 import dengine.proto.etcd.RangeResponse;
 import dengine.proto.etcd.ResponseHeader;
 
-/// Ranges of keys, and what was found in them, in etcd's protocol.
+/// Converts key ranges and their results to and from etcd's messages.
 public final class KvMessages {
 
   /// As the end of a range it means that there is none; as its beginning, the least key.

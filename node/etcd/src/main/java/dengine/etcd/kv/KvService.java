@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Keys and values, as etcd's clients ask for them.
+/// Implements etcd's KV service.
 public record KvService(EtcdContext context, LeaseRights leases) implements KVGrpc.AsyncService {
 
   @Override

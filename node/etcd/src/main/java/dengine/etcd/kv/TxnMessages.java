@@ -31,8 +31,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Transactions in etcd's protocol. What is to be returned of earlier records is read by an
-/// operation of its own, right before the one that changes them.
+/// Converts transactions to and from etcd's messages. If the client asks for previous values, an
+/// extra operation reads them right before the one that changes them.
 ///
 /// @param maxOperations see [dengine.kv.Limits#maxOperations]
 record TxnMessages(int maxOperations) {

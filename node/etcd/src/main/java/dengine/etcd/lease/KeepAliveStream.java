@@ -9,11 +9,11 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
-/// One client's renewals of leases. Each gets its answer as soon as it is known.
+/// One client's lease keepalive stream. Each response is sent as soon as it is ready.
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
   /// Most renewals of one stream that are under way; further ones are not read.
-  private static final int MOST_WAITING = 1024;
+  private static final int MAX_WAITING = 1024;
 
   /// After so many answers it asks for as many requests: asking is a task for the network's thread.
   private static final int READ_TOGETHER = 64;
@@ -35,7 +35,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.caller = caller;
     caller.setOnCancelHandler(() -> {});
     caller.disableAutoRequest();
-    caller.request(MOST_WAITING);
+    caller.request(MAX_WAITING);
   }
 
   @Override

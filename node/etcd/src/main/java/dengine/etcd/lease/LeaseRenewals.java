@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/// Merges the renewals that arrive while others are under way: hundreds of thousands of leases
-/// become some entries of the log per second. Any thread.
+/// Batches the lease renewals that arrive while others are in flight, so that hundreds of thousands
+/// of leases need only a few log entries per second. Thread-safe.
 ///
 /// Renewing twice does no harm, so a renewal is retried after a lost leader or an overload.
 final class LeaseRenewals {
@@ -148,7 +148,7 @@ final class LeaseRenewals {
       AFTER_A_PAUSE.execute(() -> attempt(ids, begun, answer));
     } else {
       answer.completeExceptionally(
-          silent ? new OutcomeUnknownException("no leader has answered in time") : failure);
+          silent ? new OutcomeUnknownException("no leader responded in time") : failure);
     }
   }
 }

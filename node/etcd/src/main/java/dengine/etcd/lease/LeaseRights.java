@@ -9,8 +9,9 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// As in etcd, only those who may write all keys of a lease may renew it or add a key. A key of
-/// somebody else would keep its owner from renewing and ending it.
+/// Checks lease permissions. As in etcd, renewing a lease or attaching a key requires write access
+/// to all its keys. Otherwise, another user's key could stop the owner from renewing or revoking
+/// it.
 public record LeaseRights(KeyValueStore store, Supplier<AccessRules> rules) {
 
   /// Checks that the caller may use a lease.

@@ -34,7 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Leases, as etcd's clients ask for them.
+/// Implements etcd's Lease service.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   /// As in etcd, so that a short election costs nobody a lease.

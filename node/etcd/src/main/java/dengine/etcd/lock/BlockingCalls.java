@@ -17,12 +17,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/// Calls that wait for others, such as for a lock: each has a virtual thread of its own, which ends
-/// when the caller goes away.
+/// Runs calls that block, such as waiting for a lock. Each has its own virtual thread, which ends
+/// when the caller disconnects.
 public final class BlockingCalls {
 
   /// Most calls that wait.
-  private static final int MOST = 10_000;
+  private static final int MAX_CALLS = 10_000;
 
   private final Semaphore permits;
   private final Function<Caller, Client> clients;
@@ -30,7 +30,7 @@ public final class BlockingCalls {
 
   /// @param clients with the rights of a caller
   public BlockingCalls(Function<Caller, Client> clients, RequestPipelines pipelines) {
-    this(clients, pipelines, MOST);
+    this(clients, pipelines, MAX_CALLS);
   }
 
   BlockingCalls(Function<Caller, Client> clients, RequestPipelines pipelines, int maxCalls) {

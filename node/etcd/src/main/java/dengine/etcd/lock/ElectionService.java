@@ -41,7 +41,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/// Elections of etcd's clients.
+/// Implements etcd's Election service.
 public record ElectionService(EtcdContext context, BlockingCalls calls, LeaseRights leases)
     implements ElectionGrpc.AsyncService {
 

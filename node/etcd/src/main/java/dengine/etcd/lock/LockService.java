@@ -17,7 +17,7 @@ import dengine.proto.etcd.UnlockRequest;
 import dengine.proto.etcd.UnlockResponse;
 import io.grpc.stub.StreamObserver;
 
-/// Locks of etcd's clients.
+/// Implements etcd's Lock service.
 public record LockService(EtcdContext context, BlockingCalls calls, LeaseRights leases)
     implements LockGrpc.AsyncService {
 

@@ -25,9 +25,9 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 
-/// Locks and elections as etcd's client libraries make them, so that both can take part in the
-/// same: each candidate has a key `name/lease` under one prefix, and the oldest key has its turn. A
-/// candidate waits for the key right before its own, so that only one wakes at a time.
+/// The wait queue of a lock or election, compatible with the one in etcd's client libraries. Each
+/// candidate has a key `name/lease` under one prefix, and the oldest key wins. A candidate waits
+/// for the key right before its own, so that only one wakes at a time.
 ///
 /// @param client with the rights of the caller. Its calls may block
 public record WaitingKeys(Client client) {

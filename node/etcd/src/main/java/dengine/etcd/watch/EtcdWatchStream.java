@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.Receiver {
 
   /// Most requests of one stream that wait for the dispatcher; further ones are not read.
-  private static final int MOST_WAITING = 32;
+  private static final int MAX_WAITING = 32;
 
   /// Larger responses are sent in parts, to clients that ask for that.
   private static final int FRAGMENT_BYTES = 1 << 20;
@@ -102,7 +102,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
     caller.setOnCancelHandler(this::ended);
     caller.setOnCloseHandler(this::ended);
     caller.disableAutoRequest();
-    caller.request(MOST_WAITING);
+    caller.request(MAX_WAITING);
   }
 
   @Override

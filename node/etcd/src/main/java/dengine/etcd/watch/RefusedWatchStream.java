@@ -9,15 +9,15 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.BooleanSupplier;
 
-/// The stream of a caller who has not signed in, or whose token has expired. As in etcd it stays
-/// open, and refuses each watch: jetcd signs in again after such a refusal, but gives up when the
-/// stream fails. It has no access to the store, and even its headers are empty.
+/// The watch stream of a caller whose token is missing or expired. As in etcd, it stays open and
+/// rejects each watch: jetcd authenticates again after a rejection, but gives up if the stream
+/// fails. It has no access to the store, and even its headers are empty.
 ///
 /// Another stream's thread may end it: hence the lock.
 final class RefusedWatchStream implements StreamObserver<WatchRequest> {
 
   /// Then the stream fails, so that answers which are not read take little memory.
-  private static final int MOST_REQUESTS = 16;
+  private static final int MAX_REQUESTS = 16;
 
   private final ServerCallStreamObserver<WatchResponse> caller;
   private final SignInRefusal refusal;
@@ -34,7 +34,7 @@ final class RefusedWatchStream implements StreamObserver<WatchRequest> {
     this.refusal = refusal;
     this.needsSignIn = needsSignIn;
     caller.disableAutoRequest();
-    caller.request(MOST_REQUESTS + 1);
+    caller.request(MAX_REQUESTS + 1);
   }
 
   @Override
@@ -44,8 +44,8 @@ final class RefusedWatchStream implements StreamObserver<WatchRequest> {
     }
     requests++;
     if (!needsSignIn.getAsBoolean()) {
-      fail(Status.UNAVAILABLE.withDescription("the caller is permitted now; try again"));
-    } else if (requests > MOST_REQUESTS) {
+      fail(Status.UNAVAILABLE.withDescription("the caller is now authorized; try again"));
+    } else if (requests > MAX_REQUESTS) {
       fail(refusal.status());
     } else if (request.hasCreateRequest()) {
       caller.onNext(

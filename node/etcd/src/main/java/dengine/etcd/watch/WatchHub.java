@@ -10,7 +10,7 @@ import dengine.kv.watch.Watches;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
-/// The watches of etcd's clients in the node's dispatcher: where they may start, and which have
+/// Connects etcd watches to the node's dispatcher. It tracks where they may start, and which have
 /// ended as compacted. All methods run on the dispatcher's thread.
 final class WatchHub {
 

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Watches of etcd's clients.
+/// Implements etcd's Watch service.
 public final class WatchService extends WatchGrpc.WatchImplBase {
 
   /// What the caller hears if it is no user.
@@ -65,7 +65,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
   @Override
   public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> caller) {
     if (!(caller instanceof ServerCallStreamObserver<WatchResponse> call)) {
-      throw new IllegalArgumentException("not a server's call: " + caller);
+      throw new IllegalArgumentException("not a server call: " + caller);
     }
     Caller who = CallerInterceptor.ofThisCall();
     SignInRefusal refusal = REFUSAL.get();

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
-/// Bounds the streams of watches. On one connection they may take three quarters of its calls:
+/// Limits the number of watch streams. On one connection they may take three quarters of its calls:
 /// jetcd opens one for each watch, and calls beyond the connection's limit wait without an error.
 ///
 /// A stream that can never have a watch again is *spent*. jetcd leaves one open after each refusal,

@@ -28,6 +28,6 @@ final class EtcdErrorsTest {
   void aWriteWhoseAnswerHasNoRoomIsNotCalledRefused() {
     assertThat(withoutRoom(true).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(withoutRoom(false).getCode()).isEqualTo(Status.Code.UNKNOWN);
-    assertThat(withoutRoom(false).getDescription()).contains("was carried out");
+    assertThat(withoutRoom(false).getDescription()).contains("was executed");
   }
 }

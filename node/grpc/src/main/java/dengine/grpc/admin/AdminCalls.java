@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the calls of operators. A call may take long, so each has a thread of its own and
-/// never blocks the threads of the network. The number of calls is bounded by kind.
+/// Runs admin calls. A call may be slow, so each has its own thread and never blocks a network
+/// thread. Each kind of call has a concurrency limit.
 ///
 /// Any thread.
 public final class AdminCalls implements AutoCloseable {
@@ -182,7 +182,7 @@ public final class AdminCalls implements AutoCloseable {
   /// @return a thread to be started, or null if the caller was refused
   private <R> @Nullable Thread prepare(StreamObserver<R> caller, Semaphore permits, Runnable work) {
     if (!permits.tryAcquire()) {
-      var tooMany = new RateLimitedException("too many: calls of operators", RETRY_AFTER);
+      var tooMany = new RateLimitedException("too many admin calls are in flight; try again later", RETRY_AFTER);
       caller.onError(WireError.of(tooMany).asDetailedStatus());
       return null;
     }

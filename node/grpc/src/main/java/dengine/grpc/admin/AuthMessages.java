@@ -15,7 +15,7 @@ import dengine.proto.v1.ListUsersResponse;
 import java.util.List;
 import java.util.Optional;
 
-/// Users and roles as messages.
+/// Converts users and roles to and from protobuf messages.
 final class AuthMessages {
 
   private AuthMessages() {}
@@ -69,7 +69,7 @@ final class AuthMessages {
       case REMOVE_ROLE -> auth.removeRole(request.getRemoveRole());
       case CHANGE_NOT_SET ->
           throw new InvalidRequestException(
-              "change", "absent or unknown", "one this server's version knows");
+              "change", "absent or unknown", "one that this server's release supports");
     }
   }
 

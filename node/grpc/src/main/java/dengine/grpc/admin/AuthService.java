@@ -20,7 +20,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 
-/// The service `dengine.v1.Auth`: signs users in, and lets administrators change them.
+/// The service `dengine.v1.Auth`: authenticates users, and lets administrators manage them.
 ///
 /// @param signIns those of the node, however users reach it
 public record AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns)

@@ -17,8 +17,8 @@ import dengine.proto.cluster.MetadataRequest;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
-/// The cluster service of the original d-engine, by package, name and numbers. Every node answers,
-/// learners too.
+/// A wire-compatible implementation of the original d-engine's cluster service. Every node serves
+/// it, including learners.
 public record ClusterManagementService(
     Lifecycle lifecycle, AdminCalls calls, JoinRequests joinRequests)
     implements ClusterManagementServiceGrpc.AsyncService {
@@ -43,7 +43,7 @@ public record ClusterManagementService(
     NodeState now = lifecycle.state();
     return now.leader()
         .filter(unused -> now.firstCommit().isPresent())
-        .orElseThrow(() -> new ClusterUnavailableException("no leader is known at present"));
+        .orElseThrow(() -> new ClusterUnavailableException("no leader is currently known"));
   }
 
   private static LeaderDiscoveryResponse discovered(Leader leader) {
@@ -60,7 +60,8 @@ public record ClusterManagementService(
     caller.onError(
         Status.UNIMPLEMENTED
             .withDescription(
-                "UpdateClusterConf changed one node's members past the log; use dengine.v1.Admin")
+                "UpdateClusterConf is not supported because it bypasses the log; use"
+                + " dengine.v1.Admin")
             .asRuntimeException());
   }
 

@@ -37,9 +37,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 
-/// How a new node finds its cluster and joins it. Asks one seed after the other, follows hints to
-/// the leader, and retries until the deadline. A repeated request does no harm, because it carries
-/// the incarnation of the node.
+/// The client with which a new node finds and joins its cluster. Asks one seed after the other,
+/// follows hints to the leader, and retries until the deadline. A repeated request does no harm,
+/// because it carries the incarnation of the node.
 ///
 /// Blocks the thread that starts the node.
 public final class JoinClient {
@@ -126,7 +126,7 @@ public final class JoinClient {
       ClusterVersion newest,
       Duration timeout) {
     if (node.incarnation() == 0) {
-      throw new IllegalArgumentException("incarnation = 0, permitted: what the disk says");
+      throw new IllegalArgumentException("incarnation = 0, permitted: the value stored on disk");
     }
     JoinRequest request =
         JoinRequest.newBuilder()
@@ -293,7 +293,7 @@ public final class JoinClient {
     long wait = most / 2 + ThreadLocalRandom.current().nextLong(most / 2 + 1);
     if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait) - deadline > 0) {
       throw new ClusterUnavailableException(
-          "no member of the cluster took the node in, asked " + seeds + "; " + lastFailure);
+          "no member of the cluster accepted the join request; tried " + seeds + "; " + lastFailure);
     }
     try {
       Thread.sleep(wait);

@@ -130,7 +130,7 @@ public record JoinRequests(
   private void rejoin(Admin admin, JoinRequest request, ClusterMember existing) {
     long incarnation = request.getIncarnation();
     if (incarnation == 0) {
-      throw new InvalidRequestException("node " + existing.id() + " is a member already");
+      throw new InvalidRequestException("node " + existing.id() + " is already a member");
     }
     if (existing.incarnation() == incarnation) {
       if (!existing.address().equals(request.getAddress())) {

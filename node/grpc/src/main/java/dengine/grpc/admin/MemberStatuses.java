@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Asks the members of the cluster how each sees itself. Keeps a connection to each of them until
-/// it is closed. Blocks; any thread.
+/// Fetches the status of each cluster member. Keeps a connection to each of them until it is
+/// closed. Blocks; any thread.
 public final class MemberStatuses implements AutoCloseable {
 
   /// What a member answered, or did not.
@@ -89,7 +89,7 @@ public final class MemberStatuses implements AutoCloseable {
   private static String reason(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     return switch (status.getCode()) {
-      case DEADLINE_EXCEEDED -> "does not answer";
+      case DEADLINE_EXCEEDED -> "does not respond";
       case UNAVAILABLE -> "cannot be reached";
       default -> String.valueOf(status.getDescription());
     };

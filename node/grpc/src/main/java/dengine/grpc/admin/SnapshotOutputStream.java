@@ -13,9 +13,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// An output stream that sends a file to the caller in pieces, no faster than the caller reads.
+/// An output stream that sends a file to the caller in chunks, no faster than the caller reads.
 ///
-/// One thread writes, and waits while the network has no room. The network wakes it.
+/// One thread writes. It blocks while the send buffer is full, until a network thread wakes it.
 ///
 /// @param <R> a response of the call
 final class SnapshotOutputStream<R> extends OutputStream {
@@ -50,7 +50,7 @@ final class SnapshotOutputStream<R> extends OutputStream {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
+      throw new IllegalStateException("every JVM must support SHA-256", e);
     }
   }
 
@@ -101,7 +101,7 @@ final class SnapshotOutputStream<R> extends OutputStream {
     while (!caller.isReady()) {
       long left = stallNanos - (System.nanoTime() - start);
       if (caller.isCancelled()) {
-        throw new IOException("the caller has gone");
+        throw new IOException("the caller has disconnected");
       }
       if (left <= 0) {
         throw new IOException("the caller read nothing for " + stallNanos / 1_000_000 + " ms");

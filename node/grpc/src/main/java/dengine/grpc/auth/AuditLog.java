@@ -4,10 +4,9 @@ import dengine.kv.access.Caller;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
-/// Who did what, from where, and with which result: one line for each call over the network, with
-/// keys and without values. The lines go to the logger `dengine.audit` at level `DEBUG`: there are
-/// none unless a logging configuration asks for them, as `dengine server` does with
-/// `security.audit_file`.
+/// The audit log. It has one line per network call, with the user, origin, keys and result, but no
+/// values. The lines go to the logger `dengine.audit` at level `DEBUG`: there are none unless a
+/// logging configuration asks for them, as `dengine server` does with `security.audit_file`.
 public final class AuditLog {
 
   private static final System.Logger LOGGER = System.getLogger("dengine.audit");

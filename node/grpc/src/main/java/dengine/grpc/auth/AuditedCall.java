@@ -21,8 +21,8 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 
-/// A call that is written down when it ends. Those about keys are, key by key, where they are
-/// served.
+/// A call that is written to the audit log when it ends. Key-value calls are instead audited key by
+/// key, where they are served.
 public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   private static final Context.Key<AuditedCall<?, ?>> CURRENT = Context.key("dengine-audited-call");

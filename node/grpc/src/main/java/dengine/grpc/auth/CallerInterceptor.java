@@ -36,10 +36,9 @@ import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/// Finds out who calls, by a token or else by the certificate of the connection, and refuses those
-/// who may not call a method. While users do not have to authenticate, it only keeps others than
-/// peers from joining. A state machine without users has no administrators either, so there only
-/// peers may administer the cluster.
+/// Authenticates the caller by token, or else by client certificate, and rejects calls that the
+/// caller may not make. While authentication is disabled, it only prevents non-peers from joining.
+/// A state machine without users has no administrators, so only peers may administer its cluster.
 public final class CallerInterceptor implements ServerInterceptor {
 
   private static final Context.Key<Caller> CALLER = Context.key("dengine-caller");
@@ -88,7 +87,7 @@ public final class CallerInterceptor implements ServerInterceptor {
       return Calls.reject(
           call,
           Status.PERMISSION_DENIED.withDescription(
-              "the certificate comes from the authority of nodes, not from that of clients"));
+              "the certificate was issued by the peer CA, not by the client CA"));
     }
     if (AuditLog.isOn()) {
       AuditedCall<Q, R> audited = new AuditedCall<>(call, caller(headers, session, rules()));
@@ -131,7 +130,7 @@ public final class CallerInterceptor implements ServerInterceptor {
       if (!now.isEnabled() && right.get().peers() && !trust.isPeer(session)) {
         return Calls.reject(
             call,
-            Status.PERMISSION_DENIED.withDescription("only a node of the cluster may call it"));
+            Status.PERMISSION_DENIED.withDescription("only cluster nodes may call this method"));
       }
     }
     if (!now.isEnabled()) {

@@ -3,8 +3,8 @@ package dengine.grpc.auth;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// What the certificate of a connection says about who opened it. The session is null for a
-/// connection in the clear.
+/// Identifies the remote end of a connection from its certificate. The session is null for a
+/// plaintext connection.
 public interface ConnectionTrust {
 
   /// Whether a node of the cluster has opened the connection. Without TLS, anyone may be one.

@@ -14,8 +14,8 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Finds out who asks over HTTP: by a name and password, which browsers and metric scrapers can
-/// send, or by a token. It also decides who may see metrics. Any thread.
+/// Authenticates HTTP requests by token, or by name and password, which browsers and metric
+/// scrapers can send. It also decides who may see metrics. Thread-safe.
 public final class HttpCallers {
 
   private static final String BASIC = "Basic ";
@@ -65,7 +65,7 @@ public final class HttpCallers {
       return Optional.empty();
     }
     if (authorization.isEmpty()) {
-      return Optional.of("sign in first, as a user with the role monitor");
+      return Optional.of("authenticate first, as a user with the role monitor");
     }
     try {
       Caller caller = caller(authorization, origin, now);

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Who may call a method while users have to sign in. What a user may do with keys is decided where
-/// they are read and written.
+/// The permission that a method requires while authentication is enabled. Key permissions are
+/// checked where the keys are read and written.
 ///
 /// @param level the least that a user needs
 /// @param peers whether nodes of the cluster may call it as well, who are no users
@@ -98,7 +98,7 @@ public record MethodPermission(Level level, boolean peers) {
               + " backup hides the built-in one";
     }
     return isForAdministrators()
-        ? "administer the cluster: that takes the role " + Role.ADMIN
+        ? "administer the cluster: that requires the role " + Role.ADMIN
         : "use the cluster";
   }
 

@@ -55,8 +55,8 @@ public final class PasswordAuthenticator {
   private static final int LONGEST_NAME = AccessRules.MAX_NAME_CHARS;
   static final int MAX_QUEUED_PER_ADDRESS = 1024;
   private static final int LONGEST_PASSWORD = 1024;
-  private static final int MOST_REMEMBERED = 10_000;
-  private static final int MOST_KNOWN = 1000;
+  private static final int MAX_REMEMBERED = 10_000;
+  private static final int MAX_KNOWN = 1000;
   private static final String DIGEST = "HmacSHA256";
 
   /// @param count of wrong passwords in a row
@@ -194,7 +194,7 @@ public final class PasswordAuthenticator {
     Caller caller = accept(login);
     synchronized (known) {
       known.put(digest, caller.generation());
-      if (known.size() > MOST_KNOWN) {
+      if (known.size() > MAX_KNOWN) {
         known.pollFirstEntry();
       }
     }
@@ -226,7 +226,7 @@ public final class PasswordAuthenticator {
       mac.update(StandardCharsets.UTF_8.encode(CharBuffer.wrap(password)));
       return HexFormat.of().formatHex(mac.doFinal());
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no HMAC", e);
+      throw new IllegalStateException("this JVM does not support HMAC", e);
     }
   }
 
@@ -261,7 +261,7 @@ public final class PasswordAuthenticator {
                   LONGEST_PAUSE.toNanos(),
                   TimeUnit.SECONDS.toNanos(1) << Math.min(count - free, 10));
       failures.put(who, new Failures(count, nanoTime.getAsLong() + pause));
-      if (failures.size() > MOST_REMEMBERED) {
+      if (failures.size() > MAX_REMEMBERED) {
         failures.pollFirstEntry();
       }
       return count;

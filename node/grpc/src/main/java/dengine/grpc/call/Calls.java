@@ -19,7 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.BiFunction;
 
-/// Steps that the services and interceptors of every protocol take on a server call.
+/// Helpers for server calls, shared by the services and interceptors of every protocol.
 public final class Calls {
 
   private Calls() {}

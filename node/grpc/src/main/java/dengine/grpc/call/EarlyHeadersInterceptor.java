@@ -10,8 +10,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
 /// Lets a service send its response headers before the first message. Clients of the original
-/// d-engine take them for the sign that a watch has begun, and write nothing before; gRPC sends
-/// them with the first event.
+/// d-engine wait for the headers to confirm that a watch has started before they write. By default,
+/// gRPC would send them only with the first event.
 public final class EarlyHeadersInterceptor implements ServerInterceptor {
 
   private static final Context.Key<Runnable> SEND = Context.key("dengine-early-headers");

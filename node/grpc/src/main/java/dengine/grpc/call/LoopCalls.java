@@ -9,15 +9,15 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Starts the unary calls of one event loop together, and answers them together.
+/// Batches the unary calls of one event loop.
 ///
-/// Requests that were read from the sockets in one pass start right after it, one directly after
-/// the other: so they share a write to the log and a message to each peer. Results that are there
-/// together are written by one task, and flushed together.
+/// Requests read from the sockets in one pass start back to back right after it, so they share one
+/// log write and one message to each peer. Results that are ready at the same time are written by
+/// one task and flushed together.
 final class LoopCalls {
 
   /// So many answers are written at a time. Then the loop looks at its sockets.
-  private static final int MOST_ANSWERS = 256;
+  private static final int MAX_ANSWERS = 256;
 
   private final EventExecutor loop;
 
@@ -68,7 +68,7 @@ final class LoopCalls {
   }
 
   private void answerAll() {
-    for (int i = 0; i < MOST_ANSWERS; i++) {
+    for (int i = 0; i < MAX_ANSWERS; i++) {
       Runnable next = answers.poll();
       if (next == null) {
         return;

@@ -21,8 +21,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses a request with too many parts before it is parsed. A part is two bytes on the wire and
-/// many times that as an object: two megabytes of empty commands became a gigabyte.
+/// Rejects a request with too many parts before it is parsed. A part takes two bytes on the wire
+/// but far more as an object: two megabytes of empty commands would need a gigabyte.
 ///
 /// @param delegate parses the message
 /// @param type type of the message
@@ -33,7 +33,7 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
   /// be in flight in one session. A message below 64 KiB cannot have more, so it is not scanned.
   public static final int FREE_PARTS = 32 << 10;
 
-  private static final int LEAST_PART_BYTES = 2;
+  private static final int MIN_PART_BYTES = 2;
 
   /// Beyond [#FREE_PARTS], one more part is allowed for each this many bytes.
   private static final int BYTES_PER_PART = 16;
@@ -73,7 +73,7 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
   @Override
   public T parse(InputStream stream) {
     try {
-      if (stream instanceof KnownLength && stream.available() <= LEAST_PART_BYTES * FREE_PARTS) {
+      if (stream instanceof KnownLength && stream.available() <= MIN_PART_BYTES * FREE_PARTS) {
         return delegate.parse(stream);
       }
       // The length was checked against the server's maximum before.

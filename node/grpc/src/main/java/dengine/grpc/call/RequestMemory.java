@@ -13,10 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// The memory that a server spends on requests of clients: on what is arriving, on what is
-/// being processed, and on answers that wait to be read. Beyond a part of the whole, it counts as
-/// scarce: then sessions start no further commands, and the server reads large requests one
-/// after the other.
+/// Accounts for the memory of client requests: those arriving, those being processed, and unread
+/// responses. Above a threshold, memory counts as scarce. Sessions then start no further commands,
+/// and the server reads large requests one at a time.
 ///
 /// Any thread.
 public final class RequestMemory {

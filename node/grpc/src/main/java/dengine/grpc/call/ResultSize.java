@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What the result of a call counts for while it waits to be read.
+/// Estimates the memory that a result uses until the client reads it.
 public final class ResultSize {
 
   /// What the objects around a key and its value take while they wait.

@@ -4,7 +4,7 @@ import dengine.api.ReadPolicy;
 import dengine.proto.client.ReadConsistencyPolicy;
 import java.time.Duration;
 
-/// How clients are served.
+/// The defaults and limits of the client services.
 ///
 /// @param defaultPolicy consistency of a read that names none
 /// @param allowClientOverride whether a read may name another policy than `defaultPolicy`

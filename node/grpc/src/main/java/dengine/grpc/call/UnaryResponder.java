@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Answers unary calls when their futures complete. Responses are encoded on the event loop of the
-/// call's connection, because the engine's threads have more urgent work.
+/// Responds to unary calls when their futures complete. Responses are encoded on the event loop of
+/// the call's connection, because the engine's threads have more urgent work.
 public final class UnaryResponder {
 
   private final Executor network;

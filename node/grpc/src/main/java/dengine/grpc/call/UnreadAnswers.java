@@ -79,11 +79,12 @@ public final class UnreadAnswers {
   /// rejected: anything else has taken effect.
   public static RuntimeException refusal(boolean read, long size, long own, RequestMemory memory) {
     String why =
-        ("no room for an answer of %d bytes: %d bytes wait to be read on this connection, and all"
-                + " clients share %d (part of the memory budget); make fewer large calls at a time")
+        ("not enough memory for a response of %d bytes: %d bytes are unread on"
+                + " this connection, and all clients share %d bytes of the memory budget;"
+                + " make fewer large calls at a time")
             .formatted(size, own, memory.limit());
     return read
         ? new RateLimitedException(why, RETRY_AFTER)
-        : ResponseUnavailableException.afterWrite("the call was carried out, but there is " + why);
+        : ResponseUnavailableException.afterWrite("the call was executed, but there is " + why);
   }
 }

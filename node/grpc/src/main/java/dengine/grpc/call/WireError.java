@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// The failure of a call, in every form the wire has for it. `docs/wire.md` has the table.
+/// The failure of a call, in each of its wire representations. `docs/wire.md` has the table.
 ///
 /// @param failure what happened and whether the call may have had an effect, with hints such as the
 ///     leader or when to retry

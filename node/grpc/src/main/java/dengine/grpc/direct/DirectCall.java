@@ -13,8 +13,8 @@ import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// One unary call. Its handler may answer on any thread; all else happens on the event loop of the
-/// connection. The answer is kept until the call is closed, and then written at once.
+/// A unary call served directly on HTTP/2 frames. Its handler may respond on any thread; the rest
+/// runs on the connection's event loop. The response is buffered until the call is closed.
 public final class DirectCall<Q, R> extends ServerCall<Q, R> {
 
   /// When the caller of the present call gives up. Not gRPC's own, which would take a timer for
@@ -106,7 +106,7 @@ public final class DirectCall<Q, R> extends ServerCall<Q, R> {
   @Override
   public void close(Status status, Metadata trailers) {
     if (closed) {
-      throw new IllegalStateException("the call is closed already");
+      throw new IllegalStateException("the call is already closed");
     }
     closed = true;
     if (responded.getAndSet(true)) {

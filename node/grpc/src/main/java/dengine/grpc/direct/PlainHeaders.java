@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// What the headers of an ordinary request say.
+/// The parsed headers of an ordinary request.
 ///
 /// @param deadline when the caller gives up; null for never
 /// @param authorization who calls, if the request says so
@@ -24,7 +24,7 @@ record PlainHeaders(
     int bytes) {
 
   /// Larger headers are left to gRPC, and to the limit of the metadata.
-  private static final int MOST_BYTES = 4096;
+  private static final int MAX_BYTES = 4096;
 
   /// What headers take beside the values whose length the client chooses.
   private static final int FIXED_BYTES = 256;
@@ -73,7 +73,7 @@ record PlainHeaders(
       bytes += length(value);
     }
     if (headers.size() != known
-        || bytes > MOST_BYTES
+        || bytes > MAX_BYTES
         || headers.scheme() == null
         || !POST.contentEquals(headers.method())
         || type == null

@@ -31,7 +31,7 @@ final class RequestFrames extends Http2FrameListenerDecorator {
 
   /// Headers that wait for their messages take no more than this: their caller is not known yet.
   /// Further ones go to gRPC, which refuses a stranger at once.
-  private static final int MOST_WAITING_BYTES = 128 << 10;
+  private static final int MAX_WAITING_BYTES = 128 << 10;
 
   /// Deadlines are checked at most this often.
   private static final long MIN_CHECK_NANOS = 5_000_000;
@@ -90,7 +90,7 @@ final class RequestFrames extends Http2FrameListenerDecorator {
     ServerMethodDefinition<?, ?> method = last ? null : methods.find(headers.path());
     PlainHeaders plain = method == null ? null : PlainHeaders.of(headers);
     Http2Stream stream = connection.stream(id);
-    if (method != null && plain != null && stream != null && waitingBytes < MOST_WAITING_BYTES) {
+    if (method != null && plain != null && stream != null && waitingBytes < MAX_WAITING_BYTES) {
       waitingBytes += plain.bytes();
       stream.setProperty(call, new Waiting(headers, plain, method));
       checkAt(context, plain.deadline());

@@ -26,17 +26,17 @@ import java.io.InputStream;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the answers of one connection. Any thread may answer; the connection's event loop writes.
+/// Writes one connection's responses as HTTP/2 frames, on its event loop. Any thread may respond.
 ///
-/// An ordinary answer is one buffer with its three frames: headers, message, trailers. Its headers
-/// always have the same bytes, and refer to nothing that was sent before. Answers that are there
-/// together are flushed together.
+/// An ordinary response is one buffer with three frames: headers, message and trailers. Its header
+/// bytes are constant and do not refer to earlier headers. Responses that are ready at the same
+/// time are flushed together.
 final class ResponseFrames {
 
   private static final int FRAME_HEADER_BYTES = 9;
 
   /// What every receiver takes in one frame.
-  private static final int MOST_FRAME_BYTES = 16 << 10;
+  private static final int MAX_FRAME_BYTES = 16 << 10;
 
   private static final int END_STREAM = 1;
   private static final int END_HEADERS = 4;
@@ -167,7 +167,7 @@ final class ResponseFrames {
   private boolean fits(Http2Stream stream, int bytes) {
     Http2RemoteFlowController flow = handler.encoder().flowController();
     return !tableChanged
-        && bytes <= MOST_FRAME_BYTES
+        && bytes <= MAX_FRAME_BYTES
         && flow.isWritable(stream)
         && bytes <= flow.windowSize(stream)
         && bytes <= flow.windowSize(handler.connection().connectionStream());

@@ -1,4 +1,4 @@
-/// Serves the calls that clients make most directly on the frames of HTTP/2. gRPC's own layers
+/// A fast path that serves the most frequent calls directly on HTTP/2 frames. gRPC's own layers
 /// between the frames and a service cost several times as much as such a call.
 @NullMarked
 package dengine.grpc.direct;

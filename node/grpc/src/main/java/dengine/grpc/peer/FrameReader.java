@@ -4,13 +4,13 @@ import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts the bytes of a [FramedStream] into frames: a length (u32), then so many bytes. A frame that
-/// has come whole is not copied, and no network buffer is kept. Owned by the connection's event
+/// Splits the bytes of a [FramedStream] into frames, each prefixed with a u32 length. A frame that
+/// arrives whole is not copied, and no network buffer is kept. Owned by the connection's event
 /// loop.
 final class FrameReader {
 
   /// The array for frames that come in parts is used again up to this size.
-  private static final int MOST_KEPT_BYTES = 512 << 10;
+  private static final int MAX_KEPT_BYTES = 512 << 10;
 
   private int lengthBytes;
   private int length;
@@ -70,11 +70,11 @@ final class FrameReader {
   }
 
   private byte[] arrayFor(int bytes) {
-    if (bytes > MOST_KEPT_BYTES) {
+    if (bytes > MAX_KEPT_BYTES) {
       return new byte[bytes];
     }
     if (bytes > kept.length) {
-      kept = new byte[Math.clamp(2L * kept.length, bytes, MOST_KEPT_BYTES)];
+      kept = new byte[Math.clamp(2L * kept.length, bytes, MAX_KEPT_BYTES)];
     }
     return kept;
   }

@@ -112,7 +112,7 @@ final class FramedCall extends ChannelInboundHandlerAdapter {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     LOGGER.log(
         cause instanceof IOException ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-        "the connection of a peer failed",
+        "a peer connection failed",
         cause);
     ended = true;
     var unused = context.close();

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
-/// Packets in bare frames on a socket, which takes less than half the work of gRPC and HTTP/2. The
-/// other end is a [FramedCall].
+/// Sends packets as length-prefixed frames on a socket, at less than half the cost of gRPC and
+/// HTTP/2. The other end is a [FramedCall].
 final class FramedStream implements PacketStream {
 
   /// How the connection begins. For any server of HTTP this is a whole, wrong request, so it
@@ -192,7 +192,7 @@ final class FramedStream implements PacketStream {
       } else if (kind == FramedCall.ENDED) {
         end(new String(answer, 1, answer.length - 1, UTF_8));
       } else {
-        broke("an answer of the unknown kind " + kind);
+        broke("a response of unknown type " + kind);
       }
     }
 

@@ -13,8 +13,8 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Packets in one call of gRPC, on a channel of its own. A shared channel would back off for up to
-/// two minutes, while a node that returns must be reached within about a second.
+/// Sends packets over one gRPC call on a dedicated channel. A shared channel would back off for up
+/// to two minutes, while a node that returns must be reached within about a second.
 final class GrpcStream implements PacketStream {
 
   private final EventLoop loop;

@@ -151,7 +151,7 @@ public final class GrpcTransport implements Transport {
                   + options.listen()
                   + " ("
                   + Throwables.getRootCause(e).getMessage()
-                  + "); choose another listen address, or stop the program that uses this one");
+                  + "); choose another listen address, or stop the process that uses this one");
       failure.initCause(e);
       throw failure;
     }

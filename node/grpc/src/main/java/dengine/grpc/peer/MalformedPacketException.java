@@ -1,7 +1,7 @@
 package dengine.grpc.peer;
 
-/// The bytes of a peer are not a packet of this protocol: damaged on the way, or from another
-/// program.
+/// Thrown when bytes from a peer are not a valid packet. They were corrupted in transit, or sent by
+/// another application.
 final class MalformedPacketException extends Exception {
 
   private static final long serialVersionUID = 1L;

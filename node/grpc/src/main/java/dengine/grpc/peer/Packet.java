@@ -2,8 +2,8 @@ package dengine.grpc.peer;
 
 import java.nio.ByteBuffer;
 
-/// Bytes for a peer that are not written down yet. A stream has them written straight into the
-/// buffer that the socket takes, so a leader makes no copy of an entry on its heap.
+/// A packet for a peer that has not been serialized yet. It is written straight into the socket's
+/// buffer, so a leader does not copy entries on its heap.
 interface Packet {
 
   /// Number of bytes.

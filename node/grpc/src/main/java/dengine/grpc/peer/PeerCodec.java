@@ -497,7 +497,7 @@ final class PeerCodec {
       int number = in.getInt();
       requireRoom(number, FOUNDER_BYTES);
       if (number > MAX_FOUNDERS) {
-        throw new MalformedPacketException("an introduction with " + number + " founders");
+        throw new MalformedPacketException("an introduction with " + number + " initial members");
       }
       TreeMap<Integer, Long> heard = new TreeMap<>();
       for (int i = 0; i < number; i++) {

@@ -146,7 +146,7 @@ final class PeerConnection implements Connection {
       echoAskedAt = now;
       send(PeerCodec.packet(List.of(), 0, true));
     } else if (now - echoAskedAt > options.silenceTimeout().toNanos()) {
-      owner.lost(this, "no sign of life for " + options.silenceTimeout().toMillis() + " ms");
+      owner.lost(this, "no keepalive response for " + options.silenceTimeout().toMillis() + " ms");
     }
   }
 
@@ -190,8 +190,9 @@ final class PeerConnection implements Connection {
               if (stream instanceof GrpcStream) {
                 LOGGER.log(
                     System.Logger.Level.INFO,
-                    "event=peer-by-grpc address={0} detail=\"it took no frames, which are"
-                        + " faster: an earlier release, or a proxy of HTTP/2\"",
+                    "event=peer-by-grpc address={0} detail=\"falling back to gRPC, which is"
+                + " slower than the framed protocol; the peer runs an earlier release or is"
+                + " behind an HTTP/2 proxy\"",
                     address);
               }
               checkAlive(); // the first echo says that the peer runs this release

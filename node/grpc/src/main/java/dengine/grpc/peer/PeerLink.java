@@ -160,7 +160,7 @@ final class PeerLink implements Connection.Owner {
     boolean gone = ended.await(millis, TimeUnit.MILLISECONDS);
     Connection last = gone ? lastConnection : null;
     if (!gone || (last != null && !last.awaitClosed(millis))) {
-      log.warn("closing " + peer, "a connection does not close peer=" + peer);
+      log.warn("closing " + peer, "cannot close a connection peer=" + peer);
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// How a node connects to its peers, and whom it takes for one. For any thread.
+/// The TLS policy for connecting to peers and authenticating them. Thread-safe.
 public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
 
   /// Plaintext only: every connection is trusted.
@@ -103,8 +103,8 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
       warnings.add(
           "everyone who can reach "
               + listen
-              + " can read and write everything, because the node takes connections in the clear:"
-              + " see security.tls");
+              + " can read and write everything, because the node accepts plaintext"
+                + " connections; see security.tls");
     }
     if (certificates != null) {
       warnings.addAll(certificates.warnings());

@@ -84,7 +84,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
       return refuse(
           call,
           String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
-          Status.UNAUTHENTICATED.withDescription("no peer: " + stranger.get()));
+          Status.UNAUTHENTICATED.withDescription("not a peer: " + stranger.get()));
     }
     Handshake handshake = Handshake.of(headers);
     if (handshake == null) {
@@ -118,7 +118,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
       ServerCall<byte[], byte[]> call, String subject, Status status) {
     log.warn(
         "refused " + subject,
-        "refused a peer connection peer=\""
+        "rejected a peer connection peer=\""
             + subject
             + "\" reason=\""
             + status.getDescription()

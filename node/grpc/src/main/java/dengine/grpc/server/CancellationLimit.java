@@ -9,16 +9,16 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 
-/// Ends a connection that begins calls and cancels them before their answer, again and again: that
-/// gets around the limit of concurrent calls ("rapid reset", CVE-2023-44487).
+/// Closes a connection that keeps starting calls and canceling them before the response. That
+/// pattern bypasses the limit on concurrent calls ("rapid reset", CVE-2023-44487).
 ///
-/// gRPC's own limit counts calls that are canceled after their answer too, which is how etcd's
-/// clients end each single renewal of a lease. Owned by the connection's event loop.
+/// gRPC's own limit also counts calls canceled after their response, which is how etcd clients end
+/// every one-off lease renewal. Owned by the connection's event loop.
 final class CancellationLimit extends Http2FrameListenerDecorator {
 
   /// gRPC's limit per second, above the answers that any client gets. It alone sees the streams
   /// that are refused beyond the concurrent calls; these cost less than a call, and begin no work.
-  static final int MOST_RESETS = 200_000;
+  static final int MAX_RESETS = 200_000;
 
   private static final long SECOND = 1_000_000_000L;
 
@@ -72,7 +72,7 @@ final class CancellationLimit extends Http2FrameListenerDecorator {
     if (unanswered > most) {
       throw Http2Exception.connectionError(
           Http2Error.ENHANCE_YOUR_CALM,
-          "more than %d calls in a second were canceled before their answer",
+          "more than %d calls in a second were canceled before their response",
           most);
     }
     super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);

@@ -4,8 +4,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Bounds connections to a server. When there are many, hosts with few of them still get in: one
-/// client that opens connections and is silent must not shut the others out. Any thread.
+/// Limits the connections to a server. When there are many, hosts with few connections are still
+/// admitted, so that one client's idle connections cannot lock others out. Thread-safe.
 public final class ConnectionLimit {
 
   /// A host may always have this many while there is room at all.

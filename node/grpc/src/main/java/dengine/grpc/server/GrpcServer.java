@@ -106,7 +106,7 @@ public final class GrpcServer {
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxConcurrentCallsPerConnection(options.maxCallsPerConnection())
-            .maxRstFramesPerWindow(CancellationLimit.MOST_RESETS, 1)
+            .maxRstFramesPerWindow(CancellationLimit.MAX_RESETS, 1)
             .maxInboundMessageSize(options.maxMessageBytes())
             .maxInboundMetadataSize(LARGEST_METADATA)
             .intercept(new MetadataLimitInterceptor())

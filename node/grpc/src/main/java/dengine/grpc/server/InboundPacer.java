@@ -18,15 +18,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// Decides which connections are read while memory is scarce. HTTP/2's own flow control does not
-/// help: gRPC reads a request to its end before anyone can refuse it, so a thousand clients that
-/// each send a megabyte would fill the memory with halves of requests.
+/// Applies backpressure by deciding which connections are read while memory is scarce. HTTP/2 flow
+/// control does not help, because gRPC reads a whole request before it can be rejected. A thousand
+/// clients that each send a megabyte would fill the memory with partial requests.
 ///
-/// A request says how long it is before its content comes. Room for all of it is reserved then; if
-/// there is none, its [PacedConnection] is not read until it is its turn. A connection with a
-/// reservation is always read, so each request that has room can be finished.
+/// A request starts with its length, and memory for all of it is reserved at that point. If none is
+/// available, its [PacedConnection] is paused until its turn. A connection with a reservation is
+/// always read, so every admitted request can complete.
 ///
-/// Any thread. Small requests never come here, and so take no lock.
+/// Thread-safe. Small requests bypass this class, so they take no lock.
 final class InboundPacer {
 
   private static final System.Logger LOGGER = System.getLogger(InboundPacer.class.getName());
@@ -43,7 +43,7 @@ final class InboundPacer {
 
   /// So many are read at a time in any case: one that never pauses must not keep all others
   /// waiting.
-  private static final int LEAST_TURNS = 4;
+  private static final int MIN_TURNS = 4;
 
   private static final long TICK_MILLIS = 3;
   private static final int CHECKS_PER_PATIENCE = 10;
@@ -174,8 +174,8 @@ final class InboundPacer {
 
   /// Why a request was refused, and what to do.
   String refusal(long bytes) {
-    return ("no room for a request of %d bytes: the requests that are arriving share %d (a part of"
-            + " the direct memory); make fewer large calls at a time, and try again")
+    return ("not enough memory for a request of %d bytes: incoming requests share %d"
+                + " bytes of direct memory; make fewer large calls at a time, and try again")
         .formatted(bytes, memory.mostArriving());
   }
 
@@ -202,7 +202,7 @@ final class InboundPacer {
   /// room is for the further requests of those whose turn it is.
   private boolean hasRoom(ByteBufAllocator allocator) {
     long most =
-        turns.size() < LEAST_TURNS
+        turns.size() < MIN_TURNS
             ? memory.mostArriving()
             : Math.min(memory.limit(), memory.mostArriving()) / 2;
     return reserved < most
@@ -242,7 +242,7 @@ final class InboundPacer {
     long overdue = System.nanoTime() - patienceNanos;
     for (PacedConnection connection : connections.values()) {
       if (memory.isOverdue(connection.address(), patienceNanos)) {
-        drop(connection, "read its answers");
+        drop(connection, "read its responses");
       } else if (!waiting.contains(connection)) {
         if (connection.claimed > 0 && connection.progressAt - overdue < 0 && !waiting.isEmpty()) {
           drop(connection, "finish its request");
@@ -256,8 +256,8 @@ final class InboundPacer {
   private static void drop(PacedConnection connection, String duty) {
     LOGGER.log(
         System.Logger.Level.WARNING,
-        "event=slow-client client={0} detail=\"it did not {1} while others needed the memory; its"
-            + " connection is closed\"",
+        "event=slow-client client={0} detail=\"closing the connection, because"
+                + " the client did not {1} while other clients needed the memory\"",
         connection.address(),
         duty);
     connection.disconnect();

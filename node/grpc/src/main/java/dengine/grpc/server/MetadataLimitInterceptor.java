@@ -8,23 +8,23 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/// Refuses calls with too much metadata, with a status that says so. HTTP/2 has a limit of its own,
-/// but its answer is none that gRPC clients understand.
+/// Rejects calls with too much metadata, with a descriptive status. HTTP/2 has its own limit, but
+/// gRPC clients do not understand its response.
 final class MetadataLimitInterceptor implements ServerInterceptor {
 
-  private static final int MOST_BYTES = 32 << 10;
+  private static final int MAX_BYTES = 32 << 10;
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     int bytes = size(headers);
-    if (bytes <= MOST_BYTES) {
+    if (bytes <= MAX_BYTES) {
       return next.startCall(call, headers);
     }
     return Calls.reject(
         call,
         Status.RESOURCE_EXHAUSTED.withDescription(
-            "request metadata bytes = " + bytes + ", permitted: 0 to " + MOST_BYTES));
+            "request metadata bytes = " + bytes + ", permitted: 0 to " + MAX_BYTES));
   }
 
   private static int size(Metadata headers) {

@@ -7,10 +7,10 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import java.net.SocketAddress;
 
-/// One connection under the [InboundPacer]: tells it of large requests, and is not read while it
-/// waits. Connections that send little are never held back, and those of peers neither.
+/// A connection that reports large requests to the [InboundPacer], and is paused while it waits for
+/// memory. Peer connections and connections that send little are never paused.
 ///
-/// Owned by the connection's event loop, but for what the pacer calls.
+/// Owned by the connection's event loop, except for the methods that the pacer calls.
 final class PacedConnection extends ChannelDuplexHandler {
 
   /// What [#begin] returns if there is no room.

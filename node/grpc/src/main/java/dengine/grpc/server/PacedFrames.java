@@ -13,8 +13,8 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 
-/// Finds where gRPC's messages begin and end in the frames of a [PacedConnection], and refuses the
-/// calls whose messages get no room. Owned by the connection's event loop.
+/// Finds gRPC message boundaries in the frames of a [PacedConnection], and rejects calls for which
+/// no memory can be reserved. Owned by the connection's event loop.
 final class PacedFrames extends Http2FrameListenerDecorator {
 
   /// The bytes before each message: whether it is compressed, and its length.

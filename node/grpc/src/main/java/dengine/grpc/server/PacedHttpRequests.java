@@ -15,8 +15,8 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 
-/// Tells a [PacedConnection] where the requests of HTTP/1.1 begin and end, and refuses those that
-/// get no room. Owned by the connection's event loop.
+/// Reports HTTP/1.1 request boundaries to a [PacedConnection], and rejects requests for which no
+/// memory can be reserved. Owned by the connection's event loop.
 final class PacedHttpRequests extends ChannelInboundHandlerAdapter {
 
   /// Room is asked for when a body has grown beyond this: one in chunks does not say its length.

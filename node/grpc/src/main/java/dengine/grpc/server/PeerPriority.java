@@ -6,9 +6,9 @@ import io.netty.util.concurrent.FastThreadLocal;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 
-/// Reads the connections of peers between those of clients. An event loop takes ready sockets in
-/// turn, and with ten thousand of them a heartbeat or its answer would wait for longer than an
-/// election timeout.
+/// Prioritizes peer connections by reading them in between client connections. An event loop takes
+/// ready sockets in turn, and with ten thousand of them a heartbeat or its answer would wait for
+/// longer than an election timeout.
 ///
 /// Any thread.
 final class PeerPriority {

@@ -10,18 +10,18 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Serves by TLS, and in the clear as well while the node permits that. Each connection gets
-/// the certificates that are current when it is made.
+/// Accepts TLS connections, and also plaintext ones while the node permits them. Each connection
+/// gets the certificates that are current when it is made.
 final class PlainOrTls {
 
-  private static final int MOST_HANDSHAKES = 1000;
+  private static final int MAX_HANDSHAKES = 1000;
 
   private static final System.Logger LOGGER = System.getLogger(PlainOrTls.class.getName());
 
   private final NodeCertificates certificates;
   /// gRPC ends each after its handshake timeout, so a client that never finishes counts for some
   /// seconds.
-  private final ConnectionLimit handshakes = new ConnectionLimit(MOST_HANDSHAKES);
+  private final ConnectionLimit handshakes = new ConnectionLimit(MAX_HANDSHAKES);
 
   private final ProtocolDetector inTheClear;
 
@@ -58,7 +58,7 @@ final class PlainOrTls {
       if (!permitted) {
         LOGGER.log(
             System.Logger.Level.DEBUG,
-            "event=connection-refused from={0} reason=\"{1} handshakes are under way\"",
+            "event=connection-refused from={0} reason=\"{1} handshakes are in progress\"",
             host,
             handshakes.count());
         var unused2 = channel.close();

@@ -13,16 +13,15 @@ import io.netty.handler.codec.http2.Http2HeadersFrame;
 import io.netty.handler.codec.http2.Http2Settings;
 import java.util.concurrent.TimeUnit;
 
-/// Answers each call on a connection in the clear that the port takes TLS only, as an error of gRPC
-/// that every client understands. A connection that just ended would be made again at once, over
-/// and over, for as long as the client has patience.
+/// Rejects each call on a plaintext connection with a gRPC error that says TLS is required. If the
+/// connection were simply closed, the client would reconnect in a tight loop until its deadline.
 ///
 /// Nothing that the client sends is kept, and the connection ends after some seconds.
 final class PlaintextRejecter extends SimpleChannelInboundHandler<Http2Frame> {
 
   private static final int LONGEST_SECONDS = 5;
-  private static final int MOST_STREAMS = 100;
-  private static final int MOST_HEADER_BYTES = 8 << 10;
+  private static final int MAX_STREAMS = 100;
+  private static final int MAX_HEADER_BYTES = 8 << 10;
   private static final String UNAVAILABLE = "14";
   private static final String TLS_ONLY = "this port takes TLS only; connect with TLS";
 
@@ -32,8 +31,8 @@ final class PlaintextRejecter extends SimpleChannelInboundHandler<Http2Frame> {
         Http2FrameCodecBuilder.forServer()
             .initialSettings(
                 Http2Settings.defaultSettings()
-                    .maxConcurrentStreams(MOST_STREAMS)
-                    .maxHeaderListSize(MOST_HEADER_BYTES))
+                    .maxConcurrentStreams(MAX_STREAMS)
+                    .maxHeaderListSize(MAX_HEADER_BYTES))
             .gracefulShutdownTimeoutMillis(0)
             .build();
     context.pipeline().addAfter(context.name(), null, codec);

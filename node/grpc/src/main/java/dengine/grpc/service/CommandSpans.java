@@ -4,8 +4,8 @@ import dengine.grpc.service.SessionCommands.Started;
 import dengine.proto.v1.Command;
 import java.util.function.Function;
 
-/// Makes a span of each command whose client traces it, from when the server takes it until it is
-/// applied and answered. Where this process has no OpenTelemetry, it does nothing.
+/// Creates a span for each command that its client traces, from its arrival until its response.
+/// Where this process has no OpenTelemetry, it does nothing.
 interface CommandSpans {
 
   /// Starts a command.

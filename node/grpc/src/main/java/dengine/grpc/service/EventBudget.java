@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
-/// Bounds the events of all watches that were sent and not read yet. An event is in memory once,
+/// Limits the memory of watch events that were sent but not yet read. An event is in memory once,
 /// however many watches wait for it, but each copy that is being sent takes network buffers: ten
-/// thousand watches of one large value would need gigabytes. Any thread.
+/// thousand watches of one large value would need gigabytes. Thread-safe.
 final class EventBudget {
 
   /// While others wait for room, a watch must read what it was sent within this time.

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// All open watches of keys, in each form the wire has for them. The engine bounds their total
-/// number. On one connection they may take half of its calls, so that it always has room for
+/// Tracks the open key watches of the native and the original protocol. The engine bounds their
+/// total number. On one connection they may take half of its calls, so that it always has room for
 /// others: gRPC lets calls beyond the maximum wait, without an error. Any thread; no method blocks.
 final class KeyWatches implements AutoCloseable {
 
@@ -85,8 +85,9 @@ final class KeyWatches implements AutoCloseable {
       if (origin != null && stream.waitsSince(nanos)) {
         LOGGER.log(
             System.Logger.Level.WARNING,
-            "event=slow-client client={0} detail=\"it did not read the events of its watches while"
-                + " others waited for the memory; its connection is closed\"",
+            "event=slow-client client={0} detail=\"closing the connection, because"
+                + " the client did not read its watch events while other clients needed the"
+                + " memory\"",
             origin);
         disconnect.accept(origin);
       }
@@ -153,9 +154,9 @@ final class KeyWatches implements AutoCloseable {
 
   private RateLimitedException tooMany() {
     return new RateLimitedException(
-        "this connection has as many watches as it may: "
+        "this connection has reached its limit of "
             + mostPerConnection
-            + ", half of its calls; watch over another connection",
+            + " watches (half of its concurrent calls); use another connection",
         RETRY_AFTER);
   }
 
@@ -295,7 +296,7 @@ final class KeyWatches implements AutoCloseable {
       if (event instanceof WatchEvent.Progress && !format.isConnected()) {
         end(
             Status.UNAVAILABLE.withDescription(
-                "the watch ended: this node knows no leader, and may be cut off"));
+                "the watch ended: this node has no leader and may be partitioned"));
         return;
       }
       send(event);
@@ -333,8 +334,7 @@ final class KeyWatches implements AutoCloseable {
       if (!budget.park(event, bytes)) {
         end(
             Status.UNAVAILABLE.withDescription(
-                "the watch ended: the events that clients have not read take all their"
-                    + " memory; watch again"));
+                "the watch ended: unread events have reached their memory limit; watch again"));
         return false;
       }
       boolean taken =

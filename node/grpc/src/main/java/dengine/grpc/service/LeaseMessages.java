@@ -8,7 +8,7 @@ import dengine.proto.v1.LeaseResult;
 import java.time.Duration;
 import java.util.List;
 
-/// Requests about leases, and their answers, on the wire.
+/// Converts lease requests and responses to and from protobuf messages.
 final class LeaseMessages {
 
   private LeaseMessages() {}
@@ -26,7 +26,7 @@ final class LeaseMessages {
       case LIST -> new LeaseRequest.ListAll();
       case REQUEST_NOT_SET ->
           throw new InvalidRequestException(
-              "lease.request", "absent or unknown", "one this server's version knows");
+              "lease.request", "absent or unknown", "one that this server's release supports");
     };
   }
 

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Spans for the global OpenTelemetry of this process.
+/// Reports spans to the global OpenTelemetry instance of this process.
 final class OpenTelemetrySpans implements CommandSpans {
 
   private static final AttributeKey<String> SYSTEM = AttributeKey.stringKey("db.system.name");

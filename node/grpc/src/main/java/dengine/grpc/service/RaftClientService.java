@@ -46,7 +46,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The client service of the original d-engine, by package, name and numbers. Handlers start an
+/// A wire-compatible implementation of the original d-engine's client service. Handlers start an
 /// operation and return; they never block.
 record RaftClientService(
     RequestPipelines pipelines,
@@ -198,9 +198,9 @@ record RaftClientService(
   private static Page whole(Page page, boolean knowsPages) {
     if (!knowsPages && page.next().isPresent()) {
       throw new InvalidRequestException(
-          "the prefix holds more than one answer can carry ("
+          "the entries under the prefix do not fit in one response (only "
               + page.entries().size()
-              + " entries fitted): scan it in pages, with limit and from");
+              + " fit); scan it in pages, with limit and from");
     }
     return page;
   }

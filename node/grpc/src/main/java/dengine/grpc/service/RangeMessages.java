@@ -10,7 +10,7 @@ import dengine.api.ReadPolicy;
 import dengine.grpc.call.ProtoValues;
 import java.util.Optional;
 
-/// Ranges of keys, and what was found in them, on the wire.
+/// Converts key ranges and their results to and from protobuf messages.
 final class RangeMessages {
 
   private RangeMessages() {}

@@ -87,7 +87,7 @@ record SessionCommands(ServiceOptions options) {
       case LEADER -> submit(pipeline, new Request.FindLeader(), Replies::leader);
       case OPERATION_NOT_SET ->
           throw new InvalidRequestException(
-              "command.operation", "absent or unknown", "one this server's version knows");
+              "command.operation", "absent or unknown", "one that this server's release supports");
     };
   }
 

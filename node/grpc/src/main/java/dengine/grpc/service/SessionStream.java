@@ -46,7 +46,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   private static final int RESPONSE_BYTES = 256 << 10;
 
   /// Commands that wait are read up to this size, so that pings behind them are answered.
-  private static final int MOST_WAITING_BYTES = 1 << 20;
+  private static final int MAX_WAITING_BYTES = 1 << 20;
 
   /// A result that is no more than this above its estimate is always kept.
   private static final int SURPRISE_BYTES = 32 << 10;
@@ -208,7 +208,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       startWaiting();
       progress = sendReplies() && !waiting.isEmpty();
     }
-    if (!requested && !halfClosed && waitingBytes < MOST_WAITING_BYTES) {
+    if (!requested && !halfClosed && waitingBytes < MAX_WAITING_BYTES) {
       requested = true;
       call.request(1);
     } else if (!requested && !halfClosed) {
@@ -456,7 +456,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// session.
   private static final class ReadSizeEstimate {
 
-    private static final int LEAST = 1 << 10;
+    private static final int MIN_BYTES = 1 << 10;
     private static final int FIRST_GET = 32 << 10;
     private static final int FIRST_SCAN = 48 << 10;
 
@@ -511,7 +511,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     }
 
     private static long next(long estimate, long bytes) {
-      return Math.max(LEAST, Math.max(bytes, estimate - (estimate >> 3)));
+      return Math.max(MIN_BYTES, Math.max(bytes, estimate - (estimate >> 3)));
     }
   }
 }

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Transactions and their results on the wire.
+/// Converts transactions and their results to and from protobuf messages.
 final class TransactionMessages {
 
   private TransactionMessages() {}
@@ -72,7 +72,7 @@ final class TransactionMessages {
       case LEASE -> Condition.lease(key, comparison, message.getLease());
       case GIVEN_NOT_SET ->
           throw new InvalidRequestException(
-              "condition.given", "absent or unknown", "one this server's version knows");
+              "condition.given", "absent or unknown", "one that this server's release supports");
     };
   }
 
@@ -96,7 +96,7 @@ final class TransactionMessages {
       case GET -> Operation.get(ProtoValues.bytes(message.getGet()));
       case OPERATION_NOT_SET ->
           throw new InvalidRequestException(
-              "operation", "absent or unknown", "one this server's version knows");
+              "operation", "absent or unknown", "one that this server's release supports");
     };
   }
 

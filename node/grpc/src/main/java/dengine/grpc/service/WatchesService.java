@@ -53,7 +53,7 @@ final class WatchesService extends WatchesImplBase {
   /// new commits.
   private static CompletableFuture<Watch> cutOff() {
     return CompletableFuture.failedFuture(
-        new ClusterUnavailableException("this node knows no leader, and may be cut off"));
+        new ClusterUnavailableException("this node has no leader and may be partitioned"));
   }
 
   private static CompletableFuture<Watch> begin(

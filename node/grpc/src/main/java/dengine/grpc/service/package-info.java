@@ -1,4 +1,4 @@
-/// What clients are served: reads and writes, sessions, watches.
+/// The client-facing services: reads, writes, sessions and watches.
 @NullMarked
 package dengine.grpc.service;
 

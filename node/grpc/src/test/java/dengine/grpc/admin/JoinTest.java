@@ -255,7 +255,7 @@ final class JoinTest {
     assertThat(answer.getConfig().getNodes(3).getStatus())
         .isEqualTo(NodeStatus.NODE_STATUS_READ_ONLY);
     assertThatThrownBy(() -> original.joinCluster(request))
-        .hasMessageContaining("INVALID_ARGUMENT: node 5 is a member already");
+        .hasMessageContaining("INVALID_ARGUMENT: node 5 is already a member");
     assertThatThrownBy(() -> original.joinCluster(request.toBuilder().setNodeRole(1).build()))
         .hasMessageContaining("node_role = 1, permitted: 4 (learner)");
   }

@@ -129,7 +129,7 @@ final class CanceledCallsTest {
     }
 
     assertThat(lasting.ended).isDone();
-    assertThat(lasting.ended.get().getDescription()).contains("canceled before their answer");
+    assertThat(lasting.ended.get().getDescription()).contains("canceled before their response");
   }
 
   private final class Call extends ClientCall.Listener<Empty> {

@@ -80,7 +80,7 @@ final class WatchServiceTest {
             StatusRuntimeException.class,
             problem ->
                 assertThat(problem.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED))
-        .hasMessageContaining("watches as it may: " + most)
+        .hasMessageContaining("its limit of " + most + " watches")
         .hasMessageContaining("another connection");
   }
 
