@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # Sourced by bin/dengine and the `run` scripts: finds the jar of a module, and builds it if there is none. The caller
-# defines `root`, the folder of the project, and `say`, which prints a line to standard error.
+# defines `root`, the directory of the project, and `say`, which prints a line to standard error.
 
-# Sets `jar` to the jar of the module in a folder: the newer of the ordinary build and the one with -Dfast, or empty if there is none.
+# Sets `jar` to the jar of the module in a directory: the newer of the ordinary build and the one with -Dfast, or empty if there is none.
 find_jar() {
   jar=
   for candidate in "$root/$1"/target/dengine-"${1##*/}"-*.jar "$root/$1"/target/fast/dengine-"${1##*/}"-*.jar; do
@@ -16,12 +16,12 @@ find_jar() {
   done
 }
 
-# Sets `jar` too, and builds the module first if there is no jar. Exit code 69: it cannot be built.
+# Like find_jar, but builds the module first if there is no jar. Exit code 69: it cannot be built.
 built_jar() {
   find_jar "$1"
   [ -z "$jar" ] || return 0
   if ! command -v mvn >/dev/null 2>&1; then
-    say "is not built yet, and there is no mvn to build it. Install Maven 3.8 or newer."
+    say "not built yet, and mvn was not found. Install Maven 3.8 or newer."
     exit 69
   fi
   mkdir -p "$root/target" || exit 69
@@ -34,7 +34,7 @@ built_jar() {
   rm -rf "$lock"
   trap - EXIT INT TERM HUP
   if [ -z "$jar" ]; then
-    say "the build left no jar below $root/$1/target."
+    say "the build produced no jar in $root/$1/target."
     exit 69
   fi
 }
@@ -45,7 +45,7 @@ await_builds() {
   waited=0
   until mkdir "$lock" 2>/dev/null; do
     if [ ! -d "$lock" ] && [ ! -w "$root/target" ]; then
-      say "is not built yet, and $root/target cannot be written to."
+      say "not built yet, and $root/target is not writable."
       exit 69
     fi
     builder=$(cat "$lock/pid" 2>/dev/null) || builder=
@@ -54,10 +54,10 @@ await_builds() {
       # one can rename it.
       mv "$lock" "$lock.$$" 2>/dev/null && rm -rf "$lock.$$"
     fi
-    [ $waited != 0 ] || say "waiting for another build in this folder${builder:+ (process $builder)}"
+    [ $waited != 0 ] || say "waiting for another build in this directory${builder:+ (process $builder)}"
     waited=$((waited + 1))
     if [ $waited -gt 900 ]; then
-      say "another build has held $lock for too long: if none runs, remove it."
+      say "another build has held $lock for too long: if no build is running, remove it."
       exit 69
     fi
     sleep 1
@@ -72,7 +72,7 @@ await_builds() {
 build() {
   log=$root/target/dengine-build.log
   began=$(date +%s)
-  say "is not built yet. Building it, which is done once and takes a minute or two, longer if Maven has to download first."
+  say "not built yet. Running a one-time build, which takes a minute or two, longer if Maven has to download dependencies."
   say "The log of 'mvn -Dfast -Dmaven.test.skip -pl $1 -am package' is $log"
   if ! (cd "$root" && mvn -B -ntp -Dstyle.color=never -Dfast -Dmaven.test.skip -pl "$1" -am package) >"$log" 2>&1; then
     cat "$log" >&2

@@ -2,7 +2,7 @@
 rem Starts the dengine command on Windows with Java 25 or newer. It is the counterpart of bin/dengine, but never builds.
 rem
 rem   DENGINE_JAVA_HOME  the Java to use; by default JAVA_HOME, the java on the PATH, or one in the usual directories
-rem   DENGINE_OPTS       further options for the Java virtual machine
+rem   DENGINE_OPTS       additional JVM options
 rem
 rem Exit code 78: there is no Java that is new enough. 69: the project is not built. All others come from the command.
 setlocal DisableDelayedExpansion
@@ -24,7 +24,7 @@ exit /b 78
 :chosen_java
 call :try_java "%DENGINE_JAVA_HOME%"
 if defined _java goto find_jar
-echo dengine: DENGINE_JAVA_HOME holds no Java %_required% or newer. Set it to one that does, or unset it. 1>&2
+echo dengine: DENGINE_JAVA_HOME does not contain Java %_required% or newer. Set it to a directory that does, or unset it. 1>&2
 exit /b 78
 
 :find_jar
@@ -32,7 +32,7 @@ set "_jar=%_root%\dengine.jar"
 if exist "%_jar%" goto find_command
 call :try_build "%_root%\node\cli\target"
 if exist "%_jar%" goto find_command
-echo dengine: is not built yet. Run: mvn -DskipTests -pl node/cli -am package 1>&2
+echo dengine: not built yet. Run: mvn -DskipTests -pl node/cli -am package 1>&2
 exit /b 69
 
 rem The command is the first word that is not an option. bin/dengine explains the flags.

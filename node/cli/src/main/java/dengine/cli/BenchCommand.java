@@ -31,7 +31,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench",
     description = {
-      "Measure throughput and latency with 8-byte keys, from b0000000 on, and 256-byte values.",
+      "Measure throughput and latency with 8-byte keys, starting at b0000000, and"
+          + " 256-byte values.",
       "Writes to the cluster at --endpoints."
     })
 final class BenchCommand extends ClusterCommand {
@@ -43,19 +44,20 @@ final class BenchCommand extends ClusterCommand {
   @Option(
       names = "--ops",
       paramLabel = "OPS",
-      description = "put, get or mixed (one to one). Default: put.")
+      description = "put, get or mixed (half of each). Default: put.")
   LoadOptions.Operations operations = LoadOptions.Operations.PUT;
 
   @Option(
       names = {"-c", "--clients"},
       paramLabel = "N",
-      description = "Concurrent clients with one request at a time each, 1 to 10000. Default: 64.")
+      description = "Number of concurrent clients, 1 to 10000. Each sends one request at a time."
+          + " Default: 64.")
   int clients = 64;
 
   @Option(
       names = {"-k", "--keys"},
       paramLabel = "N",
-      description = "Number of different keys, 1 to 10000000. Default: 10000.")
+      description = "Number of distinct keys, 1 to 10000000. Default: 10000.")
   int keys = 10_000;
 
   @Option(
@@ -73,7 +75,7 @@ final class BenchCommand extends ClusterCommand {
   @Option(
       names = {"-p", "--policy"},
       paramLabel = "POLICY",
-      description = "Consistency of reads: linearizable, lease or eventual. Default: linearizable.")
+      description = "Read consistency: linearizable, lease or eventual. Default: linearizable.")
   ReadPolicy policy = ReadPolicy.LINEARIZABLE;
 
   @ArgGroup Route route = new Route();
@@ -83,13 +85,14 @@ final class BenchCommand extends ClusterCommand {
     @Option(names = "--session", description = "Use the session stream. This is the default.")
     boolean session;
 
-    @Option(names = "--unary", description = "Make one gRPC call per request, like the original.")
+    @Option(names = "--unary", description = "Make one gRPC call per request, like the original d-engine.")
     boolean unary;
 
     @Option(
         names = "--embedded",
-        paramLabel = "FOLDER",
-        description = "Use no network, but a node in this process with its data in FOLDER.")
+        paramLabel = "DIR",
+        description = "Benchmark an embedded node that stores its data in DIR, without using the"
+            + " network.")
     @Nullable Path embedded;
   }
 

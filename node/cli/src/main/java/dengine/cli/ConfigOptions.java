@@ -22,7 +22,7 @@ final class ConfigOptions {
 
   @Option(
       names = {"-d", "--dir"},
-      paramLabel = "FOLDER",
+      paramLabel = "DIR",
       description = "cluster.db_root_dir: the node's data directory. Default: ./data.")
   @Nullable String folder;
 
@@ -47,7 +47,8 @@ final class ConfigOptions {
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "Any setting, such as --set raft.persistence.strategy=MemFirst; repeatable.")
+      description = "Override any setting, such as --set raft.persistence.strategy=MemFirst."
+          + " Repeatable.")
   Map<String, String> settings = new LinkedHashMap<>();
 
   ServerConfig load(Map<String, String> environment) {

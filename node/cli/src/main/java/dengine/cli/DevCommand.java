@@ -46,7 +46,7 @@ import picocli.CommandLine.Option;
     })
 final class DevCommand extends CliCommand implements Callable<Integer> {
 
-  private static final int MOST_NODES = 9;
+  private static final int MAX_NODES = 9;
 
   /// Settings that must differ between nodes, so `dev` sets them itself.
   private static final Set<String> NODE_SETTINGS =
@@ -75,10 +75,10 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
 
   @Option(
       names = {"-d", "--dir"},
-      paramLabel = "FOLDER",
+      paramLabel = "DIR",
       description =
-          "Keep the data in this folder, so that the cluster continues with it next time. Default:"
-              + " a temporary folder that is deleted at the end.")
+          "Keep the data in this directory, so that the cluster can be restarted with it."
+              + " Default: a temporary directory that is deleted on exit.")
   @Nullable Path folder;
 
   @Option(
@@ -91,16 +91,16 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   @Option(
       names = "--tls",
       description =
-          "Protect all connections by TLS, with certificates made for this cluster. Commands find"
-              + " them by themselves.")
+          "Enable TLS for all connections, with certificates generated for this cluster."
+              + " Other commands find them automatically.")
   boolean tls;
 
   private volatile boolean ending;
 
   @Override
   public Integer call() throws IOException {
-    if (nodes != null && (nodes < 1 || nodes > MOST_NODES)) {
-      throw CommandException.usage("--nodes " + nodes + ": permitted are 1 to " + MOST_NODES);
+    if (nodes != null && (nodes < 1 || nodes > MAX_NODES)) {
+      throw CommandException.usage("--nodes " + nodes + ": must be from 1 to " + MAX_NODES);
     }
     checkSettings();
     DevFolder home =
@@ -122,7 +122,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         return ExitCode.OK; // after a signal; SignalHandling sets the exit code
       }
       throw new CommandException(
-          ExitCode.NODE_STOPPED, "all nodes have ended; their logs are in " + home.path());
+          ExitCode.NODE_STOPPED, "all nodes have exited; their logs are in " + home.path());
     } finally {
       ended.completed();
       if (!ending) {
@@ -140,7 +140,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     settings.forEach(
         (key, value) -> {
           if (NODE_SETTINGS.contains(key)) {
-            refused.add("--set: " + key + ": 'dengine dev' sets this itself, remove it");
+            refused.add("--set: " + key + ": 'dengine dev' sets this itself; remove it");
           } else {
             builder.set(key, value, "--set");
           }
@@ -187,7 +187,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     }
     throw new CommandException(
         ExitCode.NODE_STOPPED,
-        "no leader; the last lines of the nodes:\n"
+        "no leader; the nodes' logs end with:\n"
             + members.stream()
                 .flatMap(node -> DevCluster.lastLines(node.logFile()).stream())
                 .collect(Collectors.joining("\n")));
@@ -200,7 +200,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
       return client.leader().map(leader -> "Node " + leader.id() + " leads.");
     } catch (PermissionDeniedException users) {
       // The nodes know their users, so they have found each other.
-      return Optional.of("Commands have to sign in: --user and --password-file.");
+      return Optional.of("Authentication is enabled: pass --user and --password-file to commands.");
     } catch (DEngineException e) {
       // There is no leader yet.
       return Optional.empty();
@@ -214,7 +214,8 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
             context.report(
                 "another 'dengine dev' is running (process "
                     + other.processId()
-                    + "). Commands connect to this new one until it ends. To reach the other: "
+                    + "). Commands connect to this new one until it stops. To reach the"
+                        + " other one, set "
                     + ConnectionOptions.VARIABLE
                     + "="
                     + String.join(",", other.endpoints())));
@@ -245,7 +246,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         serving
             + " Data and logs: "
             + endpoints.folder()
-            + (folder == null ? " (deleted at the end)" : ""));
+            + (folder == null ? " (deleted on exit)" : ""));
     out.println();
     out.println("In another terminal:");
     out.println("  bin/dengine put greeting hello");
@@ -259,9 +260,9 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         .ifPresent(
             files ->
                 out.println(
-                    "  It warns until it knows the authority " + files.authority().orElseThrow()));
+                    "  The browser shows a warning until you trust the CA certificate " + files.authority().orElseThrow()));
     out.println();
-    out.println("For other programs:");
+    out.println("For other applications:");
     out.println(
         "  export " + ConnectionOptions.VARIABLE + "=" + String.join(",", endpoints.endpoints()));
     endpoints
@@ -284,7 +285,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     context.report(
         "node "
             + node.id()
-            + " ended with exit code "
+            + " exited with code "
             + exitCode
             + "; its log is "
             + node.logFile()
@@ -310,7 +311,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         home.stillRunning().ifPresent(context::report);
       }
     } catch (IOException e) {
-      context.report("not everything was deleted: " + e.getMessage());
+      context.report("could not delete all temporary data: " + e.getMessage());
     }
   }
 }

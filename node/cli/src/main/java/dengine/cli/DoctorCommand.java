@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "doctor",
     description = {
-      "Check whether this machine is fit for a node: Java, disk, clock, port, limits, memory.",
+      "Check whether this machine is suitable for a node: Java, disk, clock, port,"
+          + " limits, memory.",
       "Takes a few seconds. Exit code 1: a node cannot run here, or the state of the node that runs"
           + " here is disputed, diverged or being repaired."
     })
@@ -39,15 +40,16 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
 
   @Option(
       names = {"-d", "--dir"},
-      paramLabel = "FOLDER",
-      description = "The node's data folder, whose disk is measured. Default: ./data.")
+      paramLabel = "DIR",
+      description = "The node's data directory, whose disk is measured. Default: ./data.")
   Path folder = Path.of("data");
 
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
       description =
-          "The node's address, where it is asked how full it is. Default: 127.0.0.1:9081.")
+          "The node's address. If a node is running there, its data usage is checked."
+              + " Default: 127.0.0.1:9081.")
   String listen = "127.0.0.1:9081";
 
   @Option(
@@ -93,7 +95,7 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
             new Finding(
                 "data",
                 Finding.Verdict.WARNING,
-                "not checked, because " + address + " could not be asked: " + why));
+                "not checked, because " + address + " could not be queried: " + why));
       } else if (report instanceof NodeReport.Answered node) {
         String found = "node " + node.id() + " is running at " + address;
         findings.replaceAll(f -> isPort(f) ? new Finding("port", Finding.Verdict.OK, found) : f);

@@ -43,12 +43,12 @@ record Failure(int exitCode, String message) {
 
   private static Failure of(DEngineException thrown) {
     return switch (thrown) {
-      case InvalidRequestException e -> new Failure(ExitCode.REJECTED, "refused: " + text(e));
-      case RateLimitedException e -> new Failure(ExitCode.REJECTED, "refused: " + text(e));
+      case InvalidRequestException e -> new Failure(ExitCode.REJECTED, "rejected: " + text(e));
+      case RateLimitedException e -> new Failure(ExitCode.REJECTED, "rejected: " + text(e));
       case MembershipChangeRefusedException e ->
-          new Failure(ExitCode.REJECTED, "refused: " + text(e));
-      case CompactedException e -> new Failure(ExitCode.REJECTED, "refused: " + text(e));
-      case SnapshotFailedException e -> new Failure(ExitCode.REJECTED, "refused: " + text(e));
+          new Failure(ExitCode.REJECTED, "rejected: " + text(e));
+      case CompactedException e -> new Failure(ExitCode.REJECTED, "rejected: " + text(e));
+      case SnapshotFailedException e -> new Failure(ExitCode.REJECTED, "rejected: " + text(e));
       case NotLeaderException e -> new Failure(ExitCode.UNAVAILABLE, text(e));
       case ClusterUnavailableException e -> new Failure(ExitCode.UNAVAILABLE, text(e));
       case OutcomeUnknownException e ->
@@ -56,7 +56,7 @@ record Failure(int exitCode, String message) {
               ExitCode.OUTCOME_UNKNOWN,
               "outcome unknown: "
                   + text(e)
-                  + "; it may or may not take effect: check before you repeat it");
+                  + "; it may or may not take effect: check before you retry");
       case ClosedException e -> new Failure(ExitCode.UNAVAILABLE, text(e));
       case EngineStoppedException e -> new Failure(ExitCode.NODE_STOPPED, text(e));
     };

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "generate-man-page",
     hidden = true,
-    description = "Print the manual page, in the form that 'man' reads.")
+    description = "Print the man page in roff format.")
 final class ManPageCommand extends CliCommand implements Callable<Integer> {
 
   private static final int WIDTH = 72;
@@ -29,7 +29,8 @@ final class ManPageCommand extends CliCommand implements Callable<Integer> {
         .append(".SH SYNOPSIS\n.B dengine\n.I COMMAND\n.SH COMMANDS\n");
     root.subcommands().values().stream().distinct().forEach(command -> add(page, command));
     page.append(".SH FILES\n")
-        .append(text("docs/ beside the command has the manual; docs/commands.md the exit codes."));
+        .append(text("The manual is in docs/ in the installation directory. Exit codes are listed in"
+            + " docs/commands.md."));
     context.out().print(page);
     return ExitCode.OK;
   }

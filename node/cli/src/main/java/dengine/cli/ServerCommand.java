@@ -20,12 +20,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "server",
     description = {
-      "Run a node. Without options it is a cluster of one node, with its data in ./data, listening"
-          + " on 127.0.0.1:9081.",
+      "Run a node. Without options it forms a single-node cluster, with its data in"
+          + " ./data, listening on 127.0.0.1:9081.",
       "SIGTERM or Ctrl-C stops it gracefully, with exit code 0.",
-      "Exit code 74: the node could not start, or stopped because of an error. Exit code 75: the"
-          + " address to listen on is taken. Exit code 78: the configuration is invalid, or"
-          + " the cluster rejects the node. Exit code 3: out of memory."
+      "Exit code 74: the node could not start, or stopped because of an error. Exit"
+          + " code 75: the listen address is in use. Exit code 78: the configuration is"
+          + " invalid, or the cluster rejects the node. Exit code 3: out of memory."
     })
 final class ServerCommand extends CliCommand implements Callable<Integer> {
 
@@ -36,7 +36,8 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
   @Option(
       names = STOP_WITH_PARENT,
       hidden = true,
-      description = "Stop when standard input ends, which happens when the parent process ends.")
+      description = "Stop when standard input is closed, which happens when the parent process"
+          + " exits.")
   boolean stopWithParent;
 
   @Option(

@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 
 /// The training run for the AOT cache (JEP 483, 515): the build runs it once, with three nodes and
 /// the most common commands in this process, while Java records the loaded classes and their
-/// profiles. With this cache a node starts faster and uses less processor time for it.
+/// profiles. With this cache a node starts faster and uses less CPU time to do so.
 @Command(
     name = "train",
     hidden = true,

@@ -226,7 +226,7 @@ final class ContainersTest {
 
   /// The manual has a table of the paths that a server answers.
   private static void assertAnswered(String path) {
-    assertThat(Path.of("../../docs/operating.md")).content().contains("| `" + path + "` |");
+    assertThat(Path.of("../../docs/monitoring.md")).content().contains("| `" + path + "` |");
   }
 
   /// What the shell in a pod starts: a command in place of `dengine` tells its arguments.

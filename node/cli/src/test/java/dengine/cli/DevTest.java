@@ -66,7 +66,7 @@ final class DevTest {
       long leader = nodes.get(out.strip());
 
       ProcessHandle.of(leader).orElseThrow().destroyForcibly();
-      assertThat(dev.awaitLine("ended with exit code"))
+      assertThat(dev.awaitLine("exited with code"))
           .contains("start it again with: '/opt/d engine/bin/dengine' server --config ")
           .endsWith("/dengine.toml --set " + SETTING);
       assertThat(run("put", "greeting", "still here", "--timeout", "30s")).isZero();
@@ -113,7 +113,7 @@ final class DevTest {
 
     try (ChildProcess dev =
         CommandProcess.start(scratch, "dev", "-d", kept.toString(), "-n", "3")) {
-      assertThat(dev.awaitLine("holds a cluster of 1 nodes")).contains("leave --nodes out");
+      assertThat(dev.awaitLine("holds a cluster of 1 nodes")).contains("omit --nodes");
       assertThat(dev.awaitExit()).isEqualTo(ExitCode.USAGE);
     }
   }
@@ -133,7 +133,7 @@ final class DevTest {
     }
 
     try (ChildProcess dev = CommandProcess.start(scratch, command)) {
-      assertThat(dev.awaitLine("Data and logs")).startsWith("Commands have to sign in");
+      assertThat(dev.awaitLine("Data and logs")).startsWith("Authentication is enabled");
       dev.awaitLine("Ctrl-C stops the cluster");
       assertThat(run("put", "k", "v", "--user", "root", "--password-file", secret.toString()))
           .isZero();

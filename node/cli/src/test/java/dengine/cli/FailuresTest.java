@@ -25,11 +25,11 @@ final class FailuresTest {
   void aRefusedRequestIsExitCodeThree() {
     shell.store.failure = new InvalidRequestException("key bytes", 0, "1 to 4096");
     assertThat(shell.run("put", "", "v")).isEqualTo(3);
-    assertThat(shell.err).isEqualTo("dengine: refused: key bytes = 0, permitted: 1 to 4096\n");
+    assertThat(shell.err).isEqualTo("dengine: rejected: key bytes = 0, permitted: 1 to 4096\n");
 
     shell.store.failure = new RateLimitedException("too much", Duration.ofMillis(20));
     assertThat(shell.run("put", "k", "v")).isEqualTo(3);
-    assertThat(shell.err).isEqualTo("dengine: refused: too much; try again in 20 ms\n");
+    assertThat(shell.err).isEqualTo("dengine: rejected: too much; try again in 20 ms\n");
   }
 
   @Test
@@ -39,7 +39,7 @@ final class FailuresTest {
     assertThat(shell.err)
         .isEqualTo(
             "dengine: outcome unknown: no answer within 5 s; it may or may not take effect:"
-                + " check before you repeat it\n");
+                + " check before you retry\n");
   }
 
   @Test
@@ -86,13 +86,13 @@ final class FailuresTest {
     IOException missing = new NoSuchFileException("/data/x");
 
     assertThat(Failure.of(missing).message())
-        .isEqualTo("/data/x: there is no such file or directory: check the path");
+        .isEqualTo("/data/x: no such file or directory: check the path");
     assertThat(Failure.of(new UncheckedIOException(missing)))
-        .isEqualTo(new Failure(74, "/data/x: there is no such file or directory: check the path"));
+        .isEqualTo(new Failure(74, "/data/x: no such file or directory: check the path"));
     assertThat(Failure.of(new UncheckedIOException("cannot write y", missing)).message())
         .isEqualTo("cannot write y");
     assertThat(Failure.of(new AccessDeniedException("/data/x")).message())
-        .isEqualTo("/data/x: no permission: check owner and mode");
+        .isEqualTo("/data/x: permission denied: check the owner and permissions");
     assertThat(Failure.of(new IOException("Stream closed")).message()).isEqualTo("Stream closed");
   }
 
@@ -128,7 +128,7 @@ final class FailuresTest {
         .isEqualTo("dengine: endpoint \"nowhere\" is not host:port: the port is missing\n");
 
     assertThat(shell.run("scan", "--limit", "0")).isEqualTo(3);
-    assertThat(shell.err).isEqualTo("dengine: refused: limit = 0, permitted: 1 to 10000\n");
+    assertThat(shell.err).isEqualTo("dengine: rejected: limit = 0, permitted: 1 to 10000\n");
   }
 
   @Test

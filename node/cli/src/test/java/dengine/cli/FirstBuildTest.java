@@ -35,7 +35,7 @@ final class FirstBuildTest {
     run();
 
     assertThat(standardError)
-        .startsWith("dengine: is not built yet. Building it, which is done once and takes a minute")
+        .startsWith("dengine: not built yet. Running a one-time build, which takes a minute")
         .containsPattern("\ndengine: built in \\d+ s\n")
         .doesNotContain("compiles 17 files");
     assertThat(standardOutput).isEmpty();

@@ -59,7 +59,7 @@ final class OwnStateMachineTest {
 
     eventually(() -> assertThat(run("status")).contains("State machine: Counter.", address(3)));
     eventually(() -> assertThat(run("status", "-o", "json")).contains("machine\":\"Counter\""));
-    eventually(() -> assertThat(run("top", "--count", "1")).contains("3 of 3 answer"));
+    eventually(() -> assertThat(run("top", "--count", "1")).contains("3 of 3 responding"));
     assertThat(run("lifecycle", "--ready")).contains("serving");
     assertThat(run("member", "list")).contains(address(2), address(3));
     eventually(() -> assertThat(run("transfer", "2", "-o", "value")).isEqualTo("2\n"));
@@ -80,7 +80,7 @@ final class OwnStateMachineTest {
     replicas.get(1).close();
     replicas.getLast().close();
     assertThat(shell.run("snapshot", "create", "-e", address(1), "-t", "1s")).isEqualTo(5);
-    assertThat(shell.err).contains("no majority confirms");
+    assertThat(shell.err).contains("a majority could not confirm");
     replicas.getFirst().close();
 
     JsonObject restored =

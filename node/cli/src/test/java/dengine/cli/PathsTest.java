@@ -46,7 +46,7 @@ final class PathsTest {
         with(MEMBERS, "snapshot", "restore", none, "--dir", folder.resolve("new").toString()));
     assertThat(folder.resolve("new")).doesNotExist();
     refused(
-        "backup " + folder + " is a directory: give a file",
+        "backup " + folder + " is a directory: specify a file",
         "snapshot",
         "verify",
         folder.toString());
@@ -58,7 +58,7 @@ final class PathsTest {
     refused(missing, "log", "verify", none);
     refused(missing, "log", "inspect", none);
     refused(missing, "recover", "--dir", none, "--to", file, "--address", "a:1");
-    refused("data directory " + file + " is a file: give the directory", "log", "inspect", file);
+    refused("data directory " + file + " is a file: specify the directory", "log", "inspect", file);
   }
 
   @Test
@@ -76,7 +76,7 @@ final class PathsTest {
         "save",
         file + "/deep");
     refused("is not a directory: choose another path", "server", "--dir", file);
-    refused(file + " is a file: choose a folder", "dev", "--dir", file);
+    refused(file + " is a file: choose a directory", "dev", "--dir", file);
     refused("is not a directory: choose another path", "bench", "--embedded", file);
   }
 

@@ -232,7 +232,7 @@ final class RealServerTest {
 
       assertThat(shell.err)
           .isEqualTo(
-              "dengine: refused: value bytes = "
+              "dengine: rejected: value bytes = "
                   + size
                   + ", permitted: 0 to 1024 (limits.max_value_size)\n");
     }
@@ -254,7 +254,7 @@ final class RealServerTest {
 
     assertThat(shell.run("transfer", "7")).isEqualTo(3);
     assertThat(shell.err)
-        .isEqualTo("dengine: refused: node 7 is no member of the cluster; the voters are 1\n");
+        .isEqualTo("dengine: rejected: node 7 is no member of the cluster; the voters are 1\n");
     assertThat(shell.run("transfer")).isEqualTo(3);
     assertThat(shell.err).contains("node 1 is the only voter");
   }
@@ -269,7 +269,7 @@ final class RealServerTest {
     long next = Long.parseLong(revision) + 1;
     assertThat(shell.err)
         .startsWith(
-            "dengine: refused: from revision = %s with previous values, permitted: >= %d; "
+            "dengine: rejected: from revision = %s with previous values, permitted: >= %d; "
                 .formatted(revision, next))
         .contains("watch without previous values")
         .doesNotContain("gone");
@@ -285,7 +285,7 @@ final class RealServerTest {
     assertThat(shell.run("get", "k", "--revision", revision)).isEqualTo(3);
 
     assertThat(shell.err)
-        .startsWith("dengine: refused: this node keeps no history")
+        .startsWith("dengine: rejected: this node keeps no history")
         .contains("storage.history.enable");
   }
 
@@ -353,7 +353,7 @@ final class RealServerTest {
     shell.runUntil(
         code -> {
           assertThat(code).isEqualTo(5);
-          assertThat(shell.out).contains("unreachable (answers, but not in gRPC");
+          assertThat(shell.out).contains("unreachable (responds, but not with gRPC");
         },
         "status",
         "-e",

@@ -140,7 +140,7 @@ final class SecureServerTest {
     assertThat(shell.err).contains("the certificate is missing");
 
     assertThat(shell.run("cert", "node", "n", "--host", "db1:9081", "-d", file("."))).isEqualTo(2);
-    assertThat(shell.err).contains("--host \"db1:9081\": give host names and IP addresses");
+    assertThat(shell.err).contains("--host \"db1:9081\": specify host names or IP addresses");
   }
 
   /// The options that a user gave, what `status` says of them, and what to do.

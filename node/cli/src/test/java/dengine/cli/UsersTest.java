@@ -219,7 +219,7 @@ final class UsersTest {
     shell.connector = new GrpcConnector();
     shell.environment.put("DENGINE_ENDPOINTS", server.address());
     assertThat(shell.run("get", "k")).isEqualTo(3);
-    assertThat(shell.err).contains("refused: sign in first");
+    assertThat(shell.err).contains("rejected: sign in first");
 
     shell.environment.put("DENGINE_USER", "root");
     shell.environment.put("DENGINE_PASSWORD_FILE", password.toString());
@@ -231,12 +231,12 @@ final class UsersTest {
     says(shell, "user ada has the role app", "user", "grant", "ada", "app");
     says(shell, "ada   app    password", "user", "list");
     says(shell, "no longer has the role app", "user", "revoke", "ada", "app");
-    says(shell, "no password any more", "user", "password", "ada", "--no-password");
+    says(shell, "no longer has a password", "user", "password", "ada", "--no-password");
     says(shell, "role app removed", "role", "remove", "app");
     says(shell, "user ada removed", "user", "remove", "ada");
-    says(shell, "nobody has to sign in", "auth", "disable");
+    says(shell, "authentication is disabled", "auth", "disable");
     says(shell, "disabled", "auth", "status");
-    says(shell, "users have to sign in", "auth", "enable");
+    says(shell, "authentication is enabled", "auth", "enable");
     says(shell, "leader", "status");
   }
 

@@ -22,12 +22,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The status of a cluster, combined from the reports of its nodes: which one leads, and how far
-/// the others are behind.
+/// The status of a cluster, combined from the reports of its nodes: which one is the leader, and
+/// how far behind the others are.
 ///
-/// @param leader the node that claims to lead in the highest term
+/// @param leader the node that claims leadership in the highest term
 /// @param reports one per node
-/// @param ids node ids by address, as far as a member knows them
+/// @param ids node ids by address, if any member knows them
 record ClusterStatus(
     Optional<NodeReport.Answered> leader, List<NodeReport> reports, Map<String, Integer> ids) {
 
@@ -122,7 +122,7 @@ record ClusterStatus(
       return node.address() + ": " + node.reason() + ": " + node.remedy();
     }
     long answered = answered().count();
-    String count = answered + " of " + reports.size() + " answer, ";
+    String count = answered + " of " + reports.size() + " responding; ";
     // If one node is a member, the cluster exists. Another one that waits for a cluster is then
     // misconfigured, which does not explain why there is no leader.
     if (answered > 0 && !has(NodeReport.Standing.MEMBER)) {
@@ -131,8 +131,8 @@ record ClusterStatus(
       }
       return count
           + (has(NodeReport.Standing.REMOVED)
-              ? "and none of them is still a member: ask a member of the cluster"
-              : "and none of them belongs to a cluster yet");
+              ? "none of them is still a member: connect to a current member of the cluster"
+              : "none of them belongs to a cluster yet");
     }
     return count + "a leader needs a majority of the voters";
   }

@@ -14,17 +14,17 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     description = {
-      "Take a node out of service for maintenance, or back into it.",
-      "It hands leadership to other nodes and reports that it is not ready; it keeps its vote and"
-          + " its data, and still serves requests. A restart ends the drain, unless you add"
-          + " --persist."
+      "Take a node out of service for maintenance, or return it to service.",
+      "A drained node transfers leadership to another node and reports that it is not"
+          + " ready. It keeps its vote and its data, and still serves requests. A restart"
+          + " ends the drain, unless you add --persist."
     })
 public final class DrainCommand extends ClusterCommand {
 
   @Parameters(paramLabel = "NODE", description = "The node's id.")
   int node;
 
-  @Option(names = "--end", description = "Take the node back into service.")
+  @Option(names = "--end", description = "Return the node to service.")
   boolean end;
 
   @Option(names = "--persist", description = "Keep the node drained across restarts, until --end.")
@@ -52,7 +52,7 @@ public final class DrainCommand extends ClusterCommand {
   private String notAMember(List<ClusterMember> members) {
     return "node "
         + node
-        + " is no member of the cluster; the members are "
+        + " is not a member of the cluster; the members are "
         + members.stream().map(m -> String.valueOf(m.id())).collect(Collectors.joining(", "));
   }
 }

@@ -34,10 +34,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "lifecycle",
     description = {
-      "Print the state of the cluster and every change of it until interrupted: phase, role, term"
-          + " and leader.",
-      "Without NODE, the states come from any one node, and from another one when that node stops"
-          + " answering or knows no leader."
+      "Print the cluster's phase, role, term and leader, and then every change, until"
+          + " interrupted.",
+      "Without NODE, the command follows one node, and fails over to another when"
+          + " that node stops responding or has no leader."
     })
 public final class LifecycleCommand extends ClusterCommand {
 
@@ -52,18 +52,18 @@ public final class LifecycleCommand extends ClusterCommand {
       description = "table, json or value (the leader's id, 0 for none). Default: table.")
   OutputFormat output = OutputFormat.TABLE;
 
-  @Option(names = "--all", description = "Follow every present member.")
+  @Option(names = "--all", description = "Follow all current members.")
   boolean all;
 
   @Option(
       names = "--ready",
-      description = "End when a node serves. Fail if none does within --timeout.")
+      description = "Exit as soon as a node is serving. Fail if none is within --timeout.")
   boolean ready;
 
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      description = "End after this many lines.")
+      description = "Exit after this many lines.")
   long count;
 
   @Parameters(
@@ -167,7 +167,7 @@ public final class LifecycleCommand extends ClusterCommand {
     }
     throw new ClusterUnavailableException(
         (nodes.isEmpty() ? "no node" : "none of the nodes " + nodes)
-            + " served within "
+            + " became ready within "
             + cluster.timeout().toMillis()
             + " ms");
   }

@@ -53,7 +53,7 @@ public final class MemberCommand {
 
   @Command(
       name = "list",
-      description = "Show the members with address, standing, lag and last contact.")
+      description = "List the members with their address, voting status, lag and last contact.")
   static final class ListMembers extends Subcommand {
     @Override
     public Integer call() {
@@ -67,7 +67,7 @@ public final class MemberCommand {
   @Command(
       name = "add",
       description = {
-        "Add a node as a learner. It gets a vote when it has caught up.",
+        "Add a node as a learner. It is promoted to voter once it has caught up.",
         "Not needed for a node that is started with the setting cluster.join."
       })
   static final class Add extends Subcommand {
@@ -77,10 +77,10 @@ public final class MemberCommand {
     @Parameters(
         index = "1",
         paramLabel = "HOST:PORT",
-        description = "The node's address for the other members.")
+        description = "The address at which the other members reach the node.")
     String address = "";
 
-    @Option(names = "--read-only", description = "Keep the node a learner: it never gets a vote.")
+    @Option(names = "--read-only", description = "Keep the node as a learner: it is never promoted.")
     boolean readOnly;
 
     @Override
@@ -90,7 +90,7 @@ public final class MemberCommand {
     }
   }
 
-  @Command(name = "promote", description = "Give votes to learners, to all of them in one step.")
+  @Command(name = "promote", description = "Promote learners to voters in a single membership change.")
   static final class Promote extends Subcommand {
     @Parameters(arity = "1..*", paramLabel = "ID", description = "The learners' ids.")
     List<Integer> ids = List.of();
@@ -103,7 +103,7 @@ public final class MemberCommand {
 
   @Command(
       name = "demote",
-      description = "Make a voter a learner until 'promote' gives it a vote again.")
+      description = "Demote a voter to a learner. It stays a learner until you promote it.")
   static final class Demote extends Subcommand {
     @Parameters(paramLabel = "ID", description = "The voter's id.")
     int id;
@@ -114,7 +114,7 @@ public final class MemberCommand {
     }
   }
 
-  @Command(name = "remove", description = "Remove members, all of them in one step.")
+  @Command(name = "remove", description = "Remove members in a single membership change.")
   static final class Remove extends Subcommand {
     @Parameters(arity = "1..*", paramLabel = "ID", description = "The members' ids.")
     List<Integer> ids = List.of();
@@ -128,8 +128,9 @@ public final class MemberCommand {
   @Command(
       name = "replace",
       description = {
-        "Replace a member, running or not, by a new node.",
-        "Exit code 1: the replacement was not complete within --timeout. It continues."
+        "Replace a member, running or not, with a new node.",
+        "Exit code 1: the replacement did not finish within --timeout. It continues in"
+            + " the background."
       })
   static final class Replace extends Subcommand {
     @Parameters(index = "0", paramLabel = "OLD", description = "The id of the member to replace.")
@@ -141,7 +142,7 @@ public final class MemberCommand {
     @Parameters(
         index = "2",
         paramLabel = "HOST:PORT",
-        description = "The new node's address for the other members.")
+        description = "The address at which the other members reach the new node.")
     String address = "";
 
     @Override

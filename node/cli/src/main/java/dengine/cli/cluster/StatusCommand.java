@@ -15,8 +15,8 @@ import picocli.CommandLine.Mixin;
     name = "status",
     description = {
       "Show role, log positions, release and replica state of every node.",
-      "Exit code 1: a replica is disputed, diverged or being repaired; 5: there is no leader, or no"
-          + " node answered; 3: no node lets this user in."
+      "Exit code 1: a replica is disputed, diverged or being repaired; 5: there is no"
+          + " leader, or no node responded; 3: all nodes deny this user access."
     })
 public final class StatusCommand extends ClusterCommand {
 

@@ -18,9 +18,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "top",
     description = {
-      "Show the state and load of every node, updated continuously. End with q or Ctrl-C.",
-      "Without a terminal, print one update after the other. Exit code 5: with --count, there was"
-          + " no leader at the last update."
+      "Show the state and load of every node, updated continuously. Quit with q or"
+          + " Ctrl-C.",
+      "If the output is not a terminal, each update is appended to it. Exit code 5:"
+          + " with --count, there was no leader at the last update."
     })
 public final class TopCommand extends ClusterCommand {
 
@@ -29,13 +30,13 @@ public final class TopCommand extends ClusterCommand {
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      description = "End after this many updates.")
+      description = "Exit after this many updates.")
   long count;
 
   @Option(
       names = "--interval",
       paramLabel = "TIME",
-      description = "Time between two updates, at least 100ms. Default: 1s.")
+      description = "Time between updates, at least 100ms. Default: 1s.")
   String interval = "1s";
 
   @Override
@@ -48,7 +49,8 @@ public final class TopCommand extends ClusterCommand {
     OutputFormat output = format.outputOr(OutputFormat.TABLE);
     if (output == OutputFormat.VALUE) {
       throw CommandException.usage(
-          "top has no output 'value': use table or json, or 'dengine status'");
+          "top does not support the output format 'value': use table or json, or 'dengine"
+              + " status'");
     }
     Screen screen = output == OutputFormat.TABLE ? Screen.of(context) : Screen.plain(context);
     SignalHandling signals = SignalHandling.onSignal(screen::close);

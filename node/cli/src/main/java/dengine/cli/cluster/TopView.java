@@ -12,9 +12,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// One update of `top`: the present status of a cluster, and its rates since the previous update.
+/// One update of `top`: the current status of a cluster, and its rates since the previous update.
 ///
-/// @param now the present status
+/// @param now the current status
 /// @param before the status at the previous update, if there was one
 /// @param elapsed the time between the two
 record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elapsed) {
@@ -41,7 +41,7 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
               parts.add("cluster " + Long.toHexString(leader.clusterId()));
               parts.add("leader " + leader.id());
               parts.add("term " + leader.term());
-              parts.add(now.answered().count() + " of " + now.reports().size() + " answer");
+              parts.add(now.answered().count() + " of " + now.reports().size() + " responding");
               parts.add(rate(commitsPerSecond(leader)) + " commits/s");
               parts.add(rate(requestsPerSecond()) + " requests/s");
             },

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
     name = "transfer",
     description = {
       "Transfer leadership to another voter.",
-      "Prints the new leader. Exit code 1: no node leads yet."
+      "Prints the new leader. Exit code 1: there is no leader yet."
     })
 public final class TransferCommand extends ClusterCommand {
 
@@ -46,7 +46,7 @@ public final class TransferCommand extends ClusterCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "NODE",
-      description = "The voter's id. Default: the voter with the most complete log.")
+      description = "The voter's id. Default: the healthy voter with the highest priority.")
   int to;
 
   @Override
@@ -148,6 +148,6 @@ public final class TransferCommand extends ClusterCommand {
     }
     context.report(
         (transferred ? "leadership was transferred, but " : "")
-            + "no node reports yet that it leads: see 'dengine status'");
+            + "no node reports being the leader yet: see 'dengine status'");
   }
 }

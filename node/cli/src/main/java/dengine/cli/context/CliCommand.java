@@ -1,6 +1,6 @@
 package dengine.cli.context;
 
-/// The base of a command that uses the streams, variables or connections of its process.
+/// Base class for commands that use the process's streams, environment variables or connections.
 public abstract class CliCommand {
 
   @SuppressWarnings("NullAway.Init") // set by the factory that creates commands for picocli

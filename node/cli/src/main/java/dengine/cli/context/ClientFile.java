@@ -13,8 +13,8 @@ import org.tomlj.TomlArray;
 import org.tomlj.TomlParseError;
 import org.tomlj.TomlParseResult;
 
-/// What a user keeps for all commands: where the cluster is, and the files for TLS. Options and
-/// variables override it.
+/// The client configuration file, with default endpoints, TLS files and credentials for commands.
+/// Options and variables override it.
 ///
 /// ```toml
 /// endpoints = ["db1.example.com:9081", "db2.example.com:9081"]
@@ -22,7 +22,7 @@ import org.tomlj.TomlParseResult;
 /// ```
 ///
 /// @param path the file
-/// @param values by their names in it
+/// @param values the file's settings, by name
 record ClientFile(Path path, Map<String, String> values) {
 
   static final String VARIABLE = "DENGINE_CLIENT_CONFIG";
@@ -83,7 +83,7 @@ record ClientFile(Path path, Map<String, String> values) {
     for (Map.Entry<String, Object> entry : parsed.entrySet()) {
       if (!NAMES.contains(entry.getKey())) {
         throw unusable(
-            file, "unknown name " + entry.getKey() + ", permitted: " + String.join(", ", NAMES));
+            file, "unknown setting " + entry.getKey() + ", permitted: " + String.join(", ", NAMES));
       }
       values.put(entry.getKey(), string(file, entry.getKey(), entry.getValue()));
     }
@@ -95,7 +95,7 @@ record ClientFile(Path path, Map<String, String> values) {
       return text.strip();
     }
     if (!name.equals(ENDPOINTS)) {
-      throw unusable(file, name + " must be a string in quotes");
+      throw unusable(file, name + " must be a quoted string");
     }
     if (value instanceof TomlArray list && !list.isEmpty()) {
       return list.toList().stream()

@@ -36,17 +36,17 @@ public final class ConnectionOptions {
       names = {"-e", "--endpoints"},
       paramLabel = "HOST:PORT[,...]",
       description =
-          "Addresses of one or more members of the cluster. Default: $DENGINE_ENDPOINTS, a running"
-              + " 'dengine dev', or 127.0.0.1:9081.")
+          "Addresses of one or more members of the cluster. Default: $DENGINE_ENDPOINTS, the client"
+              + " configuration file, a running 'dengine dev', or 127.0.0.1:9081.")
   @Nullable String endpoints;
 
   @Option(
       names = {"-t", "--timeout"},
       paramLabel = "TIME",
       description =
-          "Longest time for the command, such as 500ms or 10s; a number without a unit means"
-              + " milliseconds. Default: 5s, or 20s with a password; no limit for"
-              + " 'snapshot create' and 'save'.")
+          "Timeout for the command, such as 500ms or 10s; a number without a unit means"
+              + " milliseconds. Default: 5s, or 20s with a password; no limit for 'snapshot"
+              + " create' and 'save'.")
   @Nullable String timeout;
 
   @ArgGroup(exclusive = false, heading = SecurityOptions.HEADING)
@@ -77,7 +77,7 @@ public final class ConnectionOptions {
         .orElseGet(() -> new Endpoints(List.of(STANDARD), STANDARD_SOURCE));
   }
 
-  /// Opens connections as the options say: in the clear, or by TLS.
+  /// Opens connections in plaintext or over TLS, depending on the options.
   public Connector connector(CommandContext context) {
     return security.connector(context, endpoints(context).endpoints());
   }
@@ -113,9 +113,9 @@ public final class ConnectionOptions {
     return withConnection(context, connection -> action.apply(connection.admin()));
   }
 
-  /// Changes users, roles, or whether they count.
+  /// Changes users, roles, or whether authentication is enabled.
   ///
-  /// @param done what is printed when it has
+  /// @param done the message to print on success
   public int changeAuth(CommandContext context, Consumer<Auth> change, String done) {
     return withConnection(
         context,

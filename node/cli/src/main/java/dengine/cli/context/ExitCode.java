@@ -12,22 +12,22 @@ public final class ExitCode {
   /// The command line is invalid.
   public static final int USAGE = 2;
 
-  /// The cluster refused the request; nothing was changed.
+  /// The cluster rejected the request; nothing was changed.
   public static final int REJECTED = 3;
 
   /// A write may or may not take effect.
   public static final int OUTCOME_UNKNOWN = 4;
 
-  /// No node answered, or there is no leader; nothing was changed.
+  /// No node responded, or there is no leader; nothing was changed.
   public static final int UNAVAILABLE = 5;
 
-  /// A defect in d-engine.
+  /// A bug in d-engine.
   public static final int DEFECT = 70;
 
   /// A node could not start, or stopped because it could no longer keep its guarantees.
   public static final int NODE_STOPPED = 74;
 
-  /// An address to listen on is taken or not there yet: another start may succeed.
+  /// A listen address is in use or not yet available, so a restart may succeed.
   public static final int ADDRESS_TAKEN = 75;
 
   /// The configuration is invalid, or there is no Java that is new enough.

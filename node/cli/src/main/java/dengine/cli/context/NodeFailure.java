@@ -7,15 +7,15 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Optional;
 
-/// Why a node did not do what a command asked it for, and what its user can do about it.
+/// The reason why a request to a node failed, and what the user can do about it.
 ///
-/// @param remedy empty if nothing on this side would help
+/// @param remedy empty if nothing on the client side would help
 record NodeFailure(String reason, String remedy) {
 
   static NodeFailure of(StatusRuntimeException failure) {
     Status status = failure.getStatus();
     if (isNotGrpc(status)) {
-      return new NodeFailure("answers, but not in gRPC: is this the address for HTTP?", "");
+      return new NodeFailure("responds, but not with gRPC: is this the HTTP address?", "");
     }
     Optional<TlsProblem> tls = TlsProblem.of(status.getDescription(), status.getCause());
     if (tls.isPresent()) {
@@ -28,9 +28,9 @@ record NodeFailure(String reason, String remedy) {
       case UNIMPLEMENTED ->
           WireErrors.toException(failure, false) instanceof InvalidRequestException rejected
               ? new NodeFailure(String.valueOf(rejected.getMessage()), "omit --user")
-              : new NodeFailure("not a server of this d-engine", "");
+              : new NodeFailure("not a d-engine for Java server", "");
       case UNAUTHENTICATED ->
-          new NodeFailure("users have to sign in", "sign in with --user and --password-file");
+          new NodeFailure("authentication is required", "authenticate with --user and --password-file");
       case PERMISSION_DENIED ->
           new NodeFailure(
               String.valueOf(status.getDescription()),
@@ -41,13 +41,14 @@ record NodeFailure(String reason, String remedy) {
 
   private static String remedy(TlsProblem problem) {
     return switch (problem) {
-      case TLS_ONLY -> "connect with --tls-ca and the file of the servers' authority, or --tls";
-      case NO_TLS -> "leave out --tls, --tls-ca and --cert, and their variables";
-      case UNTRUSTED -> "name the file of its authority with --tls-ca";
-      case OTHER_NAME -> "use a name that it has, or --tls-server-name";
+      case TLS_ONLY -> "pass the servers' CA certificate with --tls-ca, or use --tls";
+      case NO_TLS -> "omit --tls, --tls-ca and --cert, and unset their environment variables";
+      case UNTRUSTED -> "pass the certificate of the authority (CA) that signed it with --tls-ca";
+      case OTHER_NAME -> "connect to a host name listed in the certificate, or use --tls-server-name";
       case NOT_VALID_NOW -> "renew the server's certificate, and check the clocks";
       case REFUSED ->
-          "show a certificate that the servers' authority signed, with --cert and --key";
+          "use --cert and --key to present a certificate signed by a CA that the servers"
+              + " trust";
     };
   }
 

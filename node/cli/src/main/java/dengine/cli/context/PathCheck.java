@@ -22,7 +22,7 @@ public final class PathCheck {
   /// @throws CommandException if it cannot be read
   public static void file(Path file, String what) {
     if (Files.isDirectory(file)) {
-      throw refusal(what, file, "is a directory: give a file");
+      throw refusal(what, file, "is a directory: specify a file");
     }
     readable(file, what);
   }
@@ -33,7 +33,7 @@ public final class PathCheck {
   /// @throws CommandException if it cannot be read
   public static void folder(Path folder, String what) {
     if (Files.exists(folder) && !Files.isDirectory(folder)) {
-      throw refusal(what, folder, "is a file: give the directory");
+      throw refusal(what, folder, "is a file: specify the directory");
     }
     readable(folder, what);
   }
@@ -43,7 +43,8 @@ public final class PathCheck {
       throw refusal(what, path, "does not exist: check the path");
     }
     if (!Files.isReadable(path)) {
-      throw refusal(what, path, "cannot be read: check its owner and mode, and your user");
+      throw refusal(what, path, "cannot be read: check its owner and permissions, and which user you are"
+          + " running as");
     }
   }
 
@@ -87,9 +88,9 @@ public final class PathCheck {
   /// Describes a file error without its path.
   public static String reason(IOException failure) {
     return switch (failure) {
-      case NoSuchFileException _ -> "there is no such file or directory: check the path";
-      case AccessDeniedException _ -> "no permission: check owner and mode";
-      case FileAlreadyExistsException _ -> "exists already: choose another name";
+      case NoSuchFileException _ -> "no such file or directory: check the path";
+      case AccessDeniedException _ -> "permission denied: check the owner and permissions";
+      case FileAlreadyExistsException _ -> "already exists: choose another name";
       case NotDirectoryException _ -> "not a directory: choose another path";
       case DirectoryNotEmptyException _ -> "not empty";
       case FileSystemException known when known.getReason() != null ->

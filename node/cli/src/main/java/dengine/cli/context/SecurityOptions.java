@@ -10,65 +10,66 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options for connections by TLS and for users. Without any of them, a command connects in the
-/// clear, and as nobody.
+/// The TLS and authentication options. Without them, a command connects anonymously, in plaintext.
 public final class SecurityOptions {
 
   /// Above these options in the help of a command.
-  public static final String HEADING = "%nTLS and users:%n";
+  public static final String HEADING = "%nTLS and authentication:%n";
 
   @Option(
       names = "--tls",
-      description = "Connect by TLS, and trust the authorities that Java trusts.")
+      description = "Connect over TLS, trusting the CAs in Java's default trust store.")
   boolean tls;
 
   @Option(
       names = "--tls-ca",
       paramLabel = "FILE",
       description =
-          "Connect by TLS, and trust the authorities in this PEM file. Default: $DENGINE_TLS_CA.")
+          "Connect over TLS, trusting the CA certificates in this PEM file. Default:"
+              + " $DENGINE_TLS_CA.")
   @Nullable Path authority;
 
   @Option(
       names = "--cert",
       paramLabel = "FILE",
-      description = "The client's certificate. Default: $DENGINE_CERT.")
+      description = "The client certificate, for mutual TLS. Default: $DENGINE_CERT.")
   @Nullable Path certificate;
 
   @Option(
       names = "--key",
       paramLabel = "FILE",
-      description = "Its private key. Default: $DENGINE_KEY.")
+      description = "The private key of the client certificate. Default: $DENGINE_KEY.")
   @Nullable Path key;
 
   @Option(
       names = "--key-password-file",
       paramLabel = "FILE",
       description =
-          "The password of an encrypted key, in the file's first line. Default:"
-              + " $DENGINE_KEY_PASSWORD_FILE.")
+          "Read the password of an encrypted private key from the first line of this"
+              + " file. Default: $DENGINE_KEY_PASSWORD_FILE.")
   @Nullable Path keyPassword;
 
   @Option(
       names = "--tls-server-name",
       paramLabel = "NAME",
       description =
-          "The name that the servers' certificates have, if it is not in their addresses. Default:"
-              + " $DENGINE_TLS_SERVER_NAME.")
+          "The name to expect in server certificates, if it differs from the endpoints'"
+              + " host names. Default: $DENGINE_TLS_SERVER_NAME.")
   @Nullable String serverName;
 
   @Option(
       names = "--user",
       paramLabel = "NAME",
-      description = "Sign in as this user. Default: $DENGINE_USER.")
+      description = "Authenticate as this user. Default: $DENGINE_USER.")
   @Nullable String user;
 
   @Option(
       names = "--password-file",
       paramLabel = "FILE",
       description =
-          "The user's password, in the first line of this file or of standard input (-). Default:"
-              + " $DENGINE_PASSWORD_FILE, the password itself in $DENGINE_PASSWORD, or a prompt.")
+          "Read the user's password from the first line of this file or of standard input"
+              + " (-). Default: $DENGINE_PASSWORD_FILE, the password itself in"
+              + " $DENGINE_PASSWORD, or a prompt.")
   @Nullable Path password;
 
   // Read once: a command may connect several times, but cannot reread a pipe or a prompt.
@@ -145,7 +146,7 @@ public final class SecurityOptions {
     if (from.isPresent()) {
       return Passwords.read(context, from.get(), ExitCode.CONFIGURATION);
     }
-    return Passwords.ask("Password of " + name + ": ")
+    return Passwords.ask("Password for " + name + ": ")
         .orElseThrow(
             () ->
                 CommandException.usage("user " + name + " needs a password: use --password-file"));

@@ -5,8 +5,8 @@ import dengine.server.config.Durations;
 import java.time.Duration;
 import java.util.regex.Pattern;
 
-/// Reads a time that must have its unit: settings of d-engine would read a plain number as
-/// milliseconds, users of other stores mean seconds.
+/// Parses a duration and requires a unit. A bare number is ambiguous: d-engine's settings read it
+/// as milliseconds, but users of other stores expect seconds.
 public final class TimeWithUnit {
 
   private static final Pattern PLAIN_NUMBER = Pattern.compile("\\d+(\\.\\d+)?");
@@ -30,7 +30,7 @@ public final class TimeWithUnit {
               + text
               + ": permitted: 1ms to "
               + TimeToLive.LONGEST.toDays()
-              + "d, with its unit, such as 500ms, 10s or 1h30m");
+              + "d, with a unit, such as 500ms, 10s or 1h30m");
     }
   }
 }

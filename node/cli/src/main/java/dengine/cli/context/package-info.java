@@ -1,5 +1,4 @@
-/// What every command gets: its streams and environment, the connection to a cluster, and how it
-/// ends.
+/// Shared infrastructure for commands: streams, environment, cluster connections and exit codes.
 @NullMarked
 package dengine.cli.context;
 

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// The certificates of a development cluster, in its folder: one authority, one certificate for all
-/// nodes, and one for the commands of its user.
+/// The TLS certificates of a development cluster, stored in its directory: a CA, one certificate
+/// shared by all nodes, and a client certificate for commands.
 public final class DevCertificates {
 
   private static final Duration VALIDITY = Duration.ofDays(3650);

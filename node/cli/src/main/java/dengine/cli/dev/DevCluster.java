@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 
-/// The processes of a development cluster, one for each node. They end with this process, even if
+/// The processes of a development cluster, one for each node. They exit with this process, even if
 /// it is killed: each node watches its standard input, which is a pipe from here.
 public final class DevCluster implements AutoCloseable {
 
   private static final Duration GRACE = Duration.ofSeconds(10);
-  private static final int MOST_LOG_LINES = 5;
+  private static final int MAX_LOG_LINES = 5;
 
   private final Map<DevNode, Process> processes = new LinkedHashMap<>();
 
@@ -106,7 +106,7 @@ public final class DevCluster implements AutoCloseable {
   public static List<String> lastLines(Path log) {
     try {
       List<String> lines = Files.readAllLines(log);
-      return lines.subList(Math.max(0, lines.size() - MOST_LOG_LINES), lines.size());
+      return lines.subList(Math.max(0, lines.size() - MAX_LOG_LINES), lines.size());
     } catch (IOException e) {
       return List.of();
     }

@@ -12,9 +12,9 @@ import java.util.Optional;
 /// The addresses of the user's running development cluster. `dengine dev` writes them to a small
 /// file, so that commands in other terminals connect to it without options.
 ///
-/// @param processId the process that runs the cluster; when it has ended, the file is outdated
+/// @param processId the process that runs the cluster; when it has exited, the file is stale
 /// @param endpoints the addresses of its nodes
-/// @param folder the folder with its data
+/// @param folder its data directory
 public record DevEndpoints(long processId, List<String> endpoints, Path folder) {
 
   public DevEndpoints {

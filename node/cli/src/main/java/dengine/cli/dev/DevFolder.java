@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The folder of a development cluster. Starting a cluster in an existing folder brings back the
-/// same nodes, on the same ports, with their data.
+/// The directory of a development cluster. Starting a cluster in an existing directory brings back
+/// the same nodes, on the same ports, with their data.
 public final class DevFolder {
 
   /// Node 1 listens here, where commands look for a cluster by default.
@@ -32,7 +32,7 @@ public final class DevFolder {
 
   /// The folder does not reveal the whole command: a node of a larger cluster also needs its id and
   /// members.
-  private static final String AS_BEFORE = " start the node with the command it was started with";
+  private static final String AS_BEFORE = " start the node with its original command";
 
   private final Path path;
 
@@ -76,7 +76,7 @@ public final class DevFolder {
           path
               + " holds a cluster of "
               + nodes.size()
-              + " nodes: leave --nodes out, or choose another folder");
+              + " nodes: omit --nodes, or choose another directory");
     }
     refuseIfOneRuns(nodes);
     secure(tls);
@@ -104,8 +104,8 @@ public final class DevFolder {
     for (DevNode node : nodes) {
       if (isInUse(node.data().resolve("LOCK"))) {
         throw new IOException(
-            ("node %d of %s is already running at %s; nothing was changed: stop it, or choose"
-                    + " another folder")
+            ("node %d of %s is already running at %s; nothing was changed: stop it, or"
+                + " choose another directory")
                 .formatted(node.id(), path, node.address()));
       }
     }
@@ -123,23 +123,24 @@ public final class DevFolder {
     if (data.isPresent()) {
       throw new IOException(
           path
-              + " is the data directory of one node (it has "
+              + " is the data directory of a single node (it has "
               + data.get()
-              + "), not of a development cluster; nothing was changed. Choose another folder, or"
+              + "), not of a development cluster; nothing was changed. Choose another"
+                  + " directory, or"
               + AS_BEFORE);
     }
     if (names.contains("dengine.toml")) {
       throw new IOException(
           path
-              + " is the folder of one node (it has dengine.toml); nothing was changed. Choose"
-              + " another folder, or"
+              + " is the directory of a single node (it has dengine.toml); nothing was"
+                  + " changed. Choose another directory, or"
               + AS_BEFORE);
     }
   }
 
   private List<DevNode> existing() throws IOException {
     if (!Files.isDirectory(path)) {
-      throw new IOException(path + " is a file: choose a folder");
+      throw new IOException(path + " is a file: choose a directory");
     }
     List<DevNode> nodes = new ArrayList<>();
     try (Stream<Path> children = Files.list(path)) {
@@ -258,7 +259,7 @@ public final class DevFolder {
     for (DevNode node : existing()) {
       if (isInUse(node.data().resolve("LOCK"))) {
         return Optional.of(
-            "node %d was started by hand and still runs at %s"
+            "node %d was started manually and is still running at %s"
                 .formatted(node.id(), node.address()));
       }
     }

@@ -2,12 +2,13 @@ package dengine.cli.dev;
 
 import java.nio.file.Path;
 
-/// A node of a development cluster. Its folder `node-<id>` has its configuration, data and log.
+/// A node of a development cluster. Its directory `node-<id>` holds its configuration, data and
+/// log.
 ///
 /// @param id the node's id
 /// @param port the port for peers and clients, on the loopback address
 /// @param httpPort the port for health and metrics over HTTP, on the loopback address
-/// @param folder the node's folder
+/// @param folder the node's directory
 public record DevNode(int id, int port, int httpPort, Path folder) {
 
   /// The address for clients.

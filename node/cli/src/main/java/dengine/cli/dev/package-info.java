@@ -1,4 +1,4 @@
-/// The development cluster of `dengine dev`: its processes, folder and ports.
+/// The development cluster of `dengine dev`: its processes, directory and ports.
 @NullMarked
 package dengine.cli.dev;
 

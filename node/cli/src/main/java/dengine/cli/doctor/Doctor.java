@@ -50,7 +50,7 @@ public final class Doctor {
     } else {
       findings.add(
           Finding.failure(
-              "folder", folder.toAbsolutePath() + " cannot be written: check owner and mode"));
+              "folder", folder.toAbsolutePath() + " cannot be written: check the owner and permissions"));
     }
     findings.add(monotonicClock());
     findings.add(clockSource());
@@ -74,7 +74,7 @@ public final class Doctor {
     String found = System.getProperty("java.vendor") + " " + Runtime.version();
     return version >= JAVA
         ? Finding.ok("java", found)
-        : Finding.failure("java", found + ": needs " + JAVA + " or newer, set DENGINE_JAVA_HOME");
+        : Finding.failure("java", found + ": needs " + JAVA + " or newer; set DENGINE_JAVA_HOME");
   }
 
   private static Finding disk(Path where) {
@@ -94,7 +94,7 @@ public final class Doctor {
             where);
     if (times.p99().compareTo(UNUSABLE_FSYNC) > 0) {
       return Finding.failure(
-          "fsync", measured + ": slower than an election timeout; use another disk or raise it");
+          "fsync", measured + ": slower than an election timeout; use a faster disk or raise the timeout");
     }
     if (times.p99().compareTo(SLOW_FSYNC) > 0) {
       return Finding.warning("fsync", measured + ": slow; raise election_timeout_min");
@@ -108,7 +108,7 @@ public final class Doctor {
       String found = mebibytes(free) + " free in " + where;
       return free >= LITTLE_DISK_BYTES
           ? Finding.ok("space", found)
-          : Finding.warning("space", found + ": a log alone takes several hundred MiB");
+          : Finding.warning("space", found + ": the Raft log alone needs several hundred MiB");
     } catch (IOException e) {
       return Finding.warning("space", "unknown: " + e.getMessage());
     }
@@ -122,7 +122,7 @@ public final class Doctor {
       long now = System.nanoTime();
       if (now < previous) {
         return Finding.failure(
-            "clock", "the monotonic clock went back by " + (previous - now) + " ns: leases break");
+            "clock", "the monotonic clock went backwards by " + (previous - now) + " ns: leases are unsafe");
       }
       smallest = now > previous ? Math.min(smallest, now - previous) : smallest;
       previous = now;
@@ -154,7 +154,7 @@ public final class Doctor {
         new ServerSocket(listen.port(), 1, InetAddress.getByName(listen.host()))) {
       return Finding.ok(
           "port",
-          listen.host() + ":" + socket.getLocalPort() + " is free: no node runs there (--listen)");
+          listen.host() + ":" + socket.getLocalPort() + " is free: no node is running there (--listen)");
     } catch (IOException e) {
       return Finding.warning(
           "port",
@@ -187,10 +187,10 @@ public final class Doctor {
             + mebibytes(system.getFreeMemorySize())
             + " unused, "
             + Runtime.getRuntime().availableProcessors()
-            + " processors";
+            + " CPUs";
     return total >= LITTLE_MEMORY_BYTES
         ? Finding.ok("memory", found)
-        : Finding.warning("memory", found + ": all keys and values must fit into memory");
+        : Finding.warning("memory", found + ": all keys and values must fit in memory");
   }
 
   private static String mebibytes(long bytes) {

@@ -1,4 +1,4 @@
-/// The checks of `dengine doctor`: whether this machine is fit for a node.
+/// The checks of `dengine doctor`: whether this machine is suitable for a node.
 @NullMarked
 package dengine.cli.doctor;
 

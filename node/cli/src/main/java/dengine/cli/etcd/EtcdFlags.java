@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Recognizes etcd's flags and environment variables, which remain when only the program of a
-/// deployment is replaced, and names the settings that replace them.
+/// Recognizes etcd's flags and environment variables, and names the equivalent settings. They are
+/// often left behind when a deployment replaces only the executable.
 public final class EtcdFlags {
 
   /// The setting that replaces each flag. The manual has the same table, with explanations.
@@ -84,7 +84,7 @@ public final class EtcdFlags {
         .filter(argument -> argument.startsWith("--"))
         .map(argument -> argument.substring(2).replaceFirst("=.*", ""))
         .flatMap(
-            flag -> advice(flag).map(text -> "--" + flag + " is a flag of etcd: " + text).stream())
+            flag -> advice(flag).map(text -> "--" + flag + " is an etcd flag: " + text).stream())
         .findFirst();
   }
 

@@ -24,10 +24,11 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The newest keys in a snapshot of etcd, or in the file `member/snap/db` of a stopped one.
+/// Reads the latest version of each key from an etcd snapshot, or from the file `member/snap/db` of
+/// a stopped etcd.
 ///
-/// Its bucket `key` has every version that was not compacted: a revision is the key, 17 bytes long,
-/// and one more if the version is a deletion.
+/// The bucket `key` holds every version that was not compacted, keyed by a 17-byte revision. A
+/// tombstone's key has one extra byte.
 final class EtcdSnapshot {
 
   private static final int REVISION_BYTES = 17;

@@ -13,8 +13,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 
-/// The usual calls of etcd's clients, for the AOT cache. Without them the first client makes a
-/// server load classes on the thread that also reads its peers.
+/// Makes typical etcd client calls to train the AOT cache. Without them, the first etcd client
+/// would make a server load classes on the thread that also reads from its peers.
 public final class EtcdTraining {
 
   private static final int ROUNDS = 20;

@@ -40,8 +40,9 @@ import picocli.CommandLine.Parameters;
       "With --dir and an etcd snapshot, create the data directory of a node for a new cluster, as"
           + " 'snapshot restore' does. Keys keep their revisions, and new revisions and fencing"
           + " tokens continue above etcd's. Use this to replace an etcd cluster.",
-      "Without --dir, copy the keys into a running cluster, where they get new revisions. Either"
-          + " way, locks keep their order and leases get their full time.",
+      "Without --dir, copy the keys into a running cluster, where they get new"
+          + " revisions. Either way, locks keep their order and leases restart with their"
+          + " full TTL.",
       "Exit code 1: not all keys were copied; the message says how many."
     })
 public final class ImportCommand extends ClusterCommand {
@@ -54,13 +55,14 @@ public final class ImportCommand extends ClusterCommand {
   @Option(
       names = "--prefix",
       paramLabel = "PREFIX",
-      description = "Copy only keys that begin with this.")
+      description = "Import only keys with this prefix.")
   String prefix = "";
 
   @Option(
       names = "--replace",
       description =
-          "Replace keys that the cluster has already. Without it, the first one ends the command.")
+          "Overwrite existing keys. By default, the import stops at the first key that"
+              + " already exists.")
   boolean replace;
 
   @ArgGroup(exclusive = false)

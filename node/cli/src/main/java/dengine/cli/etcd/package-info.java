@@ -1,4 +1,4 @@
-/// Moves data from an etcd.
+/// Migration from etcd: snapshot import, and hints for etcd's flags.
 @NullMarked
 package dengine.cli.etcd;
 

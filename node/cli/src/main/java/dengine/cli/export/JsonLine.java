@@ -16,7 +16,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Converts between a key and one line of an export. `docs/backups.md` describes the format.
+/// Converts between a key and one line of an export. `docs/backup-and-recovery.md` describes the
+/// format.
 final class JsonLine {
   private static final List<String> STRINGS =
       List.of("key", "key_base64", "value", "value_base64", "lease");

@@ -182,7 +182,7 @@ public final class KeyImport {
               .map(key -> "the key " + key)
               .orElse("a key");
       throw unfinished(
-          "the cluster has " + existing + " already",
+          "the cluster already has " + existing,
           "To replace existing keys, or to resume an interrupted import, use");
     }
     keys += operations.size();

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "cas",
     description = {
-      "Compare and swap: store a value if the current value is the expected one.",
-      "Exit code 1: the current value is another one; nothing was changed."
+      "Compare-and-swap: store a value only if the current value is the expected one.",
+      "Exit code 1: the current value does not match; nothing was changed."
     })
 public final class CasCommand extends ClusterCommand {
 

@@ -9,14 +9,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "compact", description = "Have all nodes forget what keys were before a revision.")
+@Command(name = "compact", description = "Compact the key history: discard the versions before a revision on all nodes.")
 public final class CompactCommand extends ClusterCommand {
 
   @Mixin OutputOption output = new OutputOption();
 
   @Parameters(
       paramLabel = "REVISION",
-      description = "The oldest revision that is kept, unless it is forgotten already.")
+      description = "The oldest revision to keep, unless it has already been compacted.")
   long revision;
 
   @Override

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", description = "Delete a key. It is no error if the key does not exist.")
+@Command(name = "delete", description = "Delete a key. Succeeds even if the key does not exist.")
 public final class DeleteCommand extends ClusterCommand {
 
   @Mixin FormatOptions format = new FormatOptions();
@@ -26,7 +26,8 @@ public final class DeleteCommand extends ClusterCommand {
 
   @Option(
       names = "--prefix",
-      description = "Delete all keys that begin with KEY, at one revision, and print their number.")
+      description = "Atomically delete all keys with the prefix KEY, and print how many were"
+          + " deleted.")
   boolean prefix;
 
   @Override
@@ -44,7 +45,7 @@ public final class DeleteCommand extends ClusterCommand {
     if (beginning.length() == 0) {
       // What a shell makes of a variable that is not set.
       throw CommandException.usage(
-          "an empty prefix would delete every key: give the beginning of keys");
+          "an empty prefix would delete every key: specify a non-empty prefix");
     }
     Transaction deletion = Transaction.of(Operation.delete(KeyRange.prefix(beginning)));
     TransactionResult result = cluster.withClient(context, client -> client.commit(deletion));

@@ -29,25 +29,25 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Begins, renews, ends and shows leases.
+/// The `lease` command, which grants, renews, revokes and lists key leases.
 @Command(
     name = "lease",
     description = {
-      "Leases: their keys are deleted together, unless the lease is renewed in time.",
-      "'dengine put --lease ID' writes a key of a lease. IDs are hexadecimal. Exit code 1: there is"
-          + " no such lease, or no longer."
+      "Manage leases. When a lease expires or is revoked, all its keys are deleted.",
+      "'dengine put --lease ID' attaches a key to a lease. IDs are hexadecimal. Exit"
+          + " code 1: the lease does not exist, or has expired."
     })
 public final class LeaseCommand extends CliCommand {
 
   private static final String ID = "ID";
 
-  @Command(name = "grant", description = "Begin a lease, and print its id.")
+  @Command(name = "grant", description = "Grant a lease and print its id.")
   int grant(
       @Parameters(
               paramLabel = "TTL",
-              description = "How long it lasts from each renewal, such as 500ms, 10s or 48h.")
+              description = "The time to live after each renewal, such as 500ms, 10s or 48h.")
           String ttl,
-      @Option(names = "--id", paramLabel = ID, description = "Its id. Default: a new one.")
+      @Option(names = "--id", paramLabel = ID, description = "The lease id. Default: a generated id.")
           @Nullable String id,
       @Mixin ConnectionOptions cluster,
       @Mixin OutputOption output) {
@@ -67,16 +67,16 @@ public final class LeaseCommand extends CliCommand {
     return ExitCode.OK;
   }
 
-  @Command(name = "renew", description = "Give a lease its full time again.")
+  @Command(name = "renew", description = "Renew a lease once, resetting its TTL.")
   int renew(
-      @Parameters(paramLabel = ID, description = "The lease.") String id,
+      @Parameters(paramLabel = ID, description = "The lease id.") String id,
       @Mixin ConnectionOptions cluster) {
     return change(cluster, id, "renewed", Leases::renew);
   }
 
-  @Command(name = "revoke", description = "End a lease now, and delete its keys.")
+  @Command(name = "revoke", description = "Revoke a lease and delete its keys.")
   int revoke(
-      @Parameters(paramLabel = ID, description = "The lease.") String id,
+      @Parameters(paramLabel = ID, description = "The lease id.") String id,
       @Mixin ConnectionOptions cluster) {
     return change(cluster, id, "revoked", Leases::revoke);
   }
@@ -98,9 +98,9 @@ public final class LeaseCommand extends CliCommand {
     return ExitCode.OK;
   }
 
-  @Command(name = "status", description = "Show the time that a lease has left, and its keys.")
+  @Command(name = "status", description = "Show a lease's remaining TTL and its keys.")
   int status(
-      @Parameters(paramLabel = ID, description = "The lease.") String id,
+      @Parameters(paramLabel = ID, description = "The lease id.") String id,
       @Mixin ConnectionOptions cluster,
       @Mixin FormatOptions format) {
     long wanted = LeaseId.parse(id);
@@ -136,7 +136,7 @@ public final class LeaseCommand extends CliCommand {
     return table.within(FormatOptions.width(context), "KEY");
   }
 
-  @Command(name = "list", description = "Show all leases.")
+  @Command(name = "list", description = "List all leases.")
   int list(@Mixin ConnectionOptions cluster, @Mixin OutputOption output) {
     List<LeaseStatus> leases = cluster.withClient(context, client -> client.leases().list());
     output.format.print(
@@ -171,12 +171,12 @@ public final class LeaseCommand extends CliCommand {
   @Command(
       name = "keep",
       description = {
-        "Renew a lease until this command is interrupted, which ends the lease.",
-        "If the command dies without that, the lease ends when its time is over. Exit code 1: the"
-            + " lease has ended."
+        "Keep a lease alive until interrupted, and then revoke it.",
+        "If the command crashes or is killed, the lease expires after its TTL. Exit"
+            + " code 1: the lease expired or was revoked."
       })
   int keep(
-      @Parameters(paramLabel = ID, description = "The lease.") String id,
+      @Parameters(paramLabel = ID, description = "The lease id.") String id,
       @Mixin ConnectionOptions cluster) {
     long wanted = LeaseId.parse(id);
     return SignalHandling.interrupting(

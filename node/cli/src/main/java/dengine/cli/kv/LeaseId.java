@@ -3,7 +3,7 @@ package dengine.cli.kv;
 import dengine.cli.context.CommandException;
 import java.util.regex.Pattern;
 
-/// The number of a lease as people read and write it: in hexadecimal, as etcd's command does.
+/// Parses and formats lease ids in hexadecimal, as etcdctl does.
 final class LeaseId {
 
   private static final Pattern HEXADECIMAL = Pattern.compile("0*[1-9a-fA-F][0-9a-fA-F]{0,15}");
@@ -23,7 +23,7 @@ final class LeaseId {
               + text
               + ": permitted: a hexadecimal number from 1 to "
               + text(Long.MAX_VALUE)
-              + ", such as 'dengine lease grant' prints");
+              + ", as printed by 'dengine lease grant'");
     }
     return id;
   }

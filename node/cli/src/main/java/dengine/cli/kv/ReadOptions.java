@@ -10,20 +10,21 @@ final class ReadOptions {
   @Option(
       names = {"-p", "--policy"},
       paramLabel = "POLICY",
-      description = "Consistency: linearizable, lease or eventual. Default: linearizable.")
+      description = "Read consistency: linearizable, lease or eventual. Default: linearizable.")
   ReadPolicy policy = ReadPolicy.LINEARIZABLE;
 
   @Option(
       names = "--revision",
       paramLabel = "REVISION",
       description =
-          "Read what was there at this past revision, if the cluster keeps a history of it.")
+          "Read at this earlier revision, if it is still in the history.")
   long revision;
 
   @Option(
       names = "--at-least",
       paramLabel = "REVISION",
-      description = "Wait until the answering node has applied this revision, as 'put' printed it.")
+      description = "Wait until the responding node has applied this revision, such as one printed"
+          + " by 'put'.")
   long atLeast;
 
   /// Lets a read find a write whose revision is known, at whichever node.

@@ -34,7 +34,7 @@ public final class ScanCommand extends ClusterCommand {
   @Option(
       names = {"-l", "--limit"},
       paramLabel = "N",
-      description = "Largest number of keys to print, 1 to 10000. Default: 1000.")
+      description = "Maximum number of keys to print, 1 to 10000. Default: 1000.")
   int limit = 1000;
 
   @Option(names = "--from", paramLabel = "KEY", description = "Start at this key.")
@@ -47,14 +47,14 @@ public final class ScanCommand extends ClusterCommand {
       names = "--order",
       paramLabel = "BY",
       description =
-          "Sort by key, value, version, create or mod (the revision of the creation, or of the last"
-              + " write). Default: key.")
+          "Sort by key, value, version, create (creation revision) or mod (modification"
+              + " revision). Default: key.")
   @Nullable Sorting order;
 
-  @Option(names = "--reverse", description = "Turn the order round, so that the last come first.")
+  @Option(names = "--reverse", description = "Sort in descending order.")
   boolean reverse;
 
-  @Option(names = "--count", description = "Print only how many keys there are.")
+  @Option(names = "--count", description = "Print only the number of keys.")
   boolean count;
 
   @Option(names = "--keys", description = "Print the keys without their values.")
@@ -104,7 +104,7 @@ public final class ScanCommand extends ClusterCommand {
     KeyRange left = new KeyRange(first, last.or(all::to));
     if (!left.isBeforeEnd(first)) {
       throw CommandException.usage(
-          "no key can be in this range: its end does not come after "
+          "the range is empty: its end must come after "
               + format.encoding.cell(first));
     }
     return left;
@@ -125,8 +125,8 @@ public final class ScanCommand extends ClusterCommand {
     List<KeyValue> found = result.entries().stream().map(Entry::keyValue).toList();
     print(read, found, Json.object("count", result.count()));
     if (result.more()) {
-      String more = found.size() < limit ? "no more fit into one answer" : "see --limit";
-      context.report("these are " + found.size() + " of " + result.count() + " keys: " + more);
+      String more = found.size() < limit ? "the response size limit was reached" : "see --limit";
+      context.report("showing " + found.size() + " of " + result.count() + " keys: " + more);
     }
     return ExitCode.OK;
   }

@@ -92,7 +92,7 @@ final class TransactionText {
       gap.clear();
     }
     if (operations.getFirst().isEmpty() && operations.getLast().isEmpty()) {
-      throw CommandException.usage("the text says nothing to do: see --help");
+      throw CommandException.usage("the transaction has no operations: see --help");
     }
     return new Transaction(conditions, operations.getFirst(), operations.getLast());
   }
@@ -139,7 +139,7 @@ final class TransactionText {
       case "lease" -> Condition.lease(key, how, text(given).matches("0+") ? 0 : lease(given));
       default ->
           throw wrong(
-              "unknown: " + found.group("what") + "; known: value, version, create, mod, lease");
+              "unknown comparison target: " + found.group("what") + "; expected value, version, create, mod or lease");
     };
   }
 
@@ -162,14 +162,15 @@ final class TransactionText {
       case "touch" -> touch(words);
       case "get" -> get(words);
       case "del", "delete" -> delete(words);
-      default -> throw wrong("unknown: " + words.getFirst() + "; known: put, touch, get, delete");
+      default -> throw wrong("unknown operation: " + words.getFirst() + "; expected put, touch, get or delete");
     };
   }
 
   private Operation put(List<String> words) {
     if (words.size() != 3 && !hasEnd(words, 3)) {
       throw wrong(
-          "write: put KEY VALUE, perhaps with --ttl 10s or --lease ID; text with spaces in quotes");
+          "expected put KEY VALUE, optionally with --ttl 10s or --lease ID; quote text"
+              + " that contains spaces");
     }
     Bytes key = bytes(words.get(1));
     return new Operation.Put(key, bytes(words.get(2)), end(words, 3));
@@ -177,7 +178,7 @@ final class TransactionText {
 
   private Operation touch(List<String> words) {
     if (words.size() != 2 && !hasEnd(words, 2)) {
-      throw wrong("write: touch KEY, perhaps with --ttl 10s or --lease ID");
+      throw wrong("expected touch KEY, optionally with --ttl 10s or --lease ID");
     }
     return new Operation.Touch(bytes(words.get(1)), end(words, 2));
   }
@@ -198,7 +199,7 @@ final class TransactionText {
     if (words.size() != 2 && !(words.size() == 3 && text(words.getLast()).equals("--prefix"))) {
       String what = words.getFirst();
       throw wrong(
-          "write: " + what + " KEY, or: " + what + " KEY --prefix; a key with spaces in quotes");
+          "expected " + what + " KEY or " + what + " KEY --prefix; quote a key that contains spaces");
     }
     return bytes(words.get(1));
   }
@@ -239,7 +240,7 @@ final class TransactionText {
         at++;
       }
       if (at == end && at < content.length()) {
-        throw wrong("a quote in the middle of a word; put the whole word into quotes");
+        throw wrong("unexpected quote in the middle of a word; quote the whole word");
       }
     }
     return words;

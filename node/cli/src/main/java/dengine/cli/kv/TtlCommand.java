@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "ttl",
     description = {
-      "Show how long a key has to live.",
+      "Show a key's remaining time to live (TTL).",
       "Exit code 1: the key is permanent, or does not exist."
     })
 public final class TtlCommand extends ClusterCommand {

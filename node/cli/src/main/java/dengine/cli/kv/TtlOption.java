@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
-/// The options `--ttl` and `--lease`, of which a command takes one: when the written key ends.
+/// The mutually exclusive options `--ttl` and `--lease`, which set when a written key expires.
 final class TtlOption {
 
   static final String TTL = "--ttl";
@@ -27,7 +27,8 @@ final class TtlOption {
     @Option(
         names = LEASE,
         paramLabel = "ID",
-        description = "Delete the key when this lease ends: see 'dengine lease'.")
+        description = "Attach the key to this lease, so that it is deleted with the lease. See"
+            + " 'dengine lease'.")
     @Nullable String lease;
   }
 

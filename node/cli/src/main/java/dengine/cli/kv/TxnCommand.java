@@ -25,9 +25,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "txn",
     description = {
-      "Read and write several keys together, if conditions are true.",
-      "The text has three parts with an empty line between them: conditions, what to do if all are"
-          + " true, what to do otherwise:",
+      "Run a transaction: check conditions, then read and write several keys"
+          + " atomically.",
+      "The input has three parts, separated by empty lines: the conditions, the"
+          + " operations to run if all are true, and the operations to run otherwise:",
       "",
       "  mod(\"leader\") = \"0\"",
       "",
@@ -35,12 +36,12 @@ import picocli.CommandLine.Parameters;
       "",
       "  get leader",
       "",
-      "Conditions compare with =, !=, < or >: value, version, create or mod (revision), lease."
-          + " Values are text, so \"9\" is more than \"10\". Exit code 1: a condition was not"
-          + " true.",
+      "A condition compares a key's value, version, create or mod (revision), or"
+          + " lease, using =, !=, < or >. Values are compared as text, so \"9\" is greater"
+          + " than \"10\". Exit code 1: a condition was false.",
       "",
-      "What to do: put KEY VALUE, touch KEY (which leaves the value), both perhaps with --ttl TIME"
-          + " or --lease ID; get KEY, delete KEY, both perhaps with --prefix.",
+      "Operations: put KEY VALUE and touch KEY (which keeps the value) accept --ttl"
+          + " TIME or --lease ID; get KEY and delete KEY accept --prefix.",
       "",
       "Double quotes take Go's escapes, such as \\n and \\xff. Lines starting with # are comments."
     })
@@ -53,7 +54,7 @@ public final class TxnCommand extends ClusterCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",
-      description = "The text; - or nothing for standard input.")
+      description = "The file containing the transaction, or - for standard input. Default: -.")
   Path file = Path.of("-");
 
   @Override
@@ -75,7 +76,7 @@ public final class TxnCommand extends ClusterCommand {
       case VALUE -> found.forEach(each -> format.printValue(context, each.value()));
     }
     if (result.ranges().stream().anyMatch(RangeResult::more)) {
-      context.report("some keys are left out: they would not fit into one answer");
+      context.report("some keys were omitted: the response size limit was reached");
     }
     return result.succeeded() ? ExitCode.OK : ExitCode.NEGATIVE;
   }

@@ -26,9 +26,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "watch",
     description = {
-      "Print each committed change of a key until interrupted.",
-      "Continues on another node if the present one fails. Exit code 1: it cannot continue without"
-          + " missing changes; the last line has the revision up to which nothing is missing."
+      "Print each committed change to a key until interrupted.",
+      "Resumes on another node if the current one fails. Exit code 1: the watch"
+          + " cannot resume without missing changes; the last line gives the revision up to"
+          + " which the output is complete."
     })
 public final class WatchCommand extends ClusterCommand {
 
@@ -37,21 +38,21 @@ public final class WatchCommand extends ClusterCommand {
 
   @Mixin FormatOptions format = new FormatOptions();
 
-  @Option(names = "--prefix", description = "Watch all keys that begin with KEY.")
+  @Option(names = "--prefix", description = "Watch all keys with the prefix KEY.")
   boolean prefix;
 
   @Option(
       names = "--end",
       paramLabel = "KEY",
-      description = "Watch all keys from the first KEY up to this one, which is left out.")
+      description = "Watch the range from the KEY argument up to, but not including, this key.")
   @Nullable String end;
 
   @Option(
       names = "--from",
       paramLabel = "REVISION",
       description =
-          "Start with the changes of this revision, if the cluster still keeps them. For a future"
-              + " revision, wait until it is reached.")
+          "Start at this revision, if it is still in the history. For a future revision,"
+              + " wait until it is reached.")
   long from;
 
   @Option(
@@ -64,12 +65,13 @@ public final class WatchCommand extends ClusterCommand {
   @Option(
       names = {"-n", "--count"},
       paramLabel = "N",
-      description = "End after this many changes.")
+      description = "Exit after this many changes.")
   long count;
 
   @Option(
       names = "--progress",
-      description = "Also print revisions up to which there were no further changes.")
+      description = "Also print progress notifications: revisions up to which there were no further"
+          + " changes.")
   boolean progress;
 
   @Parameters(paramLabel = "KEY", description = "The key, or with --prefix the prefix.")
@@ -78,7 +80,7 @@ public final class WatchCommand extends ClusterCommand {
   @Override
   public Integer call() {
     if (prefix && end != null) {
-      throw CommandException.usage("give --prefix or --end, not both");
+      throw CommandException.usage("use --prefix or --end, not both");
     }
     return SignalHandling.flushing(context, () -> cluster.withClient(context, this::print));
   }
@@ -129,7 +131,7 @@ public final class WatchCommand extends ClusterCommand {
               + newest
               + "; waiting for revision "
               + from
-              + ", changes before it are not printed");
+              + "; earlier changes are not printed");
     }
   }
 

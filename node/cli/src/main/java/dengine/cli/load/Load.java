@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/// Generates load in a closed loop: each caller waits for an answer before its next request. Every
+/// Generates load in a closed loop: each caller waits for a response before its next request. Every
 /// phase has a time limit, and every call has the client's deadline.
 public final class Load {
 

@@ -3,7 +3,8 @@ package dengine.cli.load;
 import dengine.api.ReadPolicy;
 import java.time.Duration;
 
-/// The options of a load. Keys have 8 bytes, from `b0000000` on; values are 256 random bytes.
+/// The options of a benchmark run. Keys have 8 bytes, starting at `b0000000`; values are 256 random
+/// bytes.
 ///
 /// @param operations reads, writes or both
 /// @param callers concurrent callers with one request at a time each, 1 to 10000
@@ -24,8 +25,8 @@ public record LoadOptions(
   /// Bytes of each value.
   public static final int VALUE_BYTES = 256;
 
-  private static final int MOST_CALLERS = 10_000;
-  private static final int MOST_KEYS = 10_000_000;
+  private static final int MAX_CALLERS = 10_000;
+  private static final int MAX_KEYS = 10_000_000;
   private static final Duration LONGEST = Duration.ofMinutes(10);
 
   /// The operations of the callers.
@@ -37,8 +38,8 @@ public record LoadOptions(
   }
 
   public LoadOptions {
-    require(callers >= 1 && callers <= MOST_CALLERS, "clients", callers, "1 to " + MOST_CALLERS);
-    require(keys >= 1 && keys <= MOST_KEYS, "keys", keys, "1 to " + MOST_KEYS);
+    require(callers >= 1 && callers <= MAX_CALLERS, "clients", callers, "1 to " + MAX_CALLERS);
+    require(keys >= 1 && keys <= MAX_KEYS, "keys", keys, "1 to " + MAX_KEYS);
     require(
         duration.isPositive() && duration.compareTo(LONGEST) <= 0,
         "seconds",

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The measurements of a load.
+/// The measurements of a benchmark run.
 ///
 /// @param succeeded the number of successful operations
 /// @param failed the number of failed operations by type of error

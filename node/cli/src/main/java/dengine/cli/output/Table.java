@@ -11,7 +11,7 @@ public final class Table {
   private static final int GAP = 2;
 
   /// Cells are never shortened below this width: less would be useless.
-  private static final int LEAST = 12;
+  private static final int MIN_WIDTH = 12;
 
   /// Without a terminal nothing is shortened. There a cell longer than this shifts the rest of its
   /// own row instead of widening the column: otherwise one long value would make every line long.
@@ -79,7 +79,7 @@ public final class Table {
       int before = widths[widest];
       widths[widest] = 0;
       int next = widestFlexible(widths);
-      int least = next < 0 ? LEAST : Math.max(LEAST, widths[next] - 1);
+      int least = next < 0 ? MIN_WIDTH : Math.max(MIN_WIDTH, widths[next] - 1);
       widths[widest] = (int) Math.max(least, before - over);
       over -= before - widths[widest];
       widest = widestFlexible(widths);
@@ -97,7 +97,7 @@ public final class Table {
   private int widestFlexible(int[] widths) {
     int widest = -1;
     for (int i = 0; i < widths.length; i++) {
-      boolean mayBeCut = widths[i] > LEAST && flexible.contains(rows.getFirst().get(i));
+      boolean mayBeCut = widths[i] > MIN_WIDTH && flexible.contains(rows.getFirst().get(i));
       if (mayBeCut && (widest < 0 || widths[i] > widths[widest])) {
         widest = i;
       }

@@ -1,5 +1,4 @@
-/// How commands print results: tables, JSON and bare values, and keys and values in several
-/// encodings.
+/// Output formatting: tables, JSON, bare values, and the encodings of keys and values.
 @NullMarked
 package dengine.cli.output;
 

@@ -23,31 +23,32 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "elect",
     description = {
-      "Run a program while this process leads a group of your own.",
-      "Options come before NAME. Waits until it leads; otherwise like 'lock'. With --observe,"
-          + " prints what each leader says of itself until interrupted, and an empty line while"
-          + " there is none."
+      "Campaign in a leader election, and run a program while this process is the"
+          + " leader.",
+      "Options come before NAME. Waits until it is elected, and then behaves like"
+          + " 'lock'. With --observe, prints each leader's VALUE until interrupted, and an"
+          + " empty line when there is no leader."
     })
 public final class ElectCommand extends ClusterCommand {
 
   @Mixin HoldOptions hold = new HoldOptions();
   @Mixin ListOptions list = new ListOptions();
 
-  @Option(names = "--observe", description = "Only print who leads, now and after each change.")
+  @Option(names = "--observe", description = "Print the current leader and every change of leader, without campaigning.")
   boolean observe;
 
   @Parameters(
       index = "0",
       arity = "0..1",
       paramLabel = "NAME",
-      description = "The name of the group.")
+      description = "The name of the election.")
   @Nullable String givenName;
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "What the others are told of this leader, such as an address.")
+      description = "The value to publish while this process is the leader, such as its address.")
   @Nullable String value;
 
   @Parameters(
@@ -76,7 +77,7 @@ public final class ElectCommand extends ClusterCommand {
       throw CommandException.usage(said + " is not a VALUE; options come before the name");
     }
     if (said == null) {
-      throw CommandException.usage("VALUE is missing; --observe only looks");
+      throw CommandException.usage("VALUE is missing; use --observe to watch the election without campaigning");
     }
     HeldProgram held =
         new HeldProgram(context, "the leadership of \"" + name + '"', program, hold.grace());

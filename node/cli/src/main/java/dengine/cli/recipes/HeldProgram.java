@@ -15,32 +15,33 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/// Runs a program while this process holds something; without one, holds it until a signal comes.
+/// Runs a program while this process holds a lock or leadership. Without a program, holds it until
+/// a signal arrives.
 ///
-/// @param what for messages: what is held
-/// @param program with its arguments; empty for none
-/// @param grace from SIGTERM to SIGKILL, if what was held is lost
+/// @param what describes the lock or leadership in messages
+/// @param program the program and its arguments; empty for none
+/// @param grace the delay between SIGTERM and SIGKILL if the lock or leadership is lost
 record HeldProgram(CommandContext context, String what, List<String> program, Duration grace) {
 
   /// Tells the program its fencing token.
   private static final String TOKEN_VARIABLE = "DENGINE_FENCING_TOKEN";
 
-  /// As a shell reports SIGTERM: what follows `&&` must not take the work for done.
+  /// A shell's exit code for SIGTERM, so that a command after `&&` does not run.
   private static final int TERMINATED = 143;
 
   HeldProgram {
-    // Other commands want it between their own arguments and the program.
+    // Accept the `--` that other tools require before the program.
     if (!program.isEmpty() && program.getFirst().equals("--")) {
       program = program.subList(1, program.size());
     } else if (!program.isEmpty() && program.getFirst().startsWith("-")) {
       throw CommandException.usage(
-          program.getFirst() + " is no program: options come before the name");
+          program.getFirst() + " is not a program: options come before the name");
     }
   }
 
   /// @param hold waits until it is held; empty if that took too long
   int run(ConnectionOptions cluster, Function<Client, Optional<? extends Holding>> hold) {
-    // The next one must not begin before the program has ended.
+    // The next holder must not start before the program has exited.
     return SignalHandling.interrupting(
         program.isEmpty() ? ExitCode.OK : TERMINATED,
         () -> cluster.withClient(context, client -> runWhileHeld(hold.apply(connected(client)))));

@@ -6,27 +6,28 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// How long to wait for something, and how long it outlives this process.
+/// The timing options of `lock` and `elect`: `--wait`, `--ttl` and `--kill-after`.
 final class HoldOptions {
 
   @Option(
       names = {"-w", "--wait"},
       paramLabel = "TIME",
-      description = "Give up after this time, such as 0s or 1m. Default: wait as long as it takes.")
+      description = "Give up after this time, such as 0s or 1m. Default: wait indefinitely.")
   @Nullable String wait;
 
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      description = "How long others wait if this process dies. Default: ${DEFAULT-VALUE}.")
+      description = "How long others wait if this process dies. Default:"
+          + " ${DEFAULT-VALUE}.")
   String ttl = "10s";
 
   @Option(
       names = "--kill-after",
       paramLabel = "TIME",
       description =
-          "If what it holds is lost, the program gets SIGTERM, and SIGKILL this much later."
-              + " Default: a tenth of --ttl.")
+          "The delay between sending the program SIGTERM and SIGKILL if the lock or"
+              + " leadership is lost. Default: a tenth of --ttl.")
   @Nullable String killAfter;
 
   /// By default what remains of the time to live when a holder that is cut off gives up.

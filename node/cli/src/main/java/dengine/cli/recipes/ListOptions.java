@@ -21,7 +21,8 @@ import picocli.CommandLine.Option;
 final class ListOptions {
   @Option(
       names = "--list",
-      description = "Only show holders and waiters, with host and process. Without NAME: all.")
+      description = "List holders and waiters with their host and process id. Without NAME, list"
+          + " them for all names.")
   boolean requested;
 
   @Option(

@@ -16,11 +16,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "lock",
     description = {
-      "Run a program while holding a lock that one process in the cluster has at a time.",
-      "Options come before NAME. Exits with the program's exit code. It is ended if the lock is"
-          + " lost, and finds a number that grows from each holder to the next in"
-          + " $DENGINE_FENCING_TOKEN. Without a program, prints that number and holds the lock"
-          + " until interrupted. Exit code 1: the lock was taken, or lost."
+      "Run a program while holding a distributed lock.",
+      "Options come before NAME. Exits with the program's exit code. The program is"
+          + " terminated if the lock is lost. $DENGINE_FENCING_TOKEN gives it a fencing"
+          + " token, which increases with each new holder. Without a program, prints the"
+          + " token and holds the lock until interrupted. Exit code 1: the lock was not"
+          + " acquired within --wait, or was lost."
     })
 public final class LockCommand extends ClusterCommand {
 

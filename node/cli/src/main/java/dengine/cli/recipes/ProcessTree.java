@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// A program and what it has started: a shell that is ended leaves its present command running.
+/// Terminates a process and its descendants. Killing only a shell would leave its command running.
 final class ProcessTree {
 
   /// Exit codes above this one stand for signals.

@@ -1,4 +1,4 @@
-/// The commands that hold something in the cluster while a program runs: `lock`, `elect`.
+/// The commands `lock` and `elect`, which run a program while holding a lock or leadership.
 @NullMarked
 package dengine.cli.recipes;
 

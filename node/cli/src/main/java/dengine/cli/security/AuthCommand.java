@@ -7,30 +7,31 @@ import dengine.cli.context.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/// Switches users on and off.
+/// The `auth` command, which enables and disables authentication.
 @Command(
     name = "auth",
     description = {
-      "Decide whether clients have to sign in.",
-      "First make a user with the role admin: 'user add root', 'user grant root admin'."
+      "Enable or disable authentication.",
+      "First create a user with the admin role: 'user add root', 'user grant root"
+          + " admin'."
     })
 public final class AuthCommand extends CliCommand {
 
-  @Command(name = "status", description = "Show whether users have to sign in.")
+  @Command(name = "status", description = "Show whether authentication is enabled.")
   int status(@Mixin ConnectionOptions cluster) {
     boolean enabled = cluster.withAdmin(context, admin -> admin.auth().isEnabled());
     context.out().println(enabled ? "enabled" : "disabled");
     return ExitCode.OK;
   }
 
-  @Command(name = "enable", description = "From now on all clients have to sign in.")
+  @Command(name = "enable", description = "Require all clients to authenticate.")
   int enable(@Mixin ConnectionOptions cluster) {
-    return cluster.changeAuth(context, Auth::enable, "users have to sign in");
+    return cluster.changeAuth(context, Auth::enable, "authentication is enabled");
   }
 
-  @Command(name = "disable", description = "From now on every client may do everything.")
+  @Command(name = "disable", description = "Disable authentication, giving every client full access.")
   int disable(@Mixin ConnectionOptions cluster) {
     return cluster.changeAuth(
-        context, Auth::disable, "nobody has to sign in; every client may do everything");
+        context, Auth::disable, "authentication is disabled; every client has full access");
   }
 }

@@ -18,12 +18,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Makes an authority, and certificates for nodes and clients.
+/// The `cert` command, which creates a certificate authority (CA) and node and client certificates.
 @Command(
     name = "cert",
     description = {
-      "Make certificates: an authority first, then one for each node and client.",
-      "Good enough for a small installation; a company's own authority serves as well."
+      "Create TLS certificates: first a certificate authority (CA), then a"
+          + " certificate for each node and client.",
+      "This is sufficient for a small installation. You can also use your"
+          + " organization's CA."
     })
 public final class CertCommand extends CliCommand {
 
@@ -36,31 +38,32 @@ public final class CertCommand extends CliCommand {
 
   @Command(
       name = "ca",
-      description = "Make an authority: ca.crt, which all need, and ca.key, a secret.")
+      description = "Create a certificate authority: ca.crt, which all nodes and clients need, and"
+          + " ca.key, which must stay secret.")
   int ca(
       @Option(
               names = "--name",
               paramLabel = "NAME",
               defaultValue = "d-engine",
-              description = "What it is called. Default: d-engine.")
+              description = "The name of the CA. Default: d-engine.")
           String name,
       @Option(
               names = "--days",
               paramLabel = "N",
               defaultValue = "3650",
-              description = "How long it is valid. Default: 3650.")
+              description = "Validity period in days. Default: 3650.")
           int days,
       @Mixin Folder folder)
       throws IOException {
     CertificateAuthority.Issued issued = CertificateAuthority.create(name, days(days)).own();
     write(issued, folder.folder, "ca");
-    context.out().println("keep ca.key where no node and no client can read it");
+    context.out().println("keep ca.key where no node or client can read it");
     return ExitCode.OK;
   }
 
-  @Command(name = "node", description = "Make the certificate of a node: NAME.crt and NAME.key.")
+  @Command(name = "node", description = "Create a node certificate: NAME.crt and NAME.key.")
   int node(
-      @Parameters(paramLabel = "NAME", description = "The node's name, and that of the files.")
+      @Parameters(paramLabel = "NAME", description = "The node's name, also used for the file names.")
           String name,
       @Option(
               names = "--host",
@@ -79,7 +82,7 @@ public final class CertCommand extends CliCommand {
               names = "--days",
               paramLabel = "N",
               defaultValue = "825",
-              description = "How long it is valid. Default: 825.")
+              description = "Validity period in days. Default: 825.")
           int days,
       @Mixin Folder folder)
       throws IOException {
@@ -93,15 +96,15 @@ public final class CertCommand extends CliCommand {
 
   @Command(
       name = "client",
-      description = "Make the certificate of a client: NAME.crt and NAME.key.")
+      description = "Create a client certificate: NAME.crt and NAME.key.")
   int client(
-      @Parameters(paramLabel = "NAME", description = "Who it is, and the name of the files.")
+      @Parameters(paramLabel = "NAME", description = "The user name, also used for the file names.")
           String name,
       @Option(
               names = "--days",
               paramLabel = "N",
               defaultValue = "825",
-              description = "How long it is valid. Default: 825.")
+              description = "Validity period in days. Default: 825.")
           int days,
       @Mixin Folder folder)
       throws IOException {
@@ -114,15 +117,16 @@ public final class CertCommand extends CliCommand {
   static final class Folder {
     @Option(
         names = {"-d", "--dir"},
-        paramLabel = "FOLDER",
-        description = "The folder with ca.crt and ca.key, which gets the new files. Default: here.")
+        paramLabel = "DIR",
+        description = "The directory that contains ca.crt and ca.key and receives the new files."
+            + " Default: the current directory.")
     Path folder = Path.of(".");
   }
 
   private static void check(String name) {
     if (!NAME.matcher(name).matches() || name.equals("ca")) {
       throw CommandException.usage(
-          "name \"" + name + "\": permitted are 1 to 64 letters, digits and . _ - + @, but not ca");
+          "name \"" + name + "\": must be 1 to 64 letters, digits or . _ - + @, and must not be ca");
     }
   }
 
@@ -130,14 +134,14 @@ public final class CertCommand extends CliCommand {
     String host = given.strip();
     if (!HOST.matcher(host).matches()) {
       throw CommandException.usage(
-          "--host \"" + host + "\": give host names and IP addresses, without ports and brackets");
+          "--host \"" + host + "\": specify host names or IP addresses, without ports or brackets");
     }
     return host;
   }
 
   private static Duration days(int days) {
     if (days < 1 || days > LONGEST_DAYS) {
-      throw CommandException.usage("--days " + days + ": permitted are 1 to " + LONGEST_DAYS);
+      throw CommandException.usage("--days " + days + ": must be from 1 to " + LONGEST_DAYS);
     }
     return Duration.ofDays(days);
   }
@@ -146,7 +150,7 @@ public final class CertCommand extends CliCommand {
     try {
       return CertificateAuthority.read(folder.resolve("ca.crt"), folder.resolve("ca.key"));
     } catch (TlsFileException e) {
-      throw CommandException.usage(e.getMessage() + "; 'dengine cert ca' makes an authority");
+      throw CommandException.usage(e.getMessage() + "; create a certificate authority with 'dengine cert ca'");
     }
   }
 
@@ -159,7 +163,7 @@ public final class CertCommand extends CliCommand {
       issued.write(certificate, key);
     } catch (FileAlreadyExistsException e) {
       throw CommandException.usage(
-          e.getFile() + " exists, and is never overwritten; nothing was changed");
+          e.getFile() + " already exists and is never overwritten; nothing was changed");
     }
     context.out().println(certificate);
     context.out().println(key);

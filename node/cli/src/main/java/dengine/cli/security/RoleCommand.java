@@ -22,16 +22,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Shows and changes roles.
+/// The `role` command, which manages roles and their permissions.
 @Command(
     name = "role",
     description = {
-      "Show and change what roles permit.",
+      "Manage roles and their permissions.",
       "Built-in roles: admin (everything), monitor (status and metrics) and backup (snapshots)."
     })
 public final class RoleCommand extends CliCommand {
 
-  @Command(name = "list", description = "Show all roles with what they permit.")
+  @Command(name = "list", description = "List all roles and their permissions.")
   int list(@Mixin ConnectionOptions cluster, @Mixin OutputOption output) {
     List<Role> roles = cluster.withAdmin(context, admin -> admin.auth().roles());
     Table table = new Table("ROLE", "PERMITS");
@@ -55,16 +55,17 @@ public final class RoleCommand extends CliCommand {
   @Command(
       name = "put",
       description = {
-        "Make a role, or replace what it permits.",
-        "A star at the end of a key means all keys that begin so: --read '/app/*'. \\* is a star."
+        "Create a role, or replace its permissions.",
+        "A trailing * matches all keys with that prefix: --read '/app/*'. Write \\* for"
+            + " a literal asterisk."
       })
   int put(
       @Parameters(paramLabel = "NAME", description = "1 to 230 printable characters.") String name,
-      @Option(names = "--read", paramLabel = "KEY", description = "May read it; repeatable.")
+      @Option(names = "--read", paramLabel = "KEY", description = "Allow reading KEY; repeatable.")
           @Nullable List<String> read,
-      @Option(names = "--write", paramLabel = "KEY", description = "May write it; repeatable.")
+      @Option(names = "--write", paramLabel = "KEY", description = "Allow writing KEY; repeatable.")
           @Nullable List<String> write,
-      @Option(names = "--read-write", paramLabel = "KEY", description = "May do both; repeatable.")
+      @Option(names = "--read-write", paramLabel = "KEY", description = "Allow reading and writing KEY; repeatable.")
           @Nullable List<String> both,
       @Option(
               names = "--range",
@@ -72,8 +73,8 @@ public final class RoleCommand extends CliCommand {
               paramLabel = "ACCESS FROM END",
               hideParamSyntax = true,
               description =
-                  "May read, write or read-write the keys from FROM up to END, which is not one of"
-                      + " them ('' for no end); repeatable.")
+                  "Grant read, write or read-write access to the keys from FROM up to,"
+                      + " but not including, END ('' for no upper bound); repeatable.")
           @Nullable List<String> ranges,
       @Mixin ConnectionOptions cluster) {
     List<Permission> permissions = new ArrayList<>();
@@ -100,7 +101,7 @@ public final class RoleCommand extends CliCommand {
       } else if (key.endsWith("*")) {
         permissions.add(Permission.prefix(access, key.substring(0, key.length() - 1)));
       } else if (key.isEmpty()) {
-        throw CommandException.usage("an empty key; '*' means all keys");
+        throw CommandException.usage("the key is empty; use '*' for all keys");
       } else {
         permissions.add(Permission.key(access, key));
       }
@@ -110,7 +111,7 @@ public final class RoleCommand extends CliCommand {
   private static Permission range(String access, String from, String end) {
     KeyRange keys = end.isEmpty() ? KeyRange.from(Bytes.of(from)) : KeyRange.of(from, end);
     if (!keys.contains(keys.from())) {
-      throw CommandException.usage("--range " + keys + " has no key: END must come after FROM");
+      throw CommandException.usage("--range " + keys + " is empty: END must come after FROM");
     }
     return switch (access.toLowerCase(Locale.ROOT)) {
       case "read" -> new Permission(Access.READ, keys);
@@ -118,11 +119,11 @@ public final class RoleCommand extends CliCommand {
       case "read-write" -> new Permission(Access.READ_WRITE, keys);
       default ->
           throw CommandException.usage(
-              "--range begins with read, write or read-write, not with " + access);
+              "--range must begin with read, write or read-write, not with " + access);
     };
   }
 
-  @Command(name = "remove", description = "Remove a role, and take it from all users.")
+  @Command(name = "remove", description = "Remove a role and revoke it from all users.")
   int remove(
       @Parameters(paramLabel = "NAME", description = "The role.") String name,
       @Mixin ConnectionOptions cluster) {

@@ -20,11 +20,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Shows and changes users.
-@Command(name = "user", description = "Show and change the users of the cluster.")
+/// The `user` command, which manages users, their passwords and their roles.
+@Command(name = "user", description = "Manage the users of the cluster.")
 public final class UserCommand extends CliCommand {
 
-  @Command(name = "list", description = "Show all users with their roles.")
+  @Command(name = "list", description = "List all users and their roles.")
   int list(@Mixin ConnectionOptions cluster, @Mixin OutputOption output) {
     List<User> users = cluster.withAdmin(context, admin -> admin.auth().users());
     Table table = new Table("USER", "ROLES", "SIGNS IN BY");
@@ -44,7 +44,7 @@ public final class UserCommand extends CliCommand {
         "user", user.name(), "roles", user.roles(), "has_password", user.hasPassword());
   }
 
-  @Command(name = "add", description = "Add a user without roles. Asks for a password.")
+  @Command(name = "add", description = "Add a user without roles. Prompts for a password.")
   int add(
       @Parameters(paramLabel = "NAME", description = "1 to 230 printable characters.") String name,
       @Mixin NewPassword password,
@@ -56,7 +56,8 @@ public final class UserCommand extends CliCommand {
 
   @Command(
       name = "password",
-      description = "Change a password, as an administrator. The user has to sign in again.")
+      description = "Change a user's password. Requires the admin role. The user must authenticate"
+          + " again.")
   int password(
       @Parameters(paramLabel = "NAME", description = "The user.") String name,
       @Mixin NewPassword password,
@@ -67,10 +68,10 @@ public final class UserCommand extends CliCommand {
         auth -> auth.setPassword(name, secret),
         "user "
             + name
-            + (secret.isPresent() ? " has a new password" : " has no password any more"));
+            + (secret.isPresent() ? " has a new password" : " no longer has a password"));
   }
 
-  @Command(name = "remove", description = "Remove a user, whose connections may do nothing then.")
+  @Command(name = "remove", description = "Remove a user. The user's open connections lose all access.")
   int remove(
       @Parameters(paramLabel = "NAME", description = "The user.") String name,
       @Mixin ConnectionOptions cluster) {
@@ -79,7 +80,8 @@ public final class UserCommand extends CliCommand {
 
   @Command(
       name = "grant",
-      description = "Give a user a role: admin, monitor, backup, or one of 'role put'.")
+      description = "Grant a role to a user: admin, monitor, backup, or one created with 'role"
+          + " put'.")
   int grant(
       @Parameters(index = "0", paramLabel = "NAME", description = "The user.") String name,
       @Parameters(index = "1", paramLabel = "ROLE", description = "The role.") String role,
@@ -88,7 +90,7 @@ public final class UserCommand extends CliCommand {
         context, auth -> auth.grant(name, role), "user " + name + " has the role " + role);
   }
 
-  @Command(name = "revoke", description = "Take a role from a user.")
+  @Command(name = "revoke", description = "Revoke a role from a user.")
   int revoke(
       @Parameters(index = "0", paramLabel = "NAME", description = "The user.") String name,
       @Parameters(index = "1", paramLabel = "ROLE", description = "The role.") String role,
@@ -106,11 +108,11 @@ public final class UserCommand extends CliCommand {
         names = "--new-password-file",
         paramLabel = "FILE",
         description =
-            "Take the new password from the first line of this file, or of standard input (-)."
-                + " Default: ask for it.")
+            "Read the new password from the first line of this file, or of standard input"
+                + " (-). Default: prompt for it.")
     @Nullable Path file;
 
-    @Option(names = "--no-password", description = "The user signs in by certificate only.")
+    @Option(names = "--no-password", description = "The user authenticates only with a client certificate.")
     boolean none;
 
     private static char[] ask(String prompt) {
@@ -130,8 +132,8 @@ public final class UserCommand extends CliCommand {
         return Optional.of(Passwords.read(context, file, ExitCode.USAGE));
       }
       char[] first = ask("New password: ");
-      if (!Arrays.equals(first, ask("Again: "))) {
-        throw CommandException.usage("the two are different; nothing was changed");
+      if (!Arrays.equals(first, ask("Retype the password: "))) {
+        throw CommandException.usage("the passwords do not match; nothing was changed");
       }
       return Optional.of(first);
     }

@@ -1,4 +1,4 @@
-/// Commands for certificates.
+/// The commands for certificates, authentication, users and roles.
 @NullMarked
 package dengine.cli.security;
 

@@ -74,13 +74,13 @@ public final class BackupFile implements AutoCloseable {
         ExitCode.NODE_STOPPED,
         "backup "
             + file
-            + " is damaged at offset "
+            + " is corrupt at offset "
             + damage.offset()
             + ", or is not a backup ("
             + damage.what()
-            + "): it cannot be restored. Use another copy or an earlier backup. While the cluster"
-            + " runs, 'dengine snapshot save' makes a new one. A snapshot of etcd is read by"
-            + " 'dengine import'");
+            + "): it cannot be restored. Use another copy or an earlier backup. If the"
+                + " cluster is running, 'dengine snapshot save' creates a new one. For an etcd"
+                + " snapshot, use 'dengine import'");
   }
 
   /// Reports temporary files of other saves to the same name: killed ones, or ones that still run.
@@ -95,7 +95,8 @@ public final class BackupFile implements AutoCloseable {
         context.report(
             "warning: "
                 + part
-                + " was left by a save that was killed: delete it, unless that save still runs");
+                + " was left by a save that was killed: delete it, unless that save is"
+                    + " still running");
       }
     } catch (IOException e) {
       // Creating the backup will fail too, with a message.
@@ -149,12 +150,12 @@ public final class BackupFile implements AutoCloseable {
     } catch (StorageException.Corrupt e) {
       throw new CommandException(
           ExitCode.NODE_STOPPED,
-          "the received snapshot is damaged at offset "
+          "the received snapshot is corrupt at offset "
               + e.offset()
               + " ("
               + e.what()
-              + ") and nothing was saved: repeat the command. If it happens again, stop the node"
-              + " that sent it, and look at its files with 'dengine log verify'");
+              + ") and nothing was saved: retry the command. If it happens again, stop the"
+                  + " node that sent it and check its files with 'dengine log verify'");
     }
     publish();
   }
@@ -175,11 +176,11 @@ public final class BackupFile implements AutoCloseable {
     } catch (FileAlreadyExistsException e) {
       throw new UncheckedIOException(
           file
-              + " was created meanwhile and is not overwritten; nothing was saved: choose another"
-              + " name",
+              + " was created in the meantime and was not overwritten; nothing was saved:"
+                  + " choose another name",
           e);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot name " + file + ": " + PathCheck.reason(e), e);
+      throw new UncheckedIOException("cannot rename the temporary file to " + file + ": " + PathCheck.reason(e), e);
     }
   }
 

@@ -36,12 +36,12 @@ import picocli.CommandLine.Parameters;
     subcommands = {LogCommand.Inspect.class, LogCommand.Verify.class})
 public final class LogCommand {
 
-  private static final long MOST_BYTES = 16 << 20;
+  private static final long MAX_BYTES = 16 << 20;
 
   /// How many entries are shown without `--entries`.
   private static final int NEWEST = 10;
 
-  private static final int MOST_ENTRIES = 100;
+  private static final int MAX_ENTRIES = 100;
 
   /// Where a server keeps its RocksDB state, within the data directory.
   private static final String STATE_DIRECTORY = "state";
@@ -53,13 +53,13 @@ public final class LogCommand {
   static final class Inspect extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "FOLDER", description = "The data directory.")
+    @Parameters(paramLabel = "DIR", description = "The data directory.")
     Path directory = Path.of("");
 
     @Option(
         names = "--entries",
         paramLabel = "INDEX",
-        description = "Show the entries from this index on instead.")
+        description = "Show entries starting at this index, instead of the newest ones.")
     @Nullable Long from;
 
     @Option(
@@ -113,10 +113,10 @@ public final class LogCommand {
       if (first > last) {
         return List.of();
       }
-      List<Entry> read = opened.read(first, last, MOST_BYTES);
+      List<Entry> read = opened.read(first, last, MAX_BYTES);
       // Always show the last entry, however large the ones before it are: its term and index decide
       // which survivor to recover from.
-      return read.getLast().index() == last ? read : opened.read(last, last, MOST_BYTES);
+      return read.getLast().index() == last ? read : opened.read(last, last, MAX_BYTES);
     }
 
     private void entries(OfflineDirectory opened, long from) {
@@ -131,9 +131,9 @@ public final class LogCommand {
                 + " to "
                 + log.lastIndex());
       }
-      int most = limit == null ? MOST_ENTRIES : limit;
+      int most = limit == null ? MAX_ENTRIES : limit;
       long upTo = Math.min(log.lastIndex(), from + most - 1);
-      List<Entry> entries = opened.read(from, upTo, MOST_BYTES);
+      List<Entry> entries = opened.read(from, upTo, MAX_BYTES);
       switch (output.format) {
         case TABLE -> context.out().print(table(entries));
         case JSON -> context.out().println(Json.of(entries.stream().map(Inspect::json).toList()));
@@ -170,13 +170,13 @@ public final class LogCommand {
       name = "verify",
       description = {
         "Check every byte of the log, the snapshots and the RocksDB state, if there is one.",
-        "Exit code 74: a file is damaged; the message has the file and the offset. An incomplete"
-            + " end of the log is normal after a crash and no damage."
+        "Exit code 74: a file is corrupt; the message gives the file and offset. A torn"
+            + " write at the end of the log is normal after a crash and is not corruption."
       })
   static final class Verify extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "FOLDER", description = "The data directory.")
+    @Parameters(paramLabel = "DIR", description = "The data directory.")
     Path directory = Path.of("");
 
     @Override
@@ -258,7 +258,7 @@ public final class LogCommand {
       context.report(
           "warning: "
               + damaged.damage().file()
-              + " is damaged at offset "
+              + " is corrupt at offset "
               + damaged.damage().offset()
               + " and is not used; while it is the newest snapshot, the node does not start");
     }

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.stream.Collectors;
 
-/// What `snapshot restore` and `recover` share: both write the data directory of a node that starts
-/// a new cluster.
+/// Helpers shared by `snapshot restore` and `recover`. Both write the data directory of a node that
+/// bootstraps a new cluster.
 final class NewCluster {
 
   private static final SecureRandom RANDOM = new SecureRandom();

@@ -24,7 +24,7 @@ public final class NewMemberOptions {
   @Option(
       names = "--dir",
       required = true,
-      paramLabel = "FOLDER",
+      paramLabel = "DIR",
       description = "The new data directory; must be empty or not exist.")
   Path directory = Path.of("");
 
@@ -42,7 +42,8 @@ public final class NewMemberOptions {
       names = "--cluster-id",
       paramLabel = "HEX",
       description =
-          "The new cluster's id, never used before. Default for a single member: a random id.")
+          "The new cluster's id, which must not have been used before. Default for a"
+              + " single member: a random id.")
   @Nullable String clusterId;
 
   @Option(
@@ -72,7 +73,8 @@ public final class NewMemberOptions {
     List<ClusterMember> all = parseMembers();
     if (clusterId == null && all.size() > 1) {
       throw CommandException.usage(
-          "--cluster-id is required with several members, the same for each: for example "
+          "--cluster-id is required with several members, and must be the same for each:"
+              + " for example "
               + Long.toHexString(NewCluster.randomId()));
     }
     long cluster = clusterId == null ? NewCluster.randomId() : parseClusterId(clusterId);

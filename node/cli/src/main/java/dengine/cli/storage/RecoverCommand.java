@@ -27,8 +27,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "recover",
     description = {
-      "Start a new cluster of one node from a surviving node, after a majority of the old cluster"
-          + " was lost for ever.",
+      "Create a new single-node cluster from a surviving node, after the old cluster"
+          + " has permanently lost its quorum.",
       "Without --accept-data-loss, only show the survivor's data. Compare all survivors first and"
           + " choose the one whose last entry has the highest term; among equal terms, the highest"
           + " index."
@@ -40,7 +40,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
   @Option(
       names = "--dir",
       required = true,
-      paramLabel = "FOLDER",
+      paramLabel = "DIR",
       description =
           "The survivor's data directory. It keeps its data, but no node can start on it"
               + " afterwards.")
@@ -49,7 +49,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
   @Option(
       names = "--to",
       required = true,
-      paramLabel = "FOLDER",
+      paramLabel = "DIR",
       description = "The new data directory; must be empty or not exist.")
   Path target = Path.of("");
 
@@ -57,13 +57,14 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
       names = "--address",
       required = true,
       paramLabel = "HOST:PORT",
-      description = "The node's address for other nodes and clients.")
+      description = "The address at which other nodes and clients reach the node.")
   String address = "";
 
   @Option(
       names = "--accept-data-loss",
       description =
-          "Recover. Data that only the lost nodes had is lost, and these nodes can never return.")
+          "Perform the recovery. Data stored only on the lost nodes is lost, and those"
+              + " nodes can never rejoin.")
   boolean accepted;
 
   @Option(
@@ -96,10 +97,10 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
     if (!accepted) {
       output.print(context, facts);
       context.report(
-          "nothing was changed. A recovery loses the writes that the other nodes"
-              + " acknowledged after the last entry here, commits entries here that were never"
-              + " acknowledged, and excludes all other nodes of the old cluster for ever. If no"
-              + " majority can come back, repeat with --accept-data-loss");
+          "nothing was changed. Recovery loses any writes that the other nodes"
+              + " acknowledged after this node's last entry, commits entries on this node that"
+              + " were never acknowledged, and permanently excludes all other nodes of the old"
+              + " cluster. If a majority cannot be brought back, rerun with --accept-data-loss");
       return ExitCode.NEGATIVE;
     }
     NewDirectory.Founding founding = founding(nodeId, where);
@@ -133,7 +134,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
         "cannot skip revisions, because the survivor has no data, or data of an application's"
             + " own state machine, which this command cannot run";
     if (gap.isExplicit()) {
-      throw CommandException.usage(why + "; repeat without --bump-revision");
+      throw CommandException.usage(why + "; rerun without --bump-revision");
     }
     context.report("warning: " + why + "; the new cluster may issue the same log indexes again");
   }

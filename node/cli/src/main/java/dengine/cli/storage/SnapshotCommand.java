@@ -43,12 +43,13 @@ import picocli.CommandLine.Parameters;
 public final class SnapshotCommand {
 
   private static final String ANY_NODE =
-      "Accept the snapshot of any node, even if it does not lead. It may be old.";
+      "Accept a snapshot from any node, even if it is not the leader. It may be"
+          + " stale.";
 
   @Command(
       name = "create",
       description = {
-        "Make the leader take a snapshot of its present state.",
+        "Make the leader take a snapshot of its current state.",
         "The snapshot stays in the leader's data directory; 'save' makes a backup. There is no time"
             + " limit without --timeout."
       })
@@ -75,8 +76,8 @@ public final class SnapshotCommand {
       description = {
         "Make the leader take a snapshot, and save it to a file. The file appears only when it is"
             + " complete.",
-        "An interrupted transfer is started again, up to three times in all. There is no time limit"
-            + " without --timeout, as long as data arrives."
+        "An interrupted transfer is retried, for up to three attempts in total. There"
+            + " is no time limit without --timeout, as long as data arrives."
       })
   static final class Save extends ClusterCommand {
     @Mixin OutputOption output = new OutputOption();
@@ -120,7 +121,7 @@ public final class SnapshotCommand {
 
     private Snapshot save(Path target) {
       if (Files.exists(target)) {
-        throw CommandException.usage(target + " exists; nothing was done: choose another name");
+        throw CommandException.usage(target + " already exists; nothing was done: choose another name");
       }
       BackupFile.warnOfAbandoned(target, context);
       try (BackupFile backup = BackupFile.create(target)) {

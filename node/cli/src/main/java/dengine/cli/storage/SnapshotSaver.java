@@ -22,8 +22,9 @@ import java.util.concurrent.TimeUnit;
 /// Takes snapshots and saves them to a file.
 ///
 /// A snapshot includes everything committed before the command: a linearizable read first gets the
-/// present index from a majority, and the snapshot must reach it and come from the leader. Without
-/// this check, a node that was cut off long ago could deliver an old snapshot as the present one.
+/// current index from a majority, and the snapshot must reach it and come from the leader. Without
+/// this check, a node that was partitioned long ago could deliver a stale snapshot as if it were
+/// current.
 final class SnapshotSaver {
 
   /// Default time to find a leader after a failure: an election or a restart takes a while.
@@ -76,7 +77,7 @@ final class SnapshotSaver {
               + snapshot.index()
               + ", but the cluster is at "
               + reached
-              + " at least: it is behind; look at 'dengine status', and try again");
+              + " or later: the node is behind; check 'dengine status' and try again");
     }
     return snapshot;
   }
@@ -114,12 +115,12 @@ final class SnapshotSaver {
                 + "; "
                 + attempt
                 + (attempt == 1 ? " attempt was" : " attempts were")
-                + " made and nothing is saved. When 'dengine status' shows a leader, repeat the"
-                + " command"
+                + " made and nothing was saved. When 'dengine status' shows a leader, retry"
+                    + " the command"
                 + (existing ? "" : "; --existing saves the snapshot that was already taken"));
       }
       err.println(
-          "dengine: " + why + "; starting again (" + (attempt + 1) + " of " + MAX_ATTEMPTS + ")");
+          "dengine: " + why + "; retrying (" + (attempt + 1) + " of " + MAX_ATTEMPTS + ")");
       search = timeout.isPresent() ? LONGEST : SEARCH_AGAIN;
     }
   }
@@ -154,9 +155,10 @@ final class SnapshotSaver {
       return connection.readIndex(left(search));
     } catch (ClusterUnavailableException | NotLeaderException e) {
       throw new ClusterUnavailableException(
-          "no majority confirms the present state of the cluster ("
+          "a majority could not confirm the current state of the cluster ("
               + e.getMessage()
-              + "); --any-node accepts the snapshot of a node without a majority, which may be old",
+              + "); --any-node accepts the snapshot of a node without a majority, which may"
+                  + " be stale",
           e);
     }
   }
@@ -181,10 +183,10 @@ final class SnapshotSaver {
               + what
               + " by node "
               + snapshot.nodeId()
-              + ", which does not lead ("
-              + (leader == 0 ? "no node does" : "node " + leader + " does, as far as it knows")
-              + "): it may be old. Find the leader's address with 'dengine status' and use that, or"
-              + " repeat with --any-node");
+              + ", which is not the leader ("
+              + (leader == 0 ? "there is no leader" : "node " + leader + " is, as far as it knows")
+              + "): the snapshot may be stale. Find the leader's address with 'dengine"
+                  + " status' and use that, or rerun with --any-node");
     }
   }
 
@@ -224,9 +226,9 @@ final class SnapshotSaver {
             ExitCode.UNAVAILABLE,
             "the snapshot was not saved within --timeout "
                 + timeout.orElseThrow().toMillis()
-                + " ms, only "
+                + " ms; the "
                 + bytes
-                + " bytes of it, which were deleted: use a longer timeout, or none");
+                + " bytes received were deleted: use a longer timeout, or none");
       }
       out.write(content, offset, length);
       bytes += length;

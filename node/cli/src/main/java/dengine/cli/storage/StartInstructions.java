@@ -68,7 +68,7 @@ final class StartInstructions {
       if (config != null) {
         throw e;
       }
-      context.report("warning: ignoring the file that the environment names: " + e.getMessage());
+      context.report("warning: ignoring the configuration file set in the environment: " + e.getMessage());
     }
     if (!listens) {
       require("--listen", LISTEN, address);
@@ -114,7 +114,8 @@ final class StartInstructions {
       return false;
     }
     context.report(
-        "warning: the node will listen on %s; add --listen unless %s leads there"
+        ("warning: the node will listen on %s; add --listen unless %s is routed to that"
+            + " address")
             .formatted(listen, member));
     return true;
   }

@@ -1,5 +1,5 @@
-/// The commands for backups and disaster recovery: snapshots, and the data directory of a node that
-/// does not run.
+/// The commands for backups and disaster recovery, which work on snapshots and on the data
+/// directory of a stopped node.
 @NullMarked
 package dengine.cli.storage;
 

@@ -50,7 +50,7 @@ final class DrainCommandTest {
     assertThat(shell.drained).containsExactly("h:4 out", "h:4 back");
 
     assertThat(shell.run("drain", "5")).isEqualTo(2);
-    assertThat(shell.err).contains("node 5 is no member", "1, 2, 3, 4");
+    assertThat(shell.err).contains("node 5 is not a member", "1, 2, 3, 4");
     assertThat(shell.drained).hasSize(2);
   }
 }

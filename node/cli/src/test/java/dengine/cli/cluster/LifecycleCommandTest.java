@@ -133,7 +133,7 @@ final class LifecycleCommandTest {
     assertThat(shell.run("lifecycle", "--ready", "--timeout", "10ms"))
         .isEqualTo(ExitCode.UNAVAILABLE);
 
-    assertThat(shell.err).contains("no node served within 10 ms");
+    assertThat(shell.err).contains("no node became ready within 10 ms");
   }
 
   @Test
@@ -154,7 +154,7 @@ final class LifecycleCommandTest {
     assertThat(shell.out.replaceAll("(?m)^\\S+Z  ", ""))
         .isEqualTo("unreachable node 3  -          term ?  no leader\n");
     assertThat(shell.run("lifecycle", "3", "--ready", "--timeout", "10ms")).isEqualTo(5);
-    assertThat(shell.err).contains("none of the nodes [3] served within 10 ms");
+    assertThat(shell.err).contains("none of the nodes [3] became ready within 10 ms");
   }
 
   @Test

@@ -120,7 +120,7 @@ final class MemberCommandTest {
       assertThat(shell.out).isEqualTo(format.equals("json") ? "{\"leader\":null}\n" : "");
       assertThat(shell.err)
           .isEqualTo(
-              "dengine: leadership was transferred, but no node reports yet that it leads: see"
+              "dengine: leadership was transferred, but no node reports being the leader yet: see"
                   + " 'dengine status'\n");
     }
 
@@ -153,7 +153,7 @@ final class MemberCommandTest {
     assertThat(shell.err).isEqualTo("dengine: node 1 is already the leader\n");
 
     assertThat(shell.run("transfer", "9")).isEqualTo(3);
-    assertThat(shell.err).isEqualTo("dengine: refused: not to that one\n");
+    assertThat(shell.err).isEqualTo("dengine: rejected: not to that one\n");
   }
 
   @Test
@@ -187,7 +187,7 @@ final class MemberCommandTest {
     shell.admin.failure =
         new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "1 of 3 is left");
     assertThat(shell.run("member", "remove", "2")).isEqualTo(3);
-    assertThat(shell.err).isEqualTo("dengine: refused: 1 of 3 is left\n");
+    assertThat(shell.err).isEqualTo("dengine: rejected: 1 of 3 is left\n");
     shell.admin.listFailure = new ClusterUnavailableException("no node could be reached");
     assertThat(shell.run("member", "list")).isEqualTo(5);
     assertThat(shell.err).contains("tried 127.0.0.1:9081");

@@ -106,8 +106,8 @@ final class StatusCommandTest {
     assertThat(shell.out).contains("follower").contains("unreachable (down)");
     assertThat(shell.err)
         .isEqualTo(
-            "dengine: no leader among the nodes at h:1,h:3 (--endpoints): 1 of 2 answer, a leader"
-                + " needs a majority of the voters\n");
+            "dengine: no leader among the nodes at h:1,h:3 (--endpoints): 1 of 2 responding;"
+                + " a leader needs a majority of the voters\n");
   }
 
   @Test
@@ -119,13 +119,13 @@ final class StatusCommandTest {
     assertThat(shell.run("status", "-e", "h:1,h:2", "-t", "1ms")).isEqualTo(5);
     assertThat(shell.out).contains("1     h:1      waits for all members ");
     assertThat(shell.err)
-        .contains("1 of 2 answer, the cluster starts when all its members are running");
+        .contains("1 of 2 responding; the cluster starts when all its members are running");
 
     shell.reports.clear();
     shell.reports.add(node(3, NodeReport.Standing.REMOVED));
     assertThat(shell.run("status", "-e", "h:3", "-t", "1ms")).isEqualTo(5);
     assertThat(shell.out).contains("3     h:3      removed from the cluster ");
-    assertThat(shell.err).contains("none of them is still a member: ask a member of the cluster");
+    assertThat(shell.err).contains("none of them is still a member: connect to a current member of the cluster");
     shell.run("status", "-e", "h:3", "-t", "1ms", "-o", "json");
     assertThat(shell.out).contains("\"role\":\"learner\",\"standing\":\"removed\"");
 
@@ -145,7 +145,7 @@ final class StatusCommandTest {
     assertThat(shell.run("status", "-e", "h:1,h:3,h:4", "-t", "1ms")).isEqualTo(5);
 
     assertThat(shell.out).contains("4     h:4      waits for all members ");
-    assertThat(shell.err).contains("2 of 3 answer, a leader needs a majority of the voters");
+    assertThat(shell.err).contains("2 of 3 responding; a leader needs a majority of the voters");
   }
 
   @Test

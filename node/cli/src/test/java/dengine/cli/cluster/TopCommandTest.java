@@ -97,7 +97,7 @@ final class TopCommandTest {
     assertThat(shell.out)
         .isEqualTo(
             """
-            cluster beef  leader 2  term 7  2 of 3 answer  - commits/s  - requests/s
+            cluster beef  leader 2  term 7  2 of 3 responding  - commits/s  - requests/s
 
             NODE  ADDRESS  ROLE                         TERM  COMMIT  REQUESTS/S  UNAPPLIED  LAG  \
             LOG  SNAPSHOT  CALLS  WATCHES  HEARD       FULL
@@ -120,7 +120,7 @@ final class TopCommandTest {
 
     assertThat(view.text(200))
         .startsWith(
-            "cluster beef  leader 2  term 7  2 of 3 answer  400 commits/s  600 requests/s\n")
+            "cluster beef  leader 2  term 7  2 of 3 responding  400 commits/s  600 requests/s\n")
         .containsPattern("h:1 +follower +7 +320 +200 ")
         .containsPattern("h:2 +leader \\(draining\\) +7 +320 +400 ");
     assertThat(view.json())
@@ -193,7 +193,7 @@ final class TopCommandTest {
     assertThat(shell.run("top", "-e", "h:1,h:3", "--count", "1")).isEqualTo(5);
 
     assertThat(shell.endpoints).containsExactly("h:1", "h:3");
-    assertThat(shell.out).startsWith("no leader: 1 of 2 answer, a leader needs a majority");
+    assertThat(shell.out).startsWith("no leader: 1 of 2 responding; a leader needs a majority");
     assertThat(shell.err).startsWith("dengine: no leader among the nodes at h:1,h:3 (--endpoints)");
   }
 

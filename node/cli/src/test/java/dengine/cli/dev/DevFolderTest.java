@@ -45,13 +45,13 @@ final class DevFolderTest {
 
     assertThatThrownBy(() -> new DevFolder(scratch.resolve("data")).prepare(0))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining(scratch.resolve("data") + " is the data directory of one node")
+        .hasMessageContaining(scratch.resolve("data") + " is the data directory of a single node")
         .hasMessageContaining("it has IDENTITY")
-        .hasMessageEndingWith("start the node with the command it was started with");
+        .hasMessageEndingWith("start the node with its original command");
     assertThatThrownBy(() -> new DevFolder(node.folder()).prepare(0))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("it has dengine.toml")
-        .hasMessageEndingWith("start the node with the command it was started with");
+        .hasMessageEndingWith("start the node with its original command");
 
     assertThat(all()).isEqualTo(before);
     assertThat(new DevFolder(scratch.resolve("cluster")).prepare(0)).hasSize(1);
@@ -138,7 +138,7 @@ final class DevFolderTest {
           .isInstanceOf(IOException.class)
           .hasMessage(
               "node 2 of %s is already running at %s; nothing was changed: stop it, or choose"
-                  + " another folder",
+                  + " another directory",
               folder.path(), node.address());
     }
     assertThat(folder.prepare(0)).hasSize(3);
@@ -159,10 +159,10 @@ final class DevFolderTest {
       assertThat(held.isValid()).isTrue();
 
       assertThat(folder.stillRunning())
-          .contains("node 2 was started by hand and still runs at " + node.address());
+          .contains("node 2 was started manually and is still running at " + node.address());
       assertThatThrownBy(folder::delete)
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("node 2 was started by hand and still runs")
+          .hasMessageContaining("node 2 was started manually and is still running")
           .hasMessageContaining(folder.path().toString());
     }
     assertThat(lock).exists();

@@ -35,7 +35,7 @@ final class EtcdFlagsTest {
   @Test
   void etcdsFlagsAreRejectedWithTheSettingThatReplacesThem() {
     assertThat(shell.run("server", "--data-dir=/var/lib/etcd")).isNotZero();
-    assertThat(shell.err).contains("flag of etcd", "cluster.db_root_dir");
+    assertThat(shell.err).contains("an etcd flag", "cluster.db_root_dir");
 
     assertThat(shell.run("--name", "infra0")).isNotZero();
     assertThat(shell.err).contains("cluster.node_id");

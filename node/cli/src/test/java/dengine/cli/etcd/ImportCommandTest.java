@@ -242,7 +242,7 @@ final class ImportCommandTest {
 
     assertThat(runImport(snapshot, "--prefix", "many/")).as(shell.err).isOne();
     assertThat(shell.err)
-        .contains("the cluster has the key many/299 already", "of 270", "--replace");
+        .contains("the cluster already has the key many/299", "of 270", "--replace");
     assertThat(text("many/299")).isEqualTo("mine");
 
     assertThat(runImport(snapshot, "--prefix", "many/", "--replace")).as(shell.err).isZero();

@@ -109,7 +109,7 @@ final class LeaseCommandTest {
       assertThat(shell.err).startsWith("dengine: there is no lease abc: it has ended");
     }
     assertThat(shell.run("put", "k", "v", "--lease", "abc")).isEqualTo(3);
-    assertThat(shell.err).startsWith("dengine: refused: there is no lease abc");
+    assertThat(shell.err).startsWith("dengine: rejected: there is no lease abc");
     assertThat(shell.run("put", "k", "v", "--lease", "abc", "--ttl", "1s")).isEqualTo(2);
     assertThat(shell.err).contains("--ttl=TIME, --lease=ID are mutually exclusive");
     shell.run("lease", "grant", "1h", "--id", "abc");

@@ -63,10 +63,10 @@ final class RangeCommandsTest {
     assertThat(shell.err).isEmpty();
 
     assertThat(keys("/j/", "--order", "create", "--reverse", "--limit", "1")).isEqualTo("/j/c");
-    assertThat(shell.err).isEqualTo("dengine: these are 1 of 3 keys: see --limit\n");
+    assertThat(shell.err).isEqualTo("dengine: showing 1 of 3 keys: see --limit\n");
 
     assertThat(shell.run("scan", "/j/", "--end", "/j/")).isEqualTo(2);
-    assertThat(shell.err).contains("its end does not come after /j/");
+    assertThat(shell.err).contains("its end must come after /j/");
     assertThat(shell.run("scan", "--order", "size")).isEqualTo(2);
     assertThat(shell.run("scan", "--reverse", "--limit", "0")).isEqualTo(3);
   }

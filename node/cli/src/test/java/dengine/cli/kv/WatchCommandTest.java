@@ -114,7 +114,7 @@ final class WatchCommandTest {
 
     assertThat(shell.err)
         .startsWith(
-            "dengine: the newest revision is 2; waiting for revision 2000000, changes before it"
+            "dengine: the newest revision is 2; waiting for revision 2000000; earlier changes"
                 + " are not printed\n");
   }
 

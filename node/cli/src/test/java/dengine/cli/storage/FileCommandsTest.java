@@ -78,8 +78,8 @@ final class FileCommandsTest {
     assertThat(shell.err)
         .hasLineCount(1)
         .contains(
-            "the received snapshot is damaged at offset",
-            "repeat the command",
+            "the received snapshot is corrupt at offset",
+            "retry the command",
             "dengine log verify");
   }
 
@@ -95,7 +95,7 @@ final class FileCommandsTest {
 
     assertThat(shell.err)
         .hasLineCount(1)
-        .startsWith("dengine: backup " + backup + " is damaged at offset ")
+        .startsWith("dengine: backup " + backup + " is corrupt at offset ")
         .contains("Use another copy or an earlier backup", "dengine snapshot save")
         .doesNotContain("node");
   }

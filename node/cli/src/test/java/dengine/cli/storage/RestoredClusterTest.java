@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Restores a backup to a cluster of three nodes, as described in docs/operating.md.
+/// Restores a backup to a cluster of three nodes, as described in docs/backup-and-recovery.md.
 @Timeout(120)
 final class RestoredClusterTest {
 

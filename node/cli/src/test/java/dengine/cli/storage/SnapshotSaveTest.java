@@ -122,7 +122,7 @@ final class SnapshotSaveTest {
     shell.admin.snapshotNode = 3;
 
     assertThat(shell.run("snapshot", "create")).isEqualTo(5);
-    assertThat(shell.err).contains("by node 3, which does not lead (node 1 does", "--any-node");
+    assertThat(shell.err).contains("by node 3, which is not the leader (node 1 is", "--any-node");
     assertThat(save()).isEqualTo(5);
     assertThat(save("--existing")).isEqualTo(5);
     assertThat(backups()).isEmpty();
@@ -139,7 +139,7 @@ final class SnapshotSaveTest {
 
     assertThat(save()).isEqualTo(5);
 
-    assertThat(shell.err).contains("at index 8, but the cluster is at 9 at least");
+    assertThat(shell.err).contains("at index 8, but the cluster is at 9 or later");
     assertThat(backups()).isEmpty();
   }
 
@@ -161,7 +161,7 @@ final class SnapshotSaveTest {
     assertThat(save()).isZero();
 
     assertThat(shell.admin.asked).containsExactly("snapshot", "save", "save", "save");
-    assertThat(shell.err).contains("broke off after", "starting again (3 of 3)");
+    assertThat(shell.err).contains("broke off after", "retrying (3 of 3)");
     assertThat(file).hasBinaryContent(shell.admin.file);
   }
 
@@ -171,7 +171,7 @@ final class SnapshotSaveTest {
 
     assertThat(save()).isEqualTo(5);
 
-    assertThat(shell.err).contains("3 attempts were made and nothing is saved", "--existing");
+    assertThat(shell.err).contains("3 attempts were made and nothing was saved", "--existing");
     assertThat(backups()).isEmpty();
   }
 
@@ -194,7 +194,7 @@ final class SnapshotSaveTest {
 
     assertThat(save()).isEqualTo(74);
 
-    assertThat(shell.err).contains("was created meanwhile and is not overwritten");
+    assertThat(shell.err).contains("was created in the meantime and was not overwritten");
     assertThat(file).hasContent("somebody's");
     assertThat(backups()).containsExactly(file);
   }
@@ -235,7 +235,7 @@ final class SnapshotSaveTest {
 
       first.finish();
 
-      assertThatThrownBy(second::finish).hasMessageContaining("is not overwritten");
+      assertThatThrownBy(second::finish).hasMessageContaining("was not overwritten");
     }
     assertThat(file).hasBinaryContent(shell.admin.file);
     assertThat(backups()).containsExactly(file);
