@@ -1,26 +1,26 @@
-# An image of the server, from the archive that dist/build makes. The last argument is the folder with the archive:
+# Builds the server image from the archive that dist/build creates. The last argument is the archive's directory:
 #
 #   docker build --tag dengine --file deploy/Dockerfile dist/target
 #
-#   docker run --name n1 --volume n1:/var/lib/dengine --stop-timeout 60 dengine   a node, alone in its cluster
-#   docker exec n1 dengine put greeting hello                                     a command beside it
-#   docker run --rm dengine get greeting --endpoints n1.example:9081              a command for a cluster elsewhere
+#   docker run --name n1 --volume n1:/var/lib/dengine --stop-timeout 60 dengine   start a single-node cluster
+#   docker exec n1 dengine put greeting hello                                     run a command in its container
+#   docker run --rm dengine get greeting --endpoints n1.example:9081              query a remote cluster
 #
-# The root file system may be read-only. The store on RocksDB runs a library from /tmp, and jcmd needs that folder too:
+# The root file system may be read-only, but RocksDB loads its native library from /tmp, and jcmd needs /tmp too:
 # --read-only --tmpfs /tmp:exec
 
-# Debian has what the command and RocksDB need: sh, sed, readlink, libc and libstdc++; and bash for the probe.
+# Debian provides sh, sed, readlink, libc and libstdc++ for the launcher and RocksDB, and bash for the probe.
 FROM debian:13-slim
 
 LABEL org.opencontainers.image.title="d-engine" \
   org.opencontainers.image.description="A Raft consensus engine and key-value coordination store" \
   org.opencontainers.image.licenses="Apache-2.0"
 
-# ADD unpacks the archive and keeps the files' times, without which Java would ignore lib/dengine.aot. There is one archive
-# with a Java of its own, for x64 or arm64.
+# ADD unpacks the archive and preserves modification times, without which Java would ignore lib/dengine.aot.
+# The pattern matches the one archive that includes Java, for either x64 or arm64.
 ADD dengine-*-linux-*64.tar.gz /opt/
 
-# The user has a number that Kubernetes can check. A new volume takes over the folder's owner.
+# A numeric user id lets Kubernetes verify runAsNonRoot. A new volume inherits the owner of the directory.
 RUN ln -s /opt/dengine-* /opt/dengine \
   && ln -s /opt/dengine/bin/dengine /usr/local/bin/dengine \
   && install -D -m 644 /opt/dengine/deploy/container.toml /etc/dengine/dengine.toml \
@@ -34,10 +34,10 @@ WORKDIR /var/lib/dengine
 VOLUME /var/lib/dengine
 EXPOSE 9081 9082
 
-# Some supervisors kill what is not healthy, so this asks whether the process is well, not whether the cluster serves.
-# The probe does not speak TLS: where that is required, start with --no-healthcheck.
+# Some supervisors kill unhealthy containers, so this checks liveness rather than readiness.
+# The probe does not support TLS. If the node requires TLS, start the container with --no-healthcheck.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/opt/dengine/deploy/probe", "/livez"]
 
-# The command replaces its shell by the server, which so gets SIGTERM itself.
+# The launcher starts the JVM with exec, so the server receives SIGTERM directly.
 ENTRYPOINT ["/opt/dengine/bin/dengine"]
 CMD ["server"]

@@ -1,11 +1,11 @@
-# Three nodes on one machine, for development: a cluster that shall survive the loss of a machine needs three of them.
+# Three nodes on one machine, for development. To survive a machine failure, a cluster needs three machines.
 #
 #   docker build --tag dengine --file deploy/Dockerfile dist/target
 #   docker compose --file deploy/compose.yaml up --detach --wait
 #   docker compose --file deploy/compose.yaml exec n1 dengine status
 #
-# From this machine, programs reach the cluster at 127.0.0.1:9081,127.0.0.1:9082,127.0.0.1:9083. They need all three,
-# because only containers can resolve the names n1, n2 and n3 that the members tell:
+# Clients on the host must list all three published ports. The members advertise the names n1, n2 and n3, which
+# resolve only inside the containers:
 #
 #   export DENGINE_ENDPOINTS=127.0.0.1:9081,127.0.0.1:9082,127.0.0.1:9083
 name: dengine
@@ -13,12 +13,12 @@ name: dengine
 x-node: &node
   image: dengine
   restart: unless-stopped
-  # A stop takes some seconds: the node transfers its leadership and finishes running requests.
+  # A graceful shutdown takes several seconds: the node transfers leadership and finishes in-flight requests.
   stop_grace_period: 60s
-  # The largest heap is a part of this limit.
+  # The maximum heap size is a percentage of this limit.
   mem_limit: 1g
   read_only: true
-  # exec: the store on RocksDB runs a library from there.
+  # RocksDB loads its native library from /tmp, which requires the exec option.
   tmpfs: ["/tmp:exec,size=64m"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -37,7 +37,7 @@ services:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "1" }
     volumes: ["n1:/var/lib/dengine"]
-    # Clients; health and metrics. Without TLS and users, for this machine only.
+    # The client port and the monitoring port. They are bound to loopback because TLS and authentication are off.
     ports: ["127.0.0.1:9081:9081", "127.0.0.1:9091:9082"]
   n2:
     <<: *node

@@ -1,13 +1,13 @@
-# A cluster of three nodes: the pods dengine-1, dengine-2 and dengine-3, whose numbers are the nodes' ids. Put the image
-# that Dockerfile makes into your registry, and its name below. Needs Kubernetes 1.27 or later, and three machines.
+# A three-node cluster. The ordinals of the pods dengine-1, dengine-2 and dengine-3 are the node ids. Build the image from
+# the Dockerfile, push it to your registry, and enter its name below. Requires Kubernetes 1.27 or later and three machines.
 #
 #   kubectl apply -f kubernetes.yaml
 #   kubectl exec dengine-1 -- dengine status
 #
-# Clients in this Kubernetes use dengine.NAMESPACE.svc:9081. Until you configure TLS and users, every pod that reaches
-# this port may read and write. "In Kubernetes" in docs/operating.md says how the cluster grows, shrinks and is updated.
+# In-cluster clients connect to dengine.NAMESPACE.svc:9081. Until you configure TLS and authentication, any pod that can
+# reach this port has full access. See "Kubernetes" in docs/deployment.md for scaling and rolling updates.
 
-# The members' names. They find each other before they are ready, because none is until all have met.
+# DNS names for the members. Unready pods are included, because a new cluster is ready only once all members have connected.
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,7 +21,7 @@ spec:
     - { name: grpc, port: 9081, targetPort: grpc }
     - { name: http, port: 9082, targetPort: http }
 ---
-# For clients: any member that serves. It tells them the names of the others.
+# Routes a client to any ready member, from which the client discovers the others.
 apiVersion: v1
 kind: Service
 metadata:
@@ -32,7 +32,7 @@ spec:
   ports:
     - { name: grpc, port: 9081, targetPort: grpc }
 ---
-# Machines are emptied one member at a time.
+# Allows only one member at a time to be evicted when machines are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -50,11 +50,11 @@ metadata:
   labels: { app.kubernetes.io/name: dengine }
 spec:
   serviceName: dengine-nodes
-  # Three or more. To lower it, first remove members from the cluster.
+  # At least three. Before you scale down, remove the members from the cluster.
   replicas: 3
-  # A node's id is never 0.
+  # Node ids start at 1.
   ordinals: { start: 1 }
-  # A new cluster serves when all its members run, so none may wait for another to be ready. Updates still go one by one.
+  # A new cluster needs all its members to become ready, so the pods start in parallel. Updates still restart one at a time.
   podManagementPolicy: Parallel
   # Time for a restarted node to catch up before the next one stops. Before 1.34, Kubernetes ignores this with Parallel:
   # writes may then wait for the node during an update.
@@ -65,11 +65,11 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: dengine }
     spec:
-      # A stop takes some seconds: at SIGTERM the node transfers its leadership and finishes running requests. There is
-      # nothing for a preStop hook to do.
+      # A graceful shutdown takes several seconds: on SIGTERM, the node transfers leadership and finishes in-flight
+      # requests. No preStop hook is needed.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
-      # Otherwise Kubernetes adds variables for the service above, whose names begin with DENGINE_ like those of settings.
+      # Service links would add environment variables that start with DENGINE_, the prefix that settings use.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -79,7 +79,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       affinity:
-        # Two members on one machine would be lost together, and with them the majority.
+        # If two members shared a machine, its failure would cost the cluster its quorum.
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
@@ -94,8 +94,8 @@ spec:
       containers:
         - name: dengine
           image: registry.example/dengine:0.1.0
-          # The first three members found the cluster, all others join it. This does not change when replicas does, nor
-          # when a member gets a new volume: the cluster recognizes the empty disk and brings it up to date.
+          # The first three pods bootstrap the cluster, and any others join it. The script needs no change when you scale,
+          # or when a member gets a new volume: the cluster detects the empty disk and brings it up to date.
           command: [/bin/sh, -euc]
           args:
             - |
@@ -113,12 +113,12 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            # The heap follows the memory limit. By default 40 % of the heap is for keys and values.
+            # The heap size is derived from the memory limit. By default, keys and values may use 40% of the heap.
             - name: DENGINE_OPTS
               value: -XX:MaxRAMPercentage=60
-            # All other settings, such as DENGINE__STORAGE__STATE_MACHINE: docs/configuration.md.
+            # Add other settings here, such as DENGINE__STORAGE__STATE_MACHINE. See docs/configuration.md.
           resources:
-            # No limit for the processor: a node that is throttled misses heartbeats, and the cluster elects.
+            # There is no CPU limit, because a throttled node misses heartbeats, which causes elections.
             requests: { cpu: "1", memory: 2Gi }
             limits: { memory: 2Gi }
           ports:
@@ -144,11 +144,11 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/dengine }
-            # For a library that the store on RocksDB runs from there, and for jcmd.
+            # RocksDB loads its native library from here, and jcmd needs the directory too.
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: tmp
-          # A node that is killed leaves the library there, 17 MB each time, until the pod is replaced.
+          # Each time a node is killed, it leaves a 17 MB copy of that library here until the pod is replaced.
           emptyDir: { sizeLimit: 256Mi }
   volumeClaimTemplates:
     - metadata:

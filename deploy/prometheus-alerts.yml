@@ -1,5 +1,5 @@
-# Alerts for d-engine clusters, each of which is one Prometheus job. README.md says how to use this file.
-# docs/metrics.md describes the metrics, and docs/monitoring.md how to find what is slow.
+# Alerting rules for d-engine. Each cluster must be one Prometheus job whose name starts with "dengine".
+# docs/monitoring.md explains the setup and how to diagnose slow requests. docs/metrics.md describes the metrics.
 groups:
   - name: dengine
     rules:
