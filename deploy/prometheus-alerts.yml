@@ -10,7 +10,7 @@ groups:
           severity: critical
         annotations:
           summary: "Cluster {{ $labels.job }} has no leader and accepts no writes."
-          description: "A leader needs a majority of the voters. 'dengine status' shows which nodes do not answer."
+          description: "A leader needs a majority of the voters. 'dengine status' shows which nodes do not respond."
 
       - alert: DEngineNodeDown
         expr: up{job=~"dengine.*"} == 0
@@ -18,7 +18,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Node {{ $labels.instance }} of {{ $labels.job }} does not answer."
+          summary: "Node {{ $labels.instance }} of {{ $labels.job }} does not respond."
           description: "If the node stopped because of an error, such as a full or failing disk, the last line of its log says why."
 
       - alert: DEngineNodeAlone
@@ -27,16 +27,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.node }} of {{ $labels.job }} knows no leader."
-          description: "If other nodes know one, this node cannot reach them: check the network between them, and the node's log."
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} has no known leader."
+          description: "If other nodes have a leader, this node cannot reach them. Check the network between them, and the node's log."
 
       - alert: DEngineElections
         expr: changes(dengine_raft_term[15m]) > 5
         labels:
           severity: warning
         annotations:
-          summary: "The leader of {{ $labels.job }} changes too often, as node {{ $labels.node }} sees it."
-          description: "The cause is a slow disk, long pauses of a process, or a network that loses packets. If all of them are healthy, raise raft.election.election_timeout_min."
+          summary: "The leader of {{ $labels.job }} changes too often, according to node {{ $labels.node }}."
+          description: "Check for a slow disk, long process pauses and packet loss. If you find none of these, raise raft.election.election_timeout_min."
 
       - alert: DEngineMemberBehind
         expr: dengine_raft_peer_lag > 10000
@@ -45,7 +45,7 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind the leader."
-          description: "It is down, unreachable, or slower than the writes. Until it has caught up, the cluster may not survive the loss of another node."
+          description: "The node is down, is unreachable, or cannot keep up with the write rate. Until it has caught up, the cluster may not survive the loss of another node."
 
       - alert: DEngineReplicaDiverged
         expr: max by (job, member) (dengine_replica_state{state=~"diverged|repairing"}) > 0
@@ -89,8 +89,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The data of node {{ $labels.node }} of {{ $labels.job }} is at {{ $value | humanizePercentage }} of its limit."
-          description: "At 100 % the whole cluster refuses writes that need more room. Delete keys, or raise limits.max_data_size, and the memory or disk with it, on all nodes."
+          summary: "Data on node {{ $labels.node }} of {{ $labels.job }} is at {{ $value | humanizePercentage }} of its limit."
+          description: "At 100% of the storage quota, the whole cluster rejects writes that need more space. Delete keys, or raise limits.max_data_size on all nodes and add memory or disk space to match."
 
       - alert: DEngineLogNearLimit
         expr: >-
@@ -100,7 +100,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The log of node {{ $labels.node }} of {{ $labels.job }} is not compacted: it is at {{ $value | humanizePercentage }} of its limit."
+          summary: "The log of node {{ $labels.node }} of {{ $labels.job }} is not being compacted and has reached {{ $value | humanizePercentage }} of its limit."
           description: "Snapshots fail or take too long, or the log is kept for a node that is receiving a snapshot."
 
       - alert: DEngineSnapshotFails
@@ -109,15 +109,15 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.job }} cannot take a snapshot."
-          description: "The node tries again. Look for event=snapshot-failed in its log; the usual cause is a full disk. The log grows until a snapshot succeeds."
+          description: "The node retries automatically. Look for event=snapshot-failed in its log; the usual cause is a full disk. The log grows until a snapshot succeeds."
 
       - alert: DEngineTransferFails
         expr: increase(dengine_transfer_failed_total[15m]) > 3
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.node }} of {{ $labels.job }} fails to send or receive snapshots."
-          description: "A node that needs a snapshot cannot catch up. Look for event=snapshot- in the logs of sender and receiver."
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} is failing to send or receive snapshots."
+          description: "A node that needs a snapshot cannot catch up. Look for event=snapshot- in the logs of the sender and the receiver."
 
       - alert: DEngineDiskFillsUp
         expr: dengine_disk_free_bytes / dengine_disk_total_bytes < 0.1
@@ -126,7 +126,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of node {{ $labels.node }} of {{ $labels.job }} has {{ $value | humanizePercentage }} left."
-          description: "A node stops when its disk is full. Free space, or lower raft.snapshot.retained_log_size."
+          description: "A node stops when its disk is full. Free up space, or lower raft.snapshot.retained_log_size."
 
       - alert: DEngineDiskFull
         expr: dengine_disk_free_bytes / dengine_disk_total_bytes < 0.03
@@ -134,7 +134,7 @@ groups:
           severity: critical
         annotations:
           summary: "The disk of node {{ $labels.node }} of {{ $labels.job }} is almost full: {{ $value | humanizePercentage }} left."
-          description: "A node stops when its disk is full. Free space now."
+          description: "A node stops when its disk is full. Free up space now."
 
       - alert: DEngineDiskHangs
         expr: dengine_log_unwritten > 0 and rate(dengine_log_fsync_seconds_count[1m]) == 0
@@ -142,8 +142,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The disk of node {{ $labels.node }} of {{ $labels.job }} does not write."
-          description: "Log entries are waiting, and no sync has completed for a minute. Check the disk and the system's log."
+          summary: "The disk of node {{ $labels.node }} of {{ $labels.job }} has stalled."
+          description: "Log entries are waiting, and no fsync has completed for a minute. Check the disk and the system log."
 
       - alert: DEngineDiskSlow
         expr: rate(dengine_log_fsync_seconds_sum[5m]) / rate(dengine_log_fsync_seconds_count[5m]) > 0.1
@@ -151,8 +151,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A sync takes {{ $value | humanizeDuration }} on node {{ $labels.node }} of {{ $labels.job }}."
-          description: "Every write waits for a sync. 'dengine doctor --dir' measures the disk; another program may be using it, or it may be failing."
+          summary: "The average fsync takes {{ $value | humanizeDuration }} on node {{ $labels.node }} of {{ $labels.job }}."
+          description: "Every write waits for an fsync. Measure the disk with 'dengine doctor --dir'. Another process may be using it, or it may be failing."
 
       - alert: DEngineFsyncSlow
         expr: histogram_quantile(0.99, sum by (job, node, le) (rate(dengine_fsync_duration_seconds_bucket[5m]))) > 0.25
@@ -214,8 +214,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "On node {{ $labels.node }} of {{ $labels.job }}, {{ $value | humanize }} calls per second fail."
-          description: "overloaded: more writes arrive than can be applied, check the queues. unavailable, outcome_unknown: no majority answered in time, check the leader and members that are behind."
+          summary: "On node {{ $labels.node }} of {{ $labels.job }}, {{ $value | humanize }} requests per second are failing."
+          description: "If the reason is overloaded, writes arrive faster than the node can apply them, so check the queues. If it is unavailable or outcome_unknown, a quorum did not respond in time, so check the leader and any lagging members."
 
       - alert: DEngineWatchesTooSlow
         expr: rate(dengine_watch_overflows_total[5m]) > 0.1
@@ -223,7 +223,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.node }} of {{ $labels.job }} cancels watches that are too slow."
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} is canceling slow watches."
           description: "Clients do not read their events fast enough, or raft.watch.watcher_buffer_size is too small for bursts."
 
       - alert: DEngineCertificateExpires
@@ -233,7 +233,7 @@ groups:
           severity: warning
         annotations:
           summary: "The certificate of node {{ $labels.node }} of {{ $labels.job }} expires in {{ $value | humanizeDuration }}."
-          description: "Then clients and other nodes refuse it. Replace the file security.tls.certificate and its key: the node takes them up without a restart."
+          description: "Clients and other nodes reject an expired certificate. Replace the file named by security.tls.certificate and its key. The node reloads them without a restart."
 
       - alert: DEngineBackupTooOld
         expr: dengine_backup_age_seconds > 2 * dengine_backup_interval_seconds and dengine_backup_interval_seconds > 0
