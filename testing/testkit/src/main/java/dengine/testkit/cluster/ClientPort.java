@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
-/// Where a node serves clients over gRPC, as a server does. Its peers do not use it.
+/// The gRPC port on which a test node serves clients. Its peers do not use it.
 final class ClientPort implements AutoCloseable {
 
   private final GrpcTransport transport;

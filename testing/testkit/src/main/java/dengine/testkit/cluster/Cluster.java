@@ -35,15 +35,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Several engines in this JVM over a [MemoryNetwork], each with a directory of its own.
+/// A test cluster whose nodes run in this JVM and communicate over a [MemoryNetwork]. Each node has
+/// its own data directory.
 ///
 /// The nodes run the key-value store, or your own state machine with [Setup#machine].
 ///
-/// Nodes are numbered from 1. For any number of threads, as long as each node is started and
-/// stopped by one of them.
+/// Nodes are numbered from 1. Thread-safe, provided that each node is started and stopped by only
+/// one thread.
 public final class Cluster implements AutoCloseable {
 
-  /// Longest wait for a leader, for convergence and for a call.
+  /// The timeout for [#awaitLeader], [#awaitConvergence], [#call] and [#await].
   public static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private static final long CLUSTER_ID = 0xC1A5_7E57L;
@@ -51,7 +52,7 @@ public final class Cluster implements AutoCloseable {
 
   private record Running(EmbeddedNode engine, CrashableDisk disk) {}
 
-  /// How the engines are set up, before they start.
+  /// A builder that configures the nodes before they start.
   public static final class Setup {
 
     private final int size;
@@ -66,13 +67,13 @@ public final class Cluster implements AutoCloseable {
       this.size = size;
     }
 
-    /// Changes what every engine is configured with.
+    /// Changes the configuration of every node.
     public Setup config(UnaryOperator<EngineConfig> change) {
       this.config = change;
       return this;
     }
 
-    /// Lays out the logs like this instead of in segments of one mebibyte.
+    /// Sets the storage options. By default, logs use segments of 1 MiB.
     public Setup storage(StorageOptions options) {
       this.storage = options;
       return this;
@@ -111,8 +112,7 @@ public final class Cluster implements AutoCloseable {
       return this;
     }
 
-    /// Starts all nodes, with their data in folders of this directory; what is there already is
-    /// used.
+    /// Starts all nodes, with their data in subdirectories of `directory`. Existing data is reused.
     ///
     /// @throws IllegalStateException if both [#machine] and [#withPorts] were called
     public Cluster start(Path directory) {
@@ -157,12 +157,12 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /// A cluster of this many voters.
+  /// Returns a builder for a cluster of `size` voters.
   public static Setup of(int size) {
     return new Setup(size);
   }
 
-  /// The numbers of all nodes, running or not.
+  /// The IDs of all nodes, running or not.
   public List<Integer> nodes() {
     return members.stream().map(MemberAddress::id).toList();
   }
@@ -172,18 +172,18 @@ public final class Cluster implements AutoCloseable {
     return running.containsKey(node);
   }
 
-  /// Where clients reach the nodes, for `GrpcClient.connect`.
+  /// The client endpoints of the nodes, for `GrpcClient.connect`.
   ///
   /// @throws IllegalStateException without [Setup#withPorts]
   public String endpoints() {
     requireKeys("endpoints()");
     if (!setup.hasPorts) {
-      throw new IllegalStateException("the nodes have no ports: set the cluster up withPorts()");
+      throw new IllegalStateException("the nodes have no ports: call withPorts() before start()");
     }
     return members.stream().map(MemberAddress::address).collect(Collectors.joining(","));
   }
 
-  /// Where clients of etcd reach the nodes, such as jetcd:
+  /// The endpoints for etcd clients, such as jetcd:
   ///
   /// ```java
   /// io.etcd.jetcd.Client.builder().endpoints(cluster.etcdEndpoints()).build()
@@ -197,20 +197,20 @@ public final class Cluster implements AutoCloseable {
         .toList();
   }
 
-  /// Puts the clocks of all nodes forward, so that keys expire which should live as long. Nodes
-  /// take it for a long silence, and may elect a leader again.
+  /// Advances the clocks of all nodes, so that keys whose TTL has elapsed expire. The nodes see the
+  /// jump as a long time without messages, and may hold a new election.
   public void advance(Duration by) {
     clock.advance(by);
   }
 
-  /// Cuts a node off from all others. Clients still reach it. `network().heal()` ends that.
+  /// Partitions a node from all others until `network().heal()`. Clients can still reach it.
   public void isolate(int node) {
     Set<Integer> others = new HashSet<>(nodes());
     others.remove(node);
     network.between(Set.of(node), others, MemoryNetwork.Condition.BLOCKED);
   }
 
-  /// What lies between the nodes.
+  /// The network between the nodes, for injecting faults.
   public MemoryNetwork network() {
     return network;
   }
@@ -266,12 +266,12 @@ public final class Cluster implements AutoCloseable {
   public EmbeddedNode node(int node) {
     Running present = running.get(node);
     if (present == null) {
-      throw new IllegalStateException("node " + node + " does not run");
+      throw new IllegalStateException("node " + node + " is not running");
     }
     return present.engine();
   }
 
-  /// Starts a node on what its directory holds.
+  /// Starts a node from the data in its directory.
   public void start(int node) {
     CrashableDisk disk = new CrashableDisk(Disk.system());
     EngineConfig config =
@@ -311,12 +311,12 @@ public final class Cluster implements AutoCloseable {
     engine.close();
   }
 
-  /// Kills a node: nothing it does from now on reaches its disk or the others. Returns when the
-  /// rest of it has ended, so that it may be started again.
+  /// Kills a node: nothing it does from now on reaches its disk or the other nodes. Returns once
+  /// the node has terminated and can be started again.
   public void crash(int node) {
     Running victim = running.remove(node);
     if (victim == null) {
-      throw new IllegalStateException("node " + node + " does not run");
+      throw new IllegalStateException("node " + node + " is not running");
     }
     for (int other : nodes()) {
       network.oneWay(node, other, MemoryNetwork.Condition.BLOCKED);
@@ -336,8 +336,8 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /// The node that leads and serves now, as it sees itself; of several the one with the highest
-  /// term.
+  /// The node that considers itself the leader and is serving requests. If there are several,
+  /// returns the one with the highest term.
   public Optional<Integer> leader() {
     TreeMap<Long, Integer> byTerm = new TreeMap<>();
     running.forEach(
@@ -349,13 +349,13 @@ public final class Cluster implements AutoCloseable {
     return Optional.ofNullable(byTerm.lastEntry()).map(Map.Entry::getValue);
   }
 
-  /// Waits until a node leads and serves.
+  /// Waits until a leader is serving requests, and returns its ID.
   public int awaitLeader() {
     await("a leader", () -> leader().isPresent());
     return leader().orElseGet(this::awaitLeader);
   }
 
-  /// Waits until all running nodes have applied the same entries, while no client writes.
+  /// Waits until all running nodes have applied the same entries. Stop all writes first.
   public void awaitConvergence() {
     await(
         "convergence",
@@ -367,8 +367,8 @@ public final class Cluster implements AutoCloseable {
                 == 1);
   }
 
-  /// Asks the leader, and another node whenever the one asked refuses, until [#PATIENCE] ends. Only
-  /// refusals are tried again: an unknown outcome is the caller's to judge.
+  /// Sends a request to the leader. If it is rejected, retries on another node for up to
+  /// [#PATIENCE]. A request with an unknown outcome is not retried; the caller must handle it.
   ///
   /// @throws IllegalStateException with [Setup#machine]
   public <T> T call(Function<Client, T> request) {
@@ -389,19 +389,19 @@ public final class Cluster implements AutoCloseable {
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new AssertionError("no node answered within " + PATIENCE, last);
+    throw new AssertionError("no node responded within " + PATIENCE, last);
   }
 
   private @Nullable EmbeddedEngine someLeader() {
     return (EmbeddedEngine) leader().map(running::get).map(Running::engine).orElse(null);
   }
 
-  /// Waits until something holds.
+  /// Waits until a condition is true, for up to [#PATIENCE].
   public static void await(String what, BooleanSupplier holds) {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (!holds.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new AssertionError("no " + what + " within " + PATIENCE);
+        throw new AssertionError("timed out after " + PATIENCE + " waiting for " + what);
       }
       try {
         TimeUnit.NANOSECONDS.sleep(POLL_NANOS);

@@ -8,9 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The disk as a process sees it that is killed at some moment: until then everything is as it is,
-/// from then on nothing it does has any effect. What was written before stays, synced or not, as
-/// after `kill -9`.
+/// A disk that simulates `kill -9`. After the crash, operations have no effect. Earlier writes are
+/// kept, whether or not they were synced.
 final class CrashableDisk implements Disk {
 
   private final Disk disk;

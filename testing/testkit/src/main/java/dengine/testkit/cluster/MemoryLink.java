@@ -6,7 +6,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/// Messages on their way from one node to another, in order.
+/// An ordered queue of the messages in flight from one node to another.
 final class MemoryLink {
 
   private record Sent(long due, Message message) {}

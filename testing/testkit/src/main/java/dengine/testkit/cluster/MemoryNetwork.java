@@ -8,27 +8,27 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Carries messages between the nodes of one JVM, with delays, losses and cuts in either direction.
-/// Messages to one node keep their order, as [Transport] promises.
+/// An in-memory network that can delay, drop or block messages in either direction. Messages to one
+/// node keep their order, as [Transport] promises.
 ///
-/// For any number of threads.
+/// Thread-safe.
 public final class MemoryNetwork {
 
   /// Messages that wait on one link; more are dropped, and the peer is reported unreachable.
   static final int MAX_QUEUED = 10_000;
 
-  /// What a link does to messages.
+  /// The faults that a link applies to messages.
   ///
-  /// @param blocked nothing passes; what is sent is lost
-  /// @param loss part of the messages that is lost, 0 to 1
-  /// @param minDelay shortest time on the way
-  /// @param maxDelay longest time on the way
+  /// @param blocked whether all messages are dropped
+  /// @param loss the fraction of messages that are dropped, 0 to 1
+  /// @param minDelay the minimum delivery delay
+  /// @param maxDelay the maximum delivery delay
   public record Condition(boolean blocked, double loss, Duration minDelay, Duration maxDelay) {
 
-    /// Everything passes at once.
+    /// Delivers all messages without delay.
     public static final Condition GOOD = new Condition(false, 0, Duration.ZERO, Duration.ZERO);
 
-    /// Nothing passes.
+    /// Drops all messages.
     public static final Condition BLOCKED = new Condition(true, 0, Duration.ZERO, Duration.ZERO);
 
     public Condition {
@@ -36,7 +36,7 @@ public final class MemoryNetwork {
         throw new IllegalArgumentException("loss = " + loss + ", permitted: 0 to 1");
       }
       if (minDelay.isNegative() || maxDelay.compareTo(minDelay) < 0) {
-        throw new IllegalArgumentException("delay from " + minDelay + " to " + maxDelay);
+        throw new IllegalArgumentException("invalid delay range: " + minDelay + " to " + maxDelay);
       }
     }
   }
@@ -48,17 +48,17 @@ public final class MemoryNetwork {
   private final AtomicLong delivered = new AtomicLong();
   private final AtomicLong lost = new AtomicLong();
 
-  /// A transport for a node that starts now. The previous one of that node, if any, must be closed.
+  /// Creates the transport for a starting node. Its previous transport, if any, must be closed.
   public Transport attach(int node) {
     return new MemoryTransport(this, node);
   }
 
-  /// Treats messages from one node to another like this from now on.
+  /// Sets the condition of the link from one node to another.
   public void oneWay(int from, int to, Condition condition) {
     conditions.put(new Direction(from, to), condition);
   }
 
-  /// Treats messages between nodes of the two groups like this, in both directions.
+  /// Sets the condition of all links between two groups of nodes, in both directions.
   public void between(Set<Integer> some, Set<Integer> others, Condition condition) {
     for (int one : some) {
       for (int other : others) {
@@ -68,17 +68,17 @@ public final class MemoryNetwork {
     }
   }
 
-  /// Makes all links good.
+  /// Resets all links to [Condition#GOOD].
   public void heal() {
     conditions.clear();
   }
 
-  /// Messages that arrived so far.
+  /// The number of messages delivered so far.
   public long delivered() {
     return delivered.get();
   }
 
-  /// Messages that were lost on the way so far.
+  /// The number of messages dropped so far.
   public long lost() {
     return lost.get();
   }
@@ -89,7 +89,7 @@ public final class MemoryNetwork {
 
   void started(int node, MemoryTransport transport) {
     if (attached.putIfAbsent(node, transport) != null) {
-      throw new IllegalStateException("node " + node + " has a transport already");
+      throw new IllegalStateException("node " + node + " already has a transport; close it first");
     }
     // As on a real network, followers know of each other without exchanging messages.
     attached.forEach(

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One node's end of a [MemoryNetwork]. Each link has a virtual thread that carries its messages.
+/// One node's end of a [MemoryNetwork]. Each link has a thread that delivers its messages.
 final class MemoryTransport implements Transport {
 
   private final MemoryNetwork network;

@@ -4,7 +4,7 @@ import dengine.engine.spi.Clock;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The clock of all nodes of a cluster: that of this machine, put forward by a test.
+/// The clock that all nodes share: the system clock plus an offset that tests can advance.
 final class ShiftedClock implements Clock {
 
   private final AtomicLong aheadNanos = new AtomicLong();

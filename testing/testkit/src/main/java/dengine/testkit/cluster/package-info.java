@@ -1,4 +1,4 @@
-/// A whole cluster inside one JVM, with a network and disks that fail when told.
+/// Runs a test cluster inside one JVM, with fault injection for its network and disks.
 ///
 /// ```java
 /// try (Cluster cluster = Cluster.of(3).start(directory)) {

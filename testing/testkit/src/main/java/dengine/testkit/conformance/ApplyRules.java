@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// What `apply` must do.
+/// Conformance rules for `apply`.
 final class ApplyRules<M extends StateMachine> {
 
   private static final int LENGTH = 400;
@@ -43,7 +43,7 @@ final class ApplyRules<M extends StateMachine> {
         digests.add(List.of(subject.digest(machine)));
       }
       RuleAssertions.holds(
-          digests.size() >= 3, LENGTH + " entries came to " + digests.size() + " digests only");
+          digests.size() >= 3, LENGTH + " entries produced only " + digests.size() + " distinct digests");
     }
   }
 
@@ -90,7 +90,7 @@ final class ApplyRules<M extends StateMachine> {
         Object seen = reader.submit(() -> subject.digest(one)).get();
         commandLog.applyEach(other, index, end);
         RuleAssertions.same(
-            subject.digest(other), seen, "what another thread sees right after entry " + end);
+            subject.digest(other), seen, "the state seen by another thread right after entry " + end);
         index = end;
       }
     } finally {

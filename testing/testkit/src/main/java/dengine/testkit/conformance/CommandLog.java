@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A log made from a seed, and ways to apply it.
+/// A command log generated from a seed, with methods that apply it.
 ///
 /// @param <M> the machine
 final class CommandLog<M extends StateMachine> {

@@ -3,9 +3,9 @@ package dengine.testkit.conformance;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks, one per rule. Each makes what it needs, in a temporary directory that it deletes, and
-/// leaves nothing behind; they may run in any order, and again. All randomness is of fixed seeds,
-/// so what fails fails again.
+/// A conformance suite with one check per rule. Each check creates its data in a temporary
+/// directory and deletes it afterwards, so checks can run repeatedly and in any order. All
+/// randomness comes from fixed seeds, so failures are reproducible.
 ///
 /// ```java
 /// StateMachineConformance.of(new LedgerSubject()).run();
@@ -20,15 +20,15 @@ public final class Conformance {
     this.leftOut = List.copyOf(leftOut);
   }
 
-  /// A rule, and how it is looked after.
+  /// A rule and the code that checks it.
   ///
-  /// @param rule a sentence, in one word
+  /// @param rule the name of the rule, a sentence in camel case
   public record Check(String rule, Body body) {
 
-    /// Looks whether the rule is kept.
+    /// Checks that the implementation follows the rule.
     ///
-    /// @throws AssertionError when it is broken, saying how
-    /// @throws Exception what the subject threw
+    /// @throws AssertionError if the rule is violated; the message says how
+    /// @throws Exception if the implementation under test throws it
     public void run() throws Exception {
       try {
         body.run();
@@ -38,32 +38,33 @@ public final class Conformance {
     }
   }
 
-  /// What a check does.
+  /// The code of a check.
   @FunctionalInterface
   public interface Body {
-    /// Throws what is wrong.
+    /// Runs the check, and throws if it fails.
     void run() throws Exception;
   }
 
-  /// A rule that was not looked at.
+  /// A skipped rule.
   ///
-  /// @param because what the subject would have to be able to do
+  /// @param because the capability that the implementation lacks
   public record LeftOut(String rule, String because) {}
 
-  /// One per rule.
+  /// The checks, one per rule.
   public List<Check> checks() {
     return checks;
   }
 
-  /// Rules that this subject gives no way to look at: a report that is silent about them would say
-  /// too much.
+  /// The rules that are skipped because this subject cannot be tested for them. Include them in a
+  /// report, so that it does not overstate what was checked.
   public List<LeftOut> leftOut() {
     return leftOut;
   }
 
   /// Runs all checks.
   ///
-  /// @throws AssertionError naming every rule that is broken; each failure is suppressed in it
+  /// @throws AssertionError listing every violated rule, with each failure as a suppressed
+  ///     exception
   public void run() {
     List<Throwable> failures = new ArrayList<>();
     List<String> broken = new ArrayList<>();

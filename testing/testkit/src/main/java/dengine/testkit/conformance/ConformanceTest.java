@@ -4,7 +4,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/// The checks as tests of JUnit, one per rule. The only type here that needs JUnit.
+/// A base class that runs a conformance suite as JUnit tests, one per rule. It is the only type in
+/// this package that needs JUnit.
 ///
 /// ```java
 /// final class LedgerConformanceTest extends ConformanceTest {
@@ -19,7 +20,7 @@ public abstract class ConformanceTest {
   /// For subclasses.
   protected ConformanceTest() {}
 
-  /// What is to be checked.
+  /// Returns the suite to run.
   protected abstract Conformance conformance();
 
   /// One test per rule.

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// What must be left when a process is killed, or the power goes.
+/// Conformance rules for the data that must survive a process kill or a power loss.
 final class CrashRules {
 
   private static final int STORIES = 12;
@@ -50,7 +50,7 @@ final class CrashRules {
             story.step();
             if (step % 10 == 9) {
               story.append();
-              found(place.afterKill(), List.of(story.now()), story.compacted(), "story " + seed);
+              found(place.afterKill(), List.of(story.now()), story.compacted(), "scenario " + seed);
             }
           }
         }
@@ -68,7 +68,7 @@ final class CrashRules {
             story.step();
             for (int i = 0; i < (step % 4 == 3 ? OUTCOMES : 0); i++) {
               Place left = place.afterPowerCut(random);
-              found(left, story.possible(), story.compacted(), "story " + seed);
+              found(left, story.possible(), story.compacted(), "scenario " + seed);
             }
           }
         }
@@ -88,7 +88,7 @@ final class CrashRules {
         differences.add(difference.get());
       }
       throw new AssertionError(
-          when + ": the log is none of " + possible.size() + " that it may be; " + differences);
+          when + ": the log matches none of " + possible.size() + " valid states; " + differences);
     }
   }
 
@@ -122,7 +122,7 @@ final class CrashRules {
           }
           engine.meta().found(founders);
           try (StorageEngine after = place.afterPowerCut(random).open(NODE)) {
-            RuleAssertions.same(Optional.of(founders), after.meta().founders(), "the founders");
+            RuleAssertions.same(Optional.of(founders), after.meta().founders(), "the initial membership");
           }
         }
       }
@@ -143,7 +143,7 @@ final class CrashRules {
             RuleAssertions.same(
                 List.of(snapshot), after.snapshots().list(), "the list of snapshots");
             RuleAssertions.same(
-                state, SnapshotFileRules.state(after.snapshots(), snapshot), "its contents");
+                state, SnapshotFileRules.state(after.snapshots(), snapshot), "the snapshot's content");
           }
         }
       }

@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// What bad disks must not lead to.
+/// Conformance rules for corrupt data and disk failures.
 final class DamageRules {
 
   private static final int DAMAGES = 120;
@@ -57,10 +57,10 @@ final class DamageRules {
         place.damage(new SplittableRandom(seed));
         refused += look(place, possible, snapshot, state) ? 1 : 0;
       } catch (AssertionError e) {
-        throw new AssertionError("damage " + seed + ": " + e.getMessage(), e);
+        throw new AssertionError("corruption scenario " + seed + ": " + e.getMessage(), e);
       }
     }
-    RuleAssertions.holds(refused > 0, "none of " + DAMAGES + " changed bits was noticed");
+    RuleAssertions.holds(refused > 0, "none of " + DAMAGES + " flipped bits was detected");
   }
 
   /// @return whether anything was refused
@@ -70,11 +70,11 @@ final class DamageRules {
     try (StorageEngine engine = place.open(NODE)) {
       boolean found =
           possible.stream().anyMatch(model -> model.difference(engine.log(), 0).isEmpty());
-      RuleAssertions.holds(found, "the log is another one: " + engine.log().recovered());
+      RuleAssertions.holds(found, "a corrupt log was recovered: " + engine.log().recovered());
       SnapshotStore store = engine.snapshots();
       if (store.list().contains(snapshot)) {
         byte[] read = SnapshotFileRules.state(store, snapshot);
-        RuleAssertions.holds(Arrays.equals(read, state), "a damaged snapshot was served");
+        RuleAssertions.holds(Arrays.equals(read, state), "a corrupt snapshot was served");
       }
       return store.list().isEmpty();
     } catch (StorageException e) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/// Engines that keep files in a directory of this machine.
+/// The subject for storage engines that keep their files in a local directory.
 record DirectorySubject(Opener opener) implements StorageSubject {
 
   @Override

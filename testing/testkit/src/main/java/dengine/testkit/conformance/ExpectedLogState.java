@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What a log must be after some changes. An immutable value.
+/// An immutable model of the expected contents of a log.
 ///
 /// @param base the position before the first entry that must be there
 /// @param baseTime cluster time of the entry there
@@ -81,21 +81,21 @@ record ExpectedLogState(HardState hardState, Position base, long baseTime, List<
     long begin = found.log().base().index();
     if (begin < base.index() || begin > Math.max(base.index(), compacted) || begin > lastIndex()) {
       return Optional.of(
-          "it begins after %d; permitted: %d to %d".formatted(begin, base.index(), compacted));
+          "the log starts after index %d; permitted: %d to %d".formatted(begin, base.index(), compacted));
     }
     Position at = begin == base.index() ? base : entry(begin).position();
     ExpectedLogState expected = from(at);
     if (!found.hardState().equals(hardState)) {
-      return Optional.of("it has %s, not %s".formatted(found.hardState(), hardState));
+      return Optional.of("the hard state is %s, expected %s".formatted(found.hardState(), hardState));
     }
     if (!expected.agrees(found.log())) {
-      return Optional.of("it says %s, not %s".formatted(found.log(), expected.recovered()));
+      return Optional.of("the recovered log is %s, expected %s".formatted(found.log(), expected.recovered()));
     }
     List<Entry> memberships =
         expected.entries.stream().filter(it -> it.kind() == Entry.Kind.MEMBERSHIP).toList();
     if (!found.memberships().equals(memberships)) {
       return Optional.of(
-          "its configurations are %s, not %s".formatted(found.memberships(), memberships));
+          "the configurations are %s, expected %s".formatted(found.memberships(), memberships));
     }
     return expected.differenceOfEntries(log);
   }
@@ -107,7 +107,7 @@ record ExpectedLogState(HardState hardState, Position base, long baseTime, List<
     List<Entry> all = log.read(base.index() + 1, lastIndex(), Long.MAX_VALUE);
     return all.equals(entries)
         ? Optional.empty()
-        : Optional.of("its entries are %s, not %s".formatted(all, entries));
+        : Optional.of("the entries are %s, expected %s".formatted(all, entries));
   }
 
   /// Of an empty log the time may be that of the entry before it, or none.

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Whose data it is.
+/// Conformance rules for the stored identity of a node.
 final class IdentityRules {
 
   private final StorageSubject subject;
@@ -38,7 +38,7 @@ final class IdentityRules {
         try (StorageEngine engine = place.open(NODE)) {
           RuleAssertions.same(Optional.empty(), engine.meta().identity(), "the identity");
           RuleAssertions.same(0L, engine.meta().incarnation(), "the incarnation");
-          RuleAssertions.same(Optional.empty(), engine.meta().founders(), "the founders");
+          RuleAssertions.same(Optional.empty(), engine.meta().founders(), "the initial membership");
         }
       }
     }
@@ -55,7 +55,7 @@ final class IdentityRules {
       try (StorageEngine engine = place.open(NODE)) {
         RuleAssertions.same(Optional.of(NODE), engine.meta().identity(), "the identity");
         RuleAssertions.same(INCARNATION, engine.meta().incarnation(), "the incarnation");
-        RuleAssertions.same(Optional.empty(), engine.meta().founders(), "the founders");
+        RuleAssertions.same(Optional.empty(), engine.meta().founders(), "the initial membership");
       }
     }
   }
@@ -69,10 +69,10 @@ final class IdentityRules {
       try (StorageEngine engine = place.open(NODE)) {
         engine.meta().establish(NODE, INCARNATION);
         engine.meta().found(founders);
-        RuleAssertions.same(Optional.of(founders), engine.meta().founders(), "the founders");
+        RuleAssertions.same(Optional.of(founders), engine.meta().founders(), "the initial membership");
       }
       try (StorageEngine engine = place.open(NODE)) {
-        RuleAssertions.same(Optional.of(founders), engine.meta().founders(), "the founders");
+        RuleAssertions.same(Optional.of(founders), engine.meta().founders(), "the initial membership");
         RuleAssertions.same(Optional.of(NODE), engine.meta().identity(), "the identity");
         RuleAssertions.same(INCARNATION, engine.meta().incarnation(), "the incarnation");
       }
@@ -112,7 +112,7 @@ final class IdentityRules {
       Place place = subject.place(temporaryDirectories.directory());
       try (StorageEngine engine = place.open(NODE)) {
         engine.meta().establish(NODE, INCARNATION);
-        RuleAssertions.refused("a place in use", () -> place.open(NODE).close());
+        RuleAssertions.refused("opening storage that is in use", () -> place.open(NODE).close());
       }
       place.open(NODE).close();
     }

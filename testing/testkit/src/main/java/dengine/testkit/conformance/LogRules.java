@@ -16,7 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// What a log must do while nothing goes wrong.
+/// Conformance rules for a log in the absence of faults.
 final class LogRules {
 
   private static final int STORIES = 12;
@@ -46,7 +46,7 @@ final class LogRules {
         StorageEngine engine = subject.place(temporaryDirectories.directory()).open(NODE)) {
       engine.meta().establish(NODE, 1);
       fails(ExpectedLogState.NEW.difference(engine.log(), 0), "a new log is not empty");
-      RuleAssertions.holds(engine.snapshots().list().isEmpty(), "a new place has snapshots");
+      RuleAssertions.holds(engine.snapshots().list().isEmpty(), "new storage has snapshots");
     }
   }
 
@@ -61,10 +61,10 @@ final class LogRules {
       Entry noop = new Entry(3, 2, 11, Entry.Kind.NOOP, new byte[0]);
       story.log().append(List.of(start(1, List.of(entry, empty))));
       RuleAssertions.same(
-          List.of(entry, empty), all(story.log(), 1, 2), "what was appended, not forced");
+          List.of(entry, empty), all(story.log(), 1, 2), "the log before a sync");
       story.log().append(List.of(start(2, List.of(noop))));
       story.log().force();
-      RuleAssertions.same(List.of(entry, empty, noop), all(story.log(), 1, 3), "what was appended");
+      RuleAssertions.same(List.of(entry, empty, noop), all(story.log(), 1, 3), "the log after appends");
     }
   }
 
@@ -82,9 +82,9 @@ final class LogRules {
           entries.subList(2, 3), story.log().read(3, 10, 1), "a read of at most one byte");
       int several = story.log().read(3, 10, 3L * size).size();
       RuleAssertions.holds(
-          several >= 1 && several <= 4, "a read for three entries gave " + several + " of them");
+          several >= 1 && several <= 4, "a read sized for three entries returned " + several);
       RuleAssertions.same(
-          entries.subList(2, 5), all(story.log(), 3, 5), "a read that ends before the log");
+          entries.subList(2, 5), all(story.log(), 3, 5), "a read that stops before the last entry");
     }
   }
 
@@ -95,10 +95,10 @@ final class LogRules {
       story
           .log()
           .append(List.of(start(1, List.of(new Entry(1, 1, 1, Entry.Kind.NOOP, new byte[0])))));
-      RuleAssertions.refused("a read behind the end", () -> all(story.log(), 2, 2));
+      RuleAssertions.refused("a read past the end of the log", () -> all(story.log(), 2, 2));
       RuleAssertions.refused("a read of an index before the first", () -> all(story.log(), 0, 1));
       story.reset();
-      RuleAssertions.refused("a read of what a snapshot replaced", () -> all(story.log(), 1, 1));
+      RuleAssertions.refused("a read of an entry replaced by a snapshot", () -> all(story.log(), 1, 1));
     }
   }
 
@@ -116,7 +116,7 @@ final class LogRules {
           .append(List.of(new Persist(2, Optional.of(new HardState(2, 0)), 2, List.of(other))));
       RuleAssertions.same(
           List.of(first, other), all(story.log(), 1, 2), "a log whose tail was replaced");
-      RuleAssertions.refused("a read of what was truncated", () -> all(story.log(), 3, 3));
+      RuleAssertions.refused("a read of a truncated entry", () -> all(story.log(), 3, 3));
     }
   }
 
@@ -173,7 +173,7 @@ final class LogRules {
               new Entry(
                   last + 1, story.now().hardState().term(), 1L << 50, Entry.Kind.NOOP, new byte[0]);
           story.log().append(List.of(new Persist(900, Optional.empty(), 0, List.of(next))));
-          RuleAssertions.same(expected, read.get(), "what another thread read");
+          RuleAssertions.same(expected, read.get(), "the result of a concurrent read");
           story.log().append(List.of(new Persist(901, Optional.empty(), next.index(), List.of())));
         }
       }
@@ -195,7 +195,7 @@ final class LogRules {
         story.reopen();
         story.reopen();
       } catch (AssertionError e) {
-        throw new AssertionError("story " + seed + ": " + e.getMessage(), e);
+        throw new AssertionError("scenario " + seed + ": " + e.getMessage(), e);
       }
     }
   }

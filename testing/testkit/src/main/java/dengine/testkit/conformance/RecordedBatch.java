@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A batch that remembers results, and does not bear what a batch must not bear.
+/// A batch that records results and fails if the state machine misuses it.
 final class RecordedBatch implements Batch {
 
   /// @param command null for an entry that is none
@@ -34,7 +34,7 @@ final class RecordedBatch implements Batch {
       byte[] command = items.get(i).command;
       RuleAssertions.holds(
           command == null || Arrays.equals(command, handedOut.get(i)),
-          "the machine changed the bytes of a command: they are the engine's");
+          "the machine modified a command's bytes, which the engine owns; copy them first");
     }
     return results;
   }
@@ -75,7 +75,7 @@ final class RecordedBatch implements Batch {
   public void complete(int i, Object result) {
     Item item = item(i);
     RuleAssertions.holds(
-        item.command != null, "entry " + item.index + " is no command, and was given a result");
+        item.command != null, "entry " + item.index + " is not a command, but was given a result");
     RuleAssertions.holds(results[i] == null, "entry " + item.index + " was given two results");
     results[i] = result;
   }

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/// What a machine must be when it is opened again: exactly what it was after the entry that
-/// `appliedIndex` names. One that lives in memory begins at 0.
+/// Conformance rules for reopening a state machine. Its state must be exactly the state after the
+/// entry at `appliedIndex`. An in-memory machine starts at 0.
 final class ReopenRules<M extends StateMachine> {
 
   private static final int LENGTH = 200;
@@ -99,7 +99,7 @@ final class ReopenRules<M extends StateMachine> {
   private static void saysOrKeepsNone(long said, long right, String what) {
     RuleAssertions.holds(
         said == 0 || said == right,
-        what + " is " + said + ", and of the entry that appliedIndex names it is " + right);
+        what + " is " + said + ", but the entry at appliedIndex has " + right);
   }
 
   /// Refusing its own would cost a rebuild at every start.
@@ -108,12 +108,12 @@ final class ReopenRules<M extends StateMachine> {
       Path directory = temporaryDirectories.directory();
       try (M machine = subject.open(directory)) {
         RuleAssertions.holds(
-            machine.belongsTo(NODE, 1), "a new machine says that it belongs to another");
+            machine.belongsTo(NODE, 1), "belongsTo returned false for a new machine");
         commandLog.apply(machine, 0, 137, new SplittableRandom(8));
       }
       try (M machine = subject.open(directory)) {
         RuleAssertions.holds(
-            machine.belongsTo(NODE, 1), "a machine says that what it applied belongs to another");
+            machine.belongsTo(NODE, 1), "belongsTo returned false for the machine's own state");
       }
     }
   }
@@ -157,11 +157,11 @@ final class ReopenRules<M extends StateMachine> {
       RuleAssertions.same(
           subject.digest(reference),
           subject.digest(machine),
-          "the state that is said to be that of entry " + survived);
+          "the recovered state at appliedIndex " + survived);
       Map<Long, Object> results = commandLog.applyEach(machine, survived, LENGTH);
       CommandLog.sameResults(commandLog.applyEach(reference, survived, LENGTH), results);
       RuleAssertions.same(
-          subject.digest(reference), subject.digest(machine), "the state in the end");
+          subject.digest(reference), subject.digest(machine), "the final state");
     }
   }
 }

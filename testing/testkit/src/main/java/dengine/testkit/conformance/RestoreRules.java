@@ -18,7 +18,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// What a snapshot must do to the machine that is given it.
+/// Conformance rules for restoring a state machine from a snapshot.
 final class RestoreRules<M extends StateMachine> {
 
   private static final int LENGTH = 300;
@@ -56,7 +56,7 @@ final class RestoreRules<M extends StateMachine> {
       RuleAssertions.same(subject.digest(source), subject.digest(copy), "the restored state");
       Map<Long, Object> results = commandLog.applyEach(source, TAKEN, LENGTH);
       CommandLog.sameResults(results, commandLog.applyEach(copy, TAKEN, LENGTH));
-      RuleAssertions.same(subject.digest(source), subject.digest(copy), "the state later on");
+      RuleAssertions.same(subject.digest(source), subject.digest(copy), "the state after further commands");
     }
   }
 
@@ -109,12 +109,12 @@ final class RestoreRules<M extends StateMachine> {
       commandLog.restore(copy, in, TAKEN);
       Object after = reader.submit(() -> subject.digest(copy)).get();
       RuleAssertions.same(
-          subject.digest(source), after, "what a reader sees after restore has returned");
+          subject.digest(source), after, "the state read after restore has returned");
       for (Future<Object> read : seen) {
         Object state = read.get();
         RuleAssertions.holds(
             Objects.deepEquals(state, before) || Objects.deepEquals(state, after),
-            "a reader saw " + state + " while the state was restored");
+            "a reader saw " + state + " during a restore");
       }
     } finally {
       reader.close();
@@ -163,7 +163,7 @@ final class RestoreRules<M extends StateMachine> {
       } catch (RuntimeException e) {
         return;
       }
-      RuleAssertions.same(before, after, "the state after " + what + " was refused");
+      RuleAssertions.same(before, after, "the state after " + what + " was rejected");
     }
   }
 
@@ -183,7 +183,7 @@ final class RestoreRules<M extends StateMachine> {
         } catch (IOException | RuntimeException e) {
           // Refused, as it should be.
         } catch (Error e) {
-          throw new AssertionError("byte " + place + " was changed, and that caused " + e, e);
+          throw new AssertionError("corrupting snapshot byte " + place + " caused " + e, e);
         }
       }
     }
@@ -206,7 +206,7 @@ final class RestoreRules<M extends StateMachine> {
     } catch (TimeoutException e) {
       // The reader waits until the new state is there.
     } catch (ExecutionException e) {
-      throw new IOException("a reader failed while the state was restored", e.getCause());
+      throw new IOException("a reader failed during a restore", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// How a check says what is wrong.
+/// Assertions for conformance checks.
 final class RuleAssertions {
 
   private RuleAssertions() {}
@@ -18,7 +18,7 @@ final class RuleAssertions {
 
   static void same(@Nullable Object expected, @Nullable Object found, String what) {
     if (!Objects.deepEquals(expected, found)) {
-      throw new AssertionError(what + " is " + text(found) + ", not " + text(expected));
+      throw new AssertionError(what + " is " + text(found) + ", expected " + text(expected));
     }
   }
 
@@ -29,7 +29,7 @@ final class RuleAssertions {
     } catch (StorageException e) {
       return e;
     }
-    throw new AssertionError(what + " was not refused by a StorageException");
+    throw new AssertionError(what + " was not rejected with a StorageException");
   }
 
   /// Reading must fail, as reading fails.

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// Snapshots that are taken here.
+/// Conformance rules for storing locally taken snapshots.
 final class SnapshotFileRules {
 
   private final StorageSubject subject;
@@ -48,9 +48,9 @@ final class SnapshotFileRules {
         Snapshot snapshot;
         try (StorageEngine engine = open(place)) {
           snapshot = StorageScenario.finish(engine.snapshots(), point, state);
-          RuleAssertions.same(point, snapshot.point(), "where the snapshot was taken");
+          RuleAssertions.same(point, snapshot.point(), "the snapshot point");
           RuleAssertions.same(
-              state, state(engine.snapshots(), snapshot), "what is in the snapshot");
+              state, state(engine.snapshots(), snapshot), "the snapshot's content");
         }
         try (StorageEngine engine = place.open(NODE)) {
           RuleAssertions.same(
@@ -58,7 +58,7 @@ final class SnapshotFileRules {
           RuleAssertions.same(
               Optional.of(snapshot), engine.snapshots().latest(), "the latest snapshot");
           RuleAssertions.same(
-              state, state(engine.snapshots(), snapshot), "what is in the snapshot");
+              state, state(engine.snapshots(), snapshot), "the snapshot's content");
         }
       }
     }
@@ -71,10 +71,10 @@ final class SnapshotFileRules {
         try (SnapshotStore.Writing writing = engine.snapshots().create(point(5))) {
           writing.stream().write(bytes(1000));
           RuleAssertions.same(
-              List.of(), engine.snapshots().list(), "the list while one is written");
+              List.of(), engine.snapshots().list(), "the snapshot list during a write");
         }
         RuleAssertions.same(
-            List.of(), engine.snapshots().list(), "the list after one was given up");
+            List.of(), engine.snapshots().list(), "the snapshot list after an aborted write");
         // At the same position as one that was given up.
         StorageScenario.finish(engine.snapshots(), point(5), bytes(10));
       }
@@ -109,14 +109,14 @@ final class SnapshotFileRules {
         }
         engine.snapshots().retain(9);
         RuleAssertions.same(
-            5, engine.snapshots().list().size(), "the number of snapshots of at most 9");
+            5, engine.snapshots().list().size(), "the number of snapshots after retaining up to 9");
         engine.snapshots().retain(2);
         RuleAssertions.same(
-            List.of(point(4), point(5)), points(engine.snapshots()), "what is retained");
+            List.of(point(4), point(5)), points(engine.snapshots()), "the list of retained snapshots");
       }
       try (StorageEngine engine = place.open(NODE)) {
         RuleAssertions.same(
-            List.of(point(4), point(5)), points(engine.snapshots()), "what is retained");
+            List.of(point(4), point(5)), points(engine.snapshots()), "the list of retained snapshots");
       }
     }
   }
@@ -133,7 +133,7 @@ final class SnapshotFileRules {
         engine.snapshots().retain(1);
         byte[] rest = stream.readAllBytes();
         RuleAssertions.same(
-            state.length, first.length + rest.length, "the length of what was read");
+            state.length, first.length + rest.length, "the number of bytes read");
         RuleAssertions.same(state[state.length - 1], rest[rest.length - 1], "the last byte read");
       }
     }
@@ -145,7 +145,7 @@ final class SnapshotFileRules {
       StorageScenario.finish(engine.snapshots(), point(5), bytes(10));
       Position other = new Position(6, 1);
       RuleAssertions.refused(
-          "a snapshot that is not there", () -> engine.snapshots().open(other).close());
+          "opening a missing snapshot", () -> engine.snapshots().open(other).close());
     }
   }
 

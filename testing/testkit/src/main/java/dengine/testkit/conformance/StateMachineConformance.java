@@ -4,32 +4,31 @@ import dengine.engine.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What the engine takes for granted of a state machine ([StateMachine] says it in words):
+/// The conformance suite for state machines. It checks the contract of [StateMachine]:
 ///
-/// - it is deterministic: the same commands, however they are cut into batches, have the same
-///   results and come to the same state
-/// - when `apply` returns, every reader sees the batch
-/// - entries that are no commands change nothing and get no result; batches and their bytes are the
-///   engine's
-/// - a view stays as it is while the machine goes on, holds nothing up, and can be let go of at any
-///   time, written or not
-/// - a snapshot gives another machine all of the state and nothing else; one that ends early or
-///   cannot be read is refused
-/// - `appliedIndex` never promises more than what is there when the machine is opened again, after
-///   `close` or without; term and time beside it are that entry's, if it keeps them
-/// - a machine knows its own state again; one that discards its state is as a new one, for good
-/// - a [StateMachine#digest], if there is one, changes with the state, and is the same after other
-///   batch sizes, a restart or a restore
+/// - The machine is deterministic: the same commands produce the same results and the same state,
+///   however they are batched.
+/// - When `apply` returns, every reader sees the batch.
+/// - Entries that are not commands change nothing and get no result. The engine owns the batches
+///   and their bytes.
+/// - A view is unaffected by later commands and does not block them. It can be closed at any time,
+///   whether or not it was written.
+/// - Restoring a snapshot replaces the entire state. A truncated or unreadable one is rejected.
+/// - `appliedIndex` is never ahead of the state that is recovered after `close` or a crash. If the
+///   machine stores a term and a time, they belong to that entry.
+/// - A machine recognizes its own state. Discarding the state permanently resets the machine.
+/// - A [StateMachine#digest], if there is one, changes with the state. It is unaffected by batch
+///   sizes, restarts and restores.
 ///
-/// Not checked, because no test can: that nothing depends on a clock or on chance that happens to
-/// be the same in one process (the simulator finds some of that), and that readers race with
-/// nothing (jcstress does). A snapshot is verified by the storage engine before the machine sees
-/// it, so it need not notice changed bytes.
+/// The suite cannot detect a dependency on a clock or random value that happens to be constant
+/// within one process (the simulator finds some of these). Nor can it detect data races with
+/// readers (use jcstress). The machine need not detect corrupt bytes in a snapshot, because the
+/// storage engine verifies the snapshot first.
 public final class StateMachineConformance {
 
   private StateMachineConformance() {}
 
-  /// The checks of this machine.
+  /// Returns the suite for this state machine.
   public static <M extends StateMachine> Conformance of(StateMachineSubject<M> subject) {
     List<Conformance.Check> checks = new ArrayList<>(new ApplyRules<>(subject).checks());
     ReopenRules<M> reopening = new ReopenRules<>(subject);
@@ -45,7 +44,7 @@ public final class StateMachineConformance {
       checks.addAll(ofSnapshots);
     } else {
       for (Conformance.Check check : ofSnapshots) {
-        leftOut.add(new Conformance.LeftOut(check.rule(), "it takes no snapshots"));
+        leftOut.add(new Conformance.LeftOut(check.rule(), "the machine takes no snapshots"));
       }
     }
     return new Conformance(checks, leftOut);

@@ -5,37 +5,37 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
-/// A state machine of your own, as the checks need to know it.
+/// Adapts your state machine to the conformance suite.
 ///
 /// @param <M> the machine
 public interface StateMachineSubject<M extends StateMachine> {
 
-  /// Opens a machine: a new one if nothing is in the directory, otherwise the one whose files these
-  /// are. One that lives in memory is always new.
+  /// Opens a machine from the files in the directory, or creates one if the directory is empty. An
+  /// in-memory machine always starts empty.
   ///
-  /// @param directory exists; for this machine alone
+  /// @param directory an existing directory that only this machine uses
   M open(Path directory) throws IOException;
 
-  /// A command as a user might propose it, all kinds of them in the long run, also such as the
-  /// machine refuses. Takes all randomness from its argument.
+  /// Generates a random command. Over many calls it should produce every kind, including commands
+  /// that the machine rejects. All randomness must come from `random`.
   byte[] command(RandomGenerator random);
 
-  /// All of the state, or a digest of all of it: equal, arrays by their content, if and only if the
-  /// states are. Called by other threads than the one that applies, also while it does.
+  /// Returns the entire state, or a digest of it. Two values must be equal if and only if the
+  /// states are; arrays are compared by content. Other threads call this concurrently with `apply`.
   Object digest(M machine);
 
-  /// A result in a form that has `equals`; arrays are compared by their content as they are.
+  /// Converts a result to a form that implements `equals`. Arrays are already compared by content.
   default Object comparable(Object result) {
     return result;
   }
 
-  /// Whether [StateMachine#view] gives views. One that takes none keeps the log for ever.
+  /// Whether [StateMachine#view] returns views. Without snapshots, the log is never compacted.
   default boolean takesSnapshots() {
     return true;
   }
 
-  /// Whether snapshots of equal states have equal bytes. They should: then what one node took
-  /// can be compared with what another one took. It is no condition.
+  /// Whether equal states produce byte-identical snapshots. This is optional but recommended,
+  /// because the snapshots of different nodes can then be compared.
   default boolean writesEqualStatesEqually() {
     return true;
   }

@@ -7,23 +7,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// What the engine takes for granted of a storage engine ([dengine.engine.spi.StorageEngine] and
-/// its parts say it in words):
+/// The conformance suite for storage engines. It checks the contract of
+/// [dengine.engine.spi.StorageEngine] and its parts:
 ///
-/// - log: what was appended is read as it was, truncated, reset and compacted, and found again; a
-///   kill takes nothing back that was appended, a power cut nothing that was forced, and of the
-///   rest a prefix stays
-/// - identity: given once and found again; the data of another node is refused
-/// - snapshots: none before it is finished, all of it afterwards; one that travels goes on where it
-///   was interrupted, and is refused if it is not what was offered
-/// - damage is refused and never served; a failure is final
+/// - Log: entries are read back unchanged, can be truncated, reset and compacted, and survive a
+///   restart. Appended entries survive a process kill. Synced entries survive a power loss, along
+///   with a prefix of the unsynced ones.
+/// - Identity: it is assigned once and survives a restart. Another node's data is rejected.
+/// - Snapshots: a snapshot becomes visible only when it is complete. An interrupted transfer
+///   resumes where it stopped, and is rejected if the data does not match what was offered.
+/// - Faults: corrupt data is rejected and never served. A write or sync failure is permanent.
 ///
-/// What needs an ability that the subject has not is left out, and listed.
+/// Rules that need an ability the subject lacks are skipped and listed in [Conformance#leftOut].
 public final class StorageEngineConformance {
 
   private StorageEngineConformance() {}
 
-  /// The checks of this engine.
+  /// Returns the suite for this storage engine.
   public static Conformance of(StorageSubject subject) {
     CrashRules crashes = new CrashRules(subject);
     DamageRules damages = new DamageRules(subject);
@@ -44,7 +44,7 @@ public final class StorageEngineConformance {
         checks.addAll(some);
       } else {
         some.forEach(
-            check -> leftOut.add(new LeftOut(check.rule(), "its places cannot do " + ability)));
+            check -> leftOut.add(new LeftOut(check.rule(), "the subject does not support " + ability)));
       }
     }
     return new Conformance(checks, leftOut);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// The life of one node's storage, made from a seed, beside a model of what must be there.
+/// Runs seeded random operations on one node's storage and tracks the expected state in a model.
 final class StorageScenario implements AutoCloseable {
 
   static final Identity NODE = new Identity(0x5eedL, 1);
@@ -103,7 +103,7 @@ final class StorageScenario implements AutoCloseable {
     force();
     engine.close();
     engine = place.open(NODE);
-    expect("after it was closed and opened");
+    expect("after it was reopened");
     now = now.from(engine.log().recovered().log().base());
     past.clear();
     past.add(now);
@@ -153,7 +153,7 @@ final class StorageScenario implements AutoCloseable {
     now.difference(engine.log(), compacted)
         .ifPresent(
             difference -> {
-              throw new AssertionError("the log is another one " + when + ": " + difference);
+              throw new AssertionError("the log is incorrect " + when + ": " + difference);
             });
   }
 

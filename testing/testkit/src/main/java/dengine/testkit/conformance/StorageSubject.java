@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/// A storage engine of your own, as the checks need to know it. [#onDisk] makes one of an engine
-/// that keeps its files in a directory.
+/// Adapts your storage engine to the conformance suite. Use [#onDisk] for an engine that keeps its
+/// files in a directory.
 public interface StorageSubject {
 
-  /// What can be done to an engine's data beyond opening it. The more of it, the more is checked.
+  /// A kind of fault that the subject can inject. Each ability enables more checks.
   enum Ability {
     /// [Place#afterKill].
     KILL,
@@ -23,16 +23,16 @@ public interface StorageSubject {
     FAILURE
   }
 
-  /// What its places can do.
+  /// The faults that this subject's storage locations can inject.
   Set<Ability> abilities();
 
-  /// A new place for data, with nothing in it.
+  /// Creates an empty storage location.
   ///
-  /// @param directory exists, and is empty; need not be used
+  /// @param directory an existing empty directory, which the subject may ignore
   Place place(Path directory);
 
-  /// An engine of files in one directory, as it is on the disk of this machine: processes can be
-  /// killed, and bytes changed. A power cut or a failing sync takes a disk that can be told to.
+  /// Returns a subject for an engine that keeps its files in one directory on the local disk. It
+  /// supports process kills and corruption. Power loss and sync failures need a simulated disk.
   static StorageSubject onDisk(Opener opener) {
     return new DirectorySubject(opener);
   }
@@ -44,36 +44,36 @@ public interface StorageSubject {
     StorageEngine open(Path directory, Identity identity);
   }
 
-  /// Where the data of one node is.
+  /// A storage location that holds the data of one node.
   interface Place {
 
-    /// Opens an engine. An earlier one was closed, unless the check wants to see that it is in the
-    /// way.
+    /// Opens an engine. Any previous engine has been closed, unless the check is testing that a
+    /// location in use is rejected.
     ///
-    /// @throws StorageException when the engine refuses
+    /// @throws StorageException if the engine cannot be opened
     StorageEngine open(Identity identity) throws StorageException;
 
-    /// Another place, with what would be here if the process were killed now. The engine that is
-    /// open here goes on.
+    /// Returns a copy of the data that would remain if the process were killed now. The open engine
+    /// keeps running.
     default Place afterKill() {
-      throw new UnsupportedOperationException("KILL is not among the abilities");
+      throw new UnsupportedOperationException("KILL is not supported by this subject");
     }
 
-    /// Another place, with what might be here if the power went now.
+    /// Returns a copy of the data that might remain after a power loss now.
     ///
-    /// @param random decides about all that was not made durable
+    /// @param random decides what happens to data that was not synced
     default Place afterPowerCut(RandomGenerator random) {
-      throw new UnsupportedOperationException("POWER_CUT is not among the abilities");
+      throw new UnsupportedOperationException("POWER_CUT is not supported by this subject");
     }
 
-    /// Changes one bit of the stored data. No engine is open.
+    /// Corrupts the stored data by flipping one bit. Called only while no engine is open.
     default void damage(RandomGenerator random) {
-      throw new UnsupportedOperationException("DAMAGE is not among the abilities");
+      throw new UnsupportedOperationException("DAMAGE is not supported by this subject");
     }
 
-    /// The next write or sync of the engine that is open fails; those after it succeed.
+    /// Makes the open engine's next write or sync fail. Later ones succeed.
     default void failNext() {
-      throw new UnsupportedOperationException("FAILURE is not among the abilities");
+      throw new UnsupportedOperationException("FAILURE is not supported by this subject");
     }
   }
 }

@@ -14,7 +14,7 @@ final class TakenSnapshots {
     return machine
         .view()
         .orElseThrow(
-            () -> new AssertionError("there is no view, though the subject says it takes some"));
+            () -> new AssertionError("view returned nothing, although takesSnapshots() is true"));
   }
 
   static byte[] take(StateMachine machine) throws IOException {

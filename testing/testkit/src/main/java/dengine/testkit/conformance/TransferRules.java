@@ -16,7 +16,7 @@ import dengine.testkit.conformance.Conformance.Check;
 import dengine.testkit.conformance.StorageSubject.Place;
 import java.util.List;
 
-/// Snapshots that come from elsewhere.
+/// Conformance rules for snapshot transfers.
 final class TransferRules {
 
   private static final Identity RECEIVER = new Identity(NODE.clusterId(), 2);
@@ -57,9 +57,9 @@ final class TransferRules {
           long offset = receiving.received();
           byte[] piece = reading.read(offset, (int) Math.min(PIECE, upTo - offset));
           RuleAssertions.holds(
-              piece.length > 0, "there is nothing at " + offset + " of " + snapshot);
+              piece.length > 0, "no data was read at offset " + offset + " of " + snapshot);
           receiving.write(offset, piece);
-          RuleAssertions.same(offset + piece.length, receiving.received(), "what was received");
+          RuleAssertions.same(offset + piece.length, receiving.received(), "the received byte count");
         }
       }
     }
@@ -82,26 +82,26 @@ final class TransferRules {
     Snapshot snapshot = nodes.snapshot;
     try (StorageEngine engine = nodes.start()) {
       try (Receiving receiving = engine.snapshots().receive(snapshot)) {
-        RuleAssertions.same(0L, receiving.received(), "what is there in the beginning");
+        RuleAssertions.same(0L, receiving.received(), "the initial received byte count");
         nodes.send(receiving, snapshot.bytes());
         Snapshot arrived = receiving.finish();
         RuleAssertions.same(
-            snapshot.point(), arrived.point(), "the point of the snapshot that arrived");
+            snapshot.point(), arrived.point(), "the point of the received snapshot");
         RuleAssertions.same(
-            snapshot.bytes(), arrived.bytes(), "the length of the snapshot that arrived");
-        RuleAssertions.same(snapshot.fingerprint(), arrived.fingerprint(), "its fingerprint");
+            snapshot.bytes(), arrived.bytes(), "the length of the received snapshot");
+        RuleAssertions.same(snapshot.fingerprint(), arrived.fingerprint(), "the snapshot's fingerprint");
       }
     }
     try (StorageEngine engine = nodes.start()) {
       Snapshot found = engine.snapshots().latest().orElseThrow();
       RuleAssertions.same(
-          snapshot.point(), found.point(), "the point of the snapshot that is there");
+          snapshot.point(), found.point(), "the point of the stored snapshot");
       RuleAssertions.same(
-          bytes(STATE), SnapshotFileRules.state(engine.snapshots(), found), "its contents");
+          bytes(STATE), SnapshotFileRules.state(engine.snapshots(), found), "the snapshot's content");
       try (SnapshotStore.Reading here = engine.snapshots().open(found.point().position());
           SnapshotStore.Reading there = nodes.from.open(snapshot.point().position())) {
         int length = (int) snapshot.bytes();
-        RuleAssertions.same(there.read(0, length), here.read(0, length), "the file that arrived");
+        RuleAssertions.same(there.read(0, length), here.read(0, length), "the received file");
       }
     }
   }
@@ -110,11 +110,11 @@ final class TransferRules {
     try (StorageEngine engine = nodes.start();
         Receiving receiving = engine.snapshots().receive(nodes.snapshot)) {
       nodes.send(receiving, nodes.snapshot.bytes());
-      RuleAssertions.same(List.of(), engine.snapshots().list(), "the list before the end");
+      RuleAssertions.same(List.of(), engine.snapshots().list(), "the snapshot list during a transfer");
     }
     try (StorageEngine engine = nodes.start()) {
       RuleAssertions.same(
-          List.of(), engine.snapshots().list(), "the list after a transfer without an end");
+          List.of(), engine.snapshots().list(), "the snapshot list after an unfinished transfer");
     }
   }
 
@@ -135,7 +135,7 @@ final class TransferRules {
         nodes.send(receiving, nodes.snapshot.bytes());
         Snapshot arrived = receiving.finish();
         RuleAssertions.same(
-            bytes(STATE), SnapshotFileRules.state(engine.snapshots(), arrived), "its contents");
+            bytes(STATE), SnapshotFileRules.state(engine.snapshots(), arrived), "the snapshot's content");
       }
     }
   }
@@ -143,7 +143,7 @@ final class TransferRules {
   private static void mostIsThere(long sent, long received) {
     RuleAssertions.holds(
         received <= sent && received > sent / 2,
-        "of " + sent + " bytes that arrived before an interruption " + received + " are there");
+        "a transfer interrupted after " + sent + " bytes resumes at offset " + received);
   }
 
   private void anotherTransferBeginsAnew(Nodes nodes) {
@@ -156,10 +156,10 @@ final class TransferRules {
       }
       try (Receiving receiving = engine.snapshots().receive(other)) {
         RuleAssertions.same(
-            0L, receiving.received(), "what is there of a snapshot with other contents");
+            0L, receiving.received(), "the resume offset for a different snapshot");
       }
       try (Receiving receiving = engine.snapshots().receive(one)) {
-        RuleAssertions.same(0L, receiving.received(), "what is there of one that another replaced");
+        RuleAssertions.same(0L, receiving.received(), "the resume offset of a replaced transfer");
       }
     }
   }
@@ -171,21 +171,21 @@ final class TransferRules {
         try (Receiving receiving = engine.snapshots().receive(nodes.snapshot);
             SnapshotStore.Reading reading = nodes.from.open(nodes.snapshot.point().position())) {
           RuleAssertions.same(
-              0L, receiving.received(), "what is left of a transfer that was refused");
+              0L, receiving.received(), "the resume offset of a rejected transfer");
           byte[] all = reading.read(0, (int) length);
           all[(int) place] ^= 4;
           StorageException e =
               RuleAssertions.refused(
-                  "a file with a changed byte at " + place,
+                  "a file with a corrupt byte at offset " + place,
                   () -> {
                     receiving.write(0, all);
                     receiving.finish();
                   });
           RuleAssertions.holds(
-              e instanceof StorageException.Corrupt, "a changed byte was refused with " + e);
+              e instanceof StorageException.Corrupt, "expected StorageException.Corrupt, got " + e);
         }
         RuleAssertions.same(
-            List.of(), engine.snapshots().list(), "the list after a refused transfer");
+            List.of(), engine.snapshots().list(), "the snapshot list after a rejected transfer");
       }
     }
   }
@@ -195,7 +195,7 @@ final class TransferRules {
     Snapshot huge = new Snapshot(one.point(), 1L << 60, one.fingerprint(), one.createdMillis());
     try (StorageEngine engine = nodes.start()) {
       try (Receiving receiving = engine.snapshots().receive(huge)) {
-        throw new AssertionError("room for 2^60 bytes, " + receiving.received() + " there");
+        throw new AssertionError("a snapshot of 2^60 bytes was accepted, at offset " + receiving.received());
       } catch (StorageException.DiskFull e) {
         // As it should be, and what fits is taken.
       }

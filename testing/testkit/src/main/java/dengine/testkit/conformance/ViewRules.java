@@ -14,7 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// The rules for a view: it is the state of one moment, and costs neither readers nor the writer.
+/// Conformance rules for views, which capture a point in time and block neither reads nor writes.
 final class ViewRules<M extends StateMachine> {
 
   private static final int LENGTH = 300;
@@ -65,13 +65,13 @@ final class ViewRules<M extends StateMachine> {
                 await(applied);
               });
       Future<?> writing = threads.submit(() -> write(view, out));
-      RuleAssertions.holds(await(started), "nothing was written");
+      RuleAssertions.holds(await(started), "the view wrote nothing");
       try {
         threads
             .submit(() -> commandLog.apply(machine, 150, LENGTH, new SplittableRandom(5)))
             .get(PATIENCE_SECONDS / 2, TimeUnit.SECONDS);
       } catch (TimeoutException e) {
-        throw new AssertionError("apply waits until the view is written", e);
+        throw new AssertionError("apply blocks while a view is being written", e);
       } finally {
         applied.countDown();
         writing.get();
@@ -109,7 +109,7 @@ final class ViewRules<M extends StateMachine> {
       try {
         other.submit(view::close).get();
       } catch (ExecutionException e) {
-        throw new AssertionError("close of a view failed: " + e.getCause(), e);
+        throw new AssertionError("closing a view failed: " + e.getCause(), e);
       }
       holds(temporaryDirectories, TakenSnapshots.take(machine), 150, then);
       commandLog.applyEach(machine, 150, LENGTH);

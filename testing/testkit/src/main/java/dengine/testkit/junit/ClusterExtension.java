@@ -37,7 +37,7 @@ final class ClusterExtension
         ParameterResolver {
 
   private static final Namespace NAMESPACE = Namespace.create(ClusterExtension.class);
-  private static final int MOST_NODES = 9;
+  private static final int MAX_NODES = 9;
 
   /// All nodes share this JVM and hardly ever wait for each other, so a leader is there soon.
   private static final Duration ELECTION = Duration.ofMillis(200);
@@ -68,8 +68,8 @@ final class ClusterExtension
 
     private static Cluster.Setup setup(DengineCluster wanted) {
       int nodes = wanted.nodes();
-      if (nodes < 1 || nodes > MOST_NODES) {
-        throw new IllegalArgumentException("nodes = " + nodes + ", permitted: 1 to " + MOST_NODES);
+      if (nodes < 1 || nodes > MAX_NODES) {
+        throw new IllegalArgumentException("nodes = " + nodes + ", permitted: 1 to " + MAX_NODES);
       }
       if (wanted.etcd() && !hasKeys(wanted)) {
         throw new IllegalArgumentException(
@@ -104,7 +104,7 @@ final class ClusterExtension
     private static void awaitAll(Cluster cluster) {
       cluster.awaitLeader();
       for (int id : cluster.nodes()) {
-        Cluster.await("answer of node " + id, cluster.node(id).node()::hasCaughtUp);
+        Cluster.await("node " + id + " to catch up", cluster.node(id).node()::hasCaughtUp);
       }
     }
 

@@ -9,8 +9,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// Gives tests a cluster in this JVM. It is there in less than a second, but for the first one,
-/// which waits for classes to be loaded:
+/// Provides JUnit tests with a cluster in this JVM. A cluster starts in less than a second, except
+/// for the first one, which has to load classes:
 ///
 /// ```java
 /// @DengineCluster
@@ -24,10 +24,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// }
 /// ```
 ///
-/// On a class, all its tests share one cluster; on a method, the test has its own. Tests get a
-/// parameter of type [dengine.testkit.cluster.Cluster], [dengine.client.GrpcClient] or
-/// [dengine.api.Client]; the client is connected to all nodes. Programs that connect themselves use
-/// `cluster.endpoints()`, clients of etcd by `cluster.etcdEndpoints()`.
+/// On a class, all its tests share one cluster. On a method, the test has its own. Tests can
+/// declare parameters of type [dengine.testkit.cluster.Cluster], [dengine.client.GrpcClient] or
+/// [dengine.api.Client]. The client is connected to all nodes. Applications that create their own
+/// client use `cluster.endpoints()`, or `cluster.etcdEndpoints()` for an etcd client.
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Documented
@@ -35,10 +35,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ClusterExtension.class)
 public @interface DengineCluster {
 
-  /// How many nodes it has, 1 to 9.
+  /// The number of nodes, 1 to 9.
   int nodes() default 3;
 
-  /// Whether the cluster stands in for an etcd. Tests then get its endpoints as a parameter of type
+  /// Whether the cluster stands in for etcd. Tests then get its endpoints as a parameter of type
   /// `URI[]`, or one of them as a `URI`, and every node keeps its history from the first write on.
   ///
   /// ```java

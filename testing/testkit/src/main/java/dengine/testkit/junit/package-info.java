@@ -1,4 +1,4 @@
-/// Clusters for the tests of applications, with JUnit.
+/// A JUnit extension that starts clusters for application tests.
 @NullMarked
 package dengine.testkit.junit;
 

@@ -5,7 +5,7 @@ import dengine.api.KeyValue;
 import java.util.List;
 import java.util.Optional;
 
-/// What a client was told.
+/// The response that a client received.
 public sealed interface Answer {
 
   /// A put or a delete took effect at this revision.
@@ -14,17 +14,17 @@ public sealed interface Answer {
   /// A compare-and-swap was decided at this revision.
   record Swapped(boolean succeeded, long revision) implements Answer {}
 
-  /// What a get found.
+  /// The result of a get.
   record Found(Optional<KeyValue> record) implements Answer {}
 
-  /// What a read of several keys found, one entry for each key asked for, all seen at one revision.
+  /// The result of a multi-key read at one revision, with one entry per requested key.
   record FoundMany(long revision, List<Optional<KeyValue>> records) implements Answer {
     public FoundMany {
       records = List.copyOf(records);
     }
   }
 
-  /// What a scan found, all seen at one revision.
+  /// The result of a scan at one revision.
   ///
   /// @param next first key that the page does not cover; empty if it covers the whole prefix
   record Scanned(long revision, List<KeyValue> records, Optional<Bytes> next) implements Answer {
@@ -33,9 +33,9 @@ public sealed interface Answer {
     }
   }
 
-  /// Certainly did not and will not happen. If its value is ever read, that is a violation.
+  /// The call did not and will not take effect. Any read of its value is a violation.
   record Rejected() implements Answer {}
 
-  /// May or may not have happened, or may happen later.
+  /// The outcome is unknown: the call may have taken effect, or may do so later.
   record Unknown() implements Answer {}
 }

@@ -4,7 +4,7 @@ import dengine.api.Bytes;
 import java.util.List;
 import java.util.Optional;
 
-/// What a client asked for.
+/// A client's request.
 public sealed interface Call {
 
   /// Whether it may change the store. A read whose outcome is unknown tells nothing and is ignored;
@@ -26,7 +26,7 @@ public sealed interface Call {
   /// Remove a key, present or not.
   record Delete(Bytes key) implements Call {}
 
-  /// Store a value if the present one is as expected; an empty expectation means absent.
+  /// Store a value if the current one equals `expected`. Empty means the key must be absent.
   record CompareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value) implements Call {}
 
   /// Read one key.

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// Cuts a wrong history of one key down to what shows the fault, and tells it.
+/// Shrinks a non-linearizable history of one key to a counterexample, and formats it.
 ///
 /// Only steps that cannot make a right history wrong are taken: forgetting what happened after some
 /// moment, and leaving out reads.
@@ -45,9 +45,9 @@ final class CounterExample {
       text.append(explained.contains(operation) ? "    " : "  ! ");
       text.append(line(operation, origin, names)).append('\n');
     }
-    text.append("The longest order that explains a part ends with the value ");
+    text.append("The longest valid partial linearization ends with the value ");
     text.append(names.nameOf(search.stateAfterLongest()));
-    text.append("; operations marked with ! found no place in it.");
+    text.append("; operations marked with ! could not be linearized.");
     return text.toString();
   }
 
@@ -122,7 +122,7 @@ final class CounterExample {
               "cas %s -> %s"
                   .formatted(names.nameOf(operation.expected()), names.nameOf(operation.value()));
           case REFUSED_SWAP ->
-              "cas %s -> %s refused"
+              "cas %s -> %s failed"
                   .formatted(names.nameOf(operation.expected()), names.nameOf(operation.value()));
           case READ -> "read " + names.nameOf(operation.value());
         };

@@ -7,16 +7,16 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Records operations while they happen; for any number of threads.
+/// Records a history of operations as they happen. Thread-safe.
 ///
-/// The times are taken outside of all queues: the start before the call is noted, the end before
-/// the answer is. So recorded intervals contain the true ones as closely as the caller's own delays
-/// allow, and never claim an order that was not there.
+/// Timestamps are taken before any queuing: the start before the call is recorded, and the end
+/// before the response is. A recorded interval therefore contains the true one as tightly as the
+/// caller's own delays allow, and never implies a false order.
 public final class History {
 
   private final Queue<Pending> begun = new ConcurrentLinkedQueue<>();
 
-  /// Notes that a client asks now. The caller passes the answer to what this returns.
+  /// Records the start of a call. Pass the response to the returned object.
   public Pending invoke(int client, Call call) {
     Pending pending = new Pending(client, call);
     begun.add(pending);
@@ -25,7 +25,7 @@ public final class History {
     return pending;
   }
 
-  /// Everything so far in the order of invocation. A call without an answer counts as unknown.
+  /// All operations so far, in invocation order. A call without a response counts as unknown.
   public List<Operation> operations() {
     List<Operation> operations = new ArrayList<>();
     for (Pending pending : begun) {
@@ -35,7 +35,7 @@ public final class History {
     return operations;
   }
 
-  /// A call that waits for its answer. Used by one thread at a time.
+  /// A call in flight. Not thread-safe.
   public static final class Pending {
 
     private final int client;
@@ -48,11 +48,11 @@ public final class History {
       this.call = call;
     }
 
-    /// Notes that the answer came now.
+    /// Records the response and the current time.
     public void answer(Answer answer) {
       long now = System.nanoTime();
       if (ended != null) {
-        throw new IllegalStateException("answered twice: " + call);
+        throw new IllegalStateException("a response was already recorded for " + call);
       }
       ended = new Operation(client, invoked, now, call, answer);
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What happened to one key, by revision.
+/// The changes to one key, by revision.
 final class KeyTimeline {
 
   /// The key from one revision to the next.
@@ -128,6 +128,6 @@ final class KeyTimeline {
             && (first
                 ? seen.createRevision() == seen.modRevision()
                 : seen.createRevision() < seen.modRevision());
-    return possible ? Optional.empty() : Optional.of("no such counters can be");
+    return possible ? Optional.empty() : Optional.of("its revisions and version are impossible");
   }
 }

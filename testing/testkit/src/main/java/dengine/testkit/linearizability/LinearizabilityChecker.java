@@ -9,9 +9,9 @@ import java.util.function.BooleanSupplier;
 /// Decides whether a history of puts, deletes, compare-and-swaps and reads is linearizable, key by
 /// key.
 ///
-/// The question is NP-complete in general. It stays cheap when values are unique and few operations
-/// per key have an unknown outcome; for the rest there is a budget, and running out of it is
-/// [Verdict.Undecided], never a pass.
+/// The problem is NP-complete in general. It is cheap when values are unique and few operations per
+/// key have an unknown outcome. A search that exceeds its budget returns [Verdict.Undecided], which
+/// never counts as a pass.
 public final class LinearizabilityChecker {
 
   /// How long to look for a shorter history with the same fault, and again for what of it can be
@@ -21,20 +21,20 @@ public final class LinearizabilityChecker {
   private final Duration timeLimit;
   private final long maxConfigurations;
 
-  /// Five minutes for the whole history and four million points of the search per key.
+  /// Allows five minutes for the whole history and four million search states per key.
   public LinearizabilityChecker() {
     this(Duration.ofMinutes(5), 4_000_000);
   }
 
-  /// @param timeLimit for a whole history
-  /// @param maxConfigurations points of the search to remember, per key; a hundred bytes or more
-  ///     each
+  /// @param timeLimit the time limit for a whole history
+  /// @param maxConfigurations the maximum number of search states to cache per key; each takes at
+  ///     least 100 bytes
   public LinearizabilityChecker(Duration timeLimit, long maxConfigurations) {
     this.timeLimit = timeLimit;
     this.maxConfigurations = maxConfigurations;
   }
 
-  /// Judges a history. Of several wrong keys the one with the shortest history is explained.
+  /// Checks a history. If several keys fail, explains the one with the shortest history.
   public Verdict check(List<Operation> operations) {
     BooleanSupplier outOfTime = outOfTimeAfter(timeLimit);
     KeyHistories histories = KeyHistories.of(operations);

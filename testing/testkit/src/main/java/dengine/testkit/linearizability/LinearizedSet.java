@@ -1,6 +1,6 @@
 package dengine.testkit.linearizability;
 
-/// Which operations have been given a place, as bits that pack well.
+/// A compact bit set of the operations that have been linearized.
 ///
 /// Operations are numbered by invocation, so those that must have happened form a long run of ones,
 /// a short mixed stretch, and zeroes. Only the stretch is packed. The optional ones are kept apart:

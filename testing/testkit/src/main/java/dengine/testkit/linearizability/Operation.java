@@ -1,11 +1,11 @@
 package dengine.testkit.linearizability;
 
-/// One call of one client with its answer.
+/// A client's call and its response.
 ///
-/// @param client who asked; a client asks one thing at a time, but the checkers do not depend on it
-/// @param invoked when it was asked, in nanoseconds of one monotonic clock for the whole history
-/// @param returned when the answer came, same clock, not before `invoked`; [#NEVER] if the outcome
-///     is unknown
+/// @param client the caller. A client makes one call at a time, but the checkers do not rely on it
+/// @param invoked the start time in nanoseconds, from one monotonic clock for the whole history
+/// @param returned the response time on the same clock, not before `invoked`; [#NEVER] if the
+///     outcome is unknown
 public record Operation(int client, long invoked, long returned, Call call, Answer answer) {
 
   /// The return time of a call whose outcome is unknown: it may take effect at any later time.
@@ -19,7 +19,7 @@ public record Operation(int client, long invoked, long returned, Call call, Answ
       returned = NEVER;
     }
     if (!fits(call, answer)) {
-      throw new IllegalArgumentException(answer + " is no answer to " + call);
+      throw new IllegalArgumentException(answer + " is not a valid response to " + call);
     }
   }
 
@@ -36,12 +36,12 @@ public record Operation(int client, long invoked, long returned, Call call, Answ
     };
   }
 
-  /// Whether the client does not know what became of it.
+  /// Whether the outcome is unknown to the client.
   public boolean unknown() {
     return answer instanceof Answer.Unknown;
   }
 
-  /// Whether it certainly had no effect.
+  /// Whether the call is known to have had no effect.
   public boolean rejected() {
     return answer instanceof Answer.Rejected;
   }

@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Which values the operations that have still to be placed ask for, and which they can still
-/// store. A value that is asked for and that no later operation stores must not be overwritten yet:
-/// where every value is written once, this leaves little to be searched.
+/// Tracks which values the remaining operations need and which they can still write. A needed value
+/// that no later operation writes must not be overwritten yet. This prunes most of the search when
+/// values are unique.
 final class PendingValues {
 
   private static final int ASKING = 0;

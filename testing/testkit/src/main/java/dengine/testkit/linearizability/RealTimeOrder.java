@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Checks that what was invoked after something else had ended does not come before it.
+/// Checks that an operation invoked after another has returned is not ordered before it.
 ///
 /// One pass over calls and returns in the order of time. `floor` is the smallest revision that the
 /// store must have reached because of what has ended so far. A write must lie above the floor at
@@ -128,7 +128,7 @@ final class RealTimeOrder {
 
   private void reportStale(String what, Operation operation) {
     String text =
-        what + ", invoked after revision " + floor + " had been reached by another answer";
+        what + ", invoked after revision " + floor + " had been reported in another response";
     if (floorReason == null) {
       violations.add(text, operation);
     } else {

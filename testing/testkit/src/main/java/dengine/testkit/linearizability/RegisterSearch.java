@@ -5,9 +5,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/// The search of Wing and Gong with Lowe's memory, for one key: place operations one after the
-/// other, go back when stuck, and never visit the same set of placed operations with the same state
-/// twice.
+/// The Wing and Gong linearizability search for one key, with Lowe's memoization. It linearizes
+/// operations one by one, backtracks when stuck, and never revisits the same set of operations with
+/// the same state.
 ///
 /// An operation may be placed next if no operation that has still to be placed returned before it
 /// was invoked. Calls and returns lie in a linked list in the order of time; placing lifts both out

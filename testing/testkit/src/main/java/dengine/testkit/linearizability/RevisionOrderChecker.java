@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Judges a history by the revisions in its answers, in nearly linear time.
+/// Checks a history against the revisions in its responses, in nearly linear time.
 ///
-/// Every write says at which revision it took effect and every coherent read which revision it saw,
-/// so there is one order to check and nothing to search: replayed in the order of revisions, every
-/// answer must be right, create and mod revisions and versions included; and an operation that was
-/// invoked after another had ended must not come before it. Unlike [LinearizabilityChecker] this
-/// covers reads of several keys.
+/// Every write reports the revision at which it took effect, and every coherent read the revision
+/// it saw. That leaves only one order to check. When operations are replayed in revision order,
+/// every response must be correct, including create revisions, mod revisions and versions. An
+/// operation invoked after another has returned must not be ordered before it. Unlike
+/// [LinearizabilityChecker], this checker covers the atomicity of multi-key reads.
 ///
-/// Writes with unknown outcome are recognised by their value where a read shows it, so values
-/// should be unique. A key with unknown writes that no read ever saw gets the benefit of the doubt
-/// only where one of them could be the reason: its counters, refused swaps, and (for unknown
-/// deletes) its absence.
+/// A write with an unknown outcome is identified by its value when a read returns it, so values
+/// should be unique. If no read saw such a write, the checks on its key are relaxed only where the
+/// write could explain the result: the key's counters, failed swaps, and (for a delete) the key's
+/// absence.
 public final class RevisionOrderChecker {
 
   private final List<Operation> operations;
@@ -32,7 +32,7 @@ public final class RevisionOrderChecker {
     this.timelines = new Timelines(violations);
   }
 
-  /// Judges a history.
+  /// Checks a history.
   public static Verdict check(List<Operation> operations) {
     return new RevisionOrderChecker(operations).verdict();
   }
@@ -75,7 +75,7 @@ public final class RevisionOrderChecker {
     Bytes last = null;
     for (KeyValue entry : page.records()) {
       if ((last != null && last.compareTo(entry.key()) >= 0) || !covers(scan, page, entry.key())) {
-        violations.add("key " + entry.key() + " does not belong here", operation);
+        violations.add("key " + entry.key() + " is not expected in this response", operation);
       }
       last = entry.key();
       shown.put(entry.key(), entry);
@@ -115,7 +115,7 @@ public final class RevisionOrderChecker {
   /// The stored record itself, whenever it was read.
   private void checkRecord(Operation operation, Bytes key, KeyValue seen) {
     if (!seen.key().equals(key)) {
-      violations.add("asked for key " + key, operation);
+      violations.add("the request was for key " + key, operation);
     }
     timelines
         .of(key)
@@ -128,7 +128,7 @@ public final class RevisionOrderChecker {
     Optional<Bytes> value = keyTimeline.at(revision).flatMap(KeyTimeline.Version::value);
     if (value.equals(swap.expected()) && keyTimeline.unseen().isEmpty()) {
       violations.add(
-          "refused although key %s was as expected at revision %d".formatted(swap.key(), revision),
+          "the swap failed although key %s was as expected at revision %d".formatted(swap.key(), revision),
           operation);
     }
   }

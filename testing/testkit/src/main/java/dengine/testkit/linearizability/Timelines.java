@@ -8,8 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// All keys of a history by revision, and at which revision each write took effect as far as that
-/// shows.
+/// The timelines of all keys in a history, and the revision of each write where it is known.
 final class Timelines {
 
   private final Violations violations;
@@ -95,7 +94,7 @@ final class Timelines {
     Optional<Operation> writer =
         keyTimeline.unseen().stream().filter(write -> writes(write, seen.value())).findFirst();
     if (writer.isEmpty()) {
-      violations.add("value of no write that can be the reason", reader);
+      violations.add("no write explains the value that was read", reader);
       return;
     }
     keyTimeline.unseen().remove(writer.get());

@@ -1,23 +1,23 @@
 package dengine.testkit.linearizability;
 
-/// How a checker judged a history. Only [Valid] is good news.
+/// The result of checking a history. Only [Valid] is a pass.
 public sealed interface Verdict {
 
-  /// An explanation exists.
+  /// Some order of the operations explains all responses.
   ///
-  /// @param operations number of operations that were checked
-  /// @param hardest most points of a search that one key took; 0 where nothing is searched
+  /// @param operations the number of operations that were checked
+  /// @param hardest the largest number of search states for one key; 0 if there was no search
   record Valid(long operations, long hardest) implements Verdict {}
 
-  /// No order of the operations explains the answers.
+  /// No order of the operations explains the responses.
   ///
-  /// @param explanation the operations at fault, when they ran, and what would have been right
+  /// @param explanation the offending operations, when they ran, and the expected results
   record Violation(String explanation) implements Verdict {}
 
-  /// The budget ended before the search did. Callers must treat it as a failure: nothing was shown.
+  /// The search exceeded its budget. Treat this as a failure, because nothing was proven.
   record Undecided(String reason) implements Verdict {}
 
-  /// Whether the history was shown to be right.
+  /// Whether the history was proven correct.
   default boolean valid() {
     return this instanceof Valid;
   }

@@ -3,7 +3,7 @@ package dengine.testkit.linearizability;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Collects what is wrong with a history; the first few are told.
+/// Collects the violations in a history and reports the first few.
 final class Violations {
 
   private static final int MAX_TOLD = 8;
@@ -33,7 +33,7 @@ final class Violations {
       return new Verdict.Valid(checked, 0);
     }
     return new Verdict.Violation(
-        count + " answers contradict the order of revisions:\n" + String.join("\n", told));
+        count + " responses contradict the revision order:\n" + String.join("\n", told));
   }
 
   private String describe(Operation operation) {

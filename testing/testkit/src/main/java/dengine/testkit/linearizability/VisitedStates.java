@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The points of a search that need no second visit.
+/// A cache of the search states that have already been explored.
 ///
 /// With the same required operations placed and the same state, a point that has used fewer
 /// optional operations can do all that one with more of them can. So a point is new only if none

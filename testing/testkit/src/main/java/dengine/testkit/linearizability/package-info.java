@@ -1,8 +1,8 @@
-/// Histories of client operations and the checkers that judge them.
+/// Records histories of client operations and checks them for linearizability.
 ///
-/// A [History] records what clients asked and were told, and when. [LinearizabilityChecker]
-/// searches, key by key, for an order that explains it. [RevisionOrderChecker] uses the revisions
-/// in the answers: there is only one order left, and every answer must agree with it.
+/// A [History] records requests, responses and their times. [LinearizabilityChecker] searches, key
+/// by key, for an order that explains them. [RevisionOrderChecker] derives the order from the
+/// revisions in the responses, and checks every response against it.
 @NullMarked
 package dengine.testkit.linearizability;
 

@@ -79,7 +79,7 @@ final class AppliedCommands {
     require(
         known.isSameEntry(applied),
         node,
-        "at index " + index + " it applied " + applied + ", another node " + known);
+        "at index " + index + " it applied " + applied + ", but another node applied " + known);
     require(
         isSameResult(known.result, applied.result),
         node,
@@ -125,11 +125,11 @@ final class AppliedCommands {
     require(
         known != null && known.serial == serial,
         node,
-        "command " + serial + " was acknowledged at " + index + ", there is " + known);
+        "command " + serial + " was acknowledged at " + index + ", but that entry is " + known);
     require(
         index > floor,
         node,
-        "command " + serial + " is at " + index + ", asked for after " + floor + " was answered");
+        "command " + serial + " is at index " + index + ", but was submitted after a response at index " + floor);
     return index;
   }
 
@@ -138,7 +138,7 @@ final class AppliedCommands {
     require(
         seen.index >= floor,
         node,
-        "a read saw the state at " + seen.index + " after " + floor + " had been answered");
+        "a read saw the state at " + seen.index + " after a response at index " + floor);
     reads.add(seen);
   }
 
@@ -183,7 +183,7 @@ final class AppliedCommands {
       Object there = read.apply(machine);
       if (!Objects.deepEquals(seen.answer, there)) {
         throw new Violation(
-            "a read at index %d gave %s, a replay %s".formatted(index, seen.answer, there));
+            "a read at index %d returned %s, but a replay returned %s".formatted(index, seen.answer, there));
       }
       next++;
     }

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Sums over many runs. Safe for any number of threads.
+/// Statistics summed over many runs. Thread-safe.
 final class BatchStatistics {
 
   /// Rare things that a thousand runs must have brought about, beside each fault; one that never
@@ -148,7 +148,7 @@ final class BatchStatistics {
         Locale.ROOT,
         "%d seeds in %.1f s (%.0f a minute): %.2f cluster-hours, %.2f node-hours, %.0f and %.0f"
             + " times real time%n"
-            + "%d elections, %d answers, %d unknown outcomes, %d looks at a platter, %d searches"
+            + "%d elections, %d responses, %d unknown outcomes, %d disk checks, %d searches"
             + " undecided%n%s%n",
         seeds,
         seconds,

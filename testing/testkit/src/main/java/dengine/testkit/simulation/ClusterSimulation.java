@@ -15,9 +15,10 @@ import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Whole clusters that replicate a state machine of your own, simulated in one thread: real nodes
-/// and logs under lost and late messages, cut links, crashes at any call to the disk, power cuts,
-/// failing, slow and damaged disks, pauses, drifting clocks, graceful stops and handovers.
+/// A deterministic, single-threaded simulation of clusters that replicate your state machine. It
+/// runs real nodes and logs. It injects lost and delayed messages, partitions, crashes at any disk
+/// operation, power loss, disk failures, slow disks, corruption, pauses, clock drift, graceful
+/// shutdowns and leadership transfers.
 ///
 /// ```java
 /// ClusterSimulation.of(Counter::new, random -> random.nextLong(10))
@@ -28,24 +29,23 @@ import org.jspecify.annotations.Nullable;
 /// That form takes a [SimpleStateMachine] and runs it as a [dengine.embedded.Replica] does. For a
 /// [StateMachine], use [#of(Supplier)] and [#commands].
 ///
-/// What is checked: every node applies the same commands in the same order with the same results
-/// and comes to the same state; what was acknowledged is there, once, and in the order in which it
-/// was asked for; no rejected command is applied; no read sees less than was answered before; a new
-/// machine that is given the same commands comes to the same. A machine that looks at a clock, at
-/// randomness, or at the order of a hash table is found by that.
+/// The simulation checks that every node applies the same commands in the same order, with the same
+/// results and state. Acknowledged commands must be applied exactly once and in request order, and
+/// rejected commands never. No read may be older than an earlier response. Replaying the commands
+/// on a new machine must give the same outcome. These checks detect a machine that depends on a
+/// clock, on randomness or on the iteration order of a hash table.
 ///
-/// The machine must keep everything in memory and start no threads. One simulation is used by one
-/// thread.
+/// The machine must keep everything in memory and start no threads. This class is not thread-safe.
 public final class ClusterSimulation<M extends StateMachine> {
 
-  /// What was simulated.
+  /// Statistics of the simulated runs.
   ///
-  /// @param seeds runs
-  /// @param clusterSeconds simulated time of all of them
-  /// @param elections leaders that were elected
-  /// @param answered calls that ended well
-  /// @param unknown calls of which the caller cannot know the outcome
-  /// @param events how often which rare things happened
+  /// @param seeds the number of runs
+  /// @param clusterSeconds the total simulated time
+  /// @param elections the number of leaders elected
+  /// @param answered the number of successful calls
+  /// @param unknown the number of calls with an unknown outcome
+  /// @param events how often each rare event occurred
   public record Report(
       long seeds,
       double clusterSeconds,
@@ -121,7 +121,7 @@ public final class ClusterSimulation<M extends StateMachine> {
 
   /// Simulates clusters of this machine.
   ///
-  /// @param machines makes an empty machine, for each start of each node
+  /// @param machines creates an empty machine each time a node starts
   public static <M extends StateMachine> ClusterSimulation<M> of(Supplier<M> machines) {
     return new ClusterSimulation<>(machines, false);
   }
@@ -152,43 +152,44 @@ public final class ClusterSimulation<M extends StateMachine> {
     return typed;
   }
 
-  /// What users propose; takes all randomness from its argument. A random byte if not called.
+  /// Sets the command generator, which must take all randomness from its argument. By default, each
+  /// command is one random byte.
   public ClusterSimulation<M> commands(Function<RandomGenerator, byte[]> source) {
     this.commands = random -> new Command(source.apply(random), 1);
     return this;
   }
 
-  /// What readers look at; answers are compared by `equals`, arrays by their content.
+  /// Sets the query that readers run. Results are compared by `equals`, and arrays by content.
   public ClusterSimulation<M> reads(Function<M, ?> what) {
     this.read = what;
     return this;
   }
 
-  /// A digest of all that the machine holds. It is compared after each step of each node, so it
-  /// should be cheap. Without one, states are compared by results and reads only.
+  /// Sets a digest of the whole state. It is compared after each step of each node, so it should be
+  /// cheap. Without one, states are compared by results and reads only.
   public ClusterSimulation<M> digest(ToLongFunction<M> of) {
     this.digest = of;
     return this;
   }
 
-  /// The seed of the first run; 1 if not called.
+  /// Sets the seed of the first run. The default is 1.
   public ClusterSimulation<M> from(long seed) {
     this.first = first.seed(seed);
     return this;
   }
 
-  /// A smaller run, as the message of a [Violation] describes it.
+  /// Reproduces a shrunk run from its description in the message of a [Violation].
   ///
-  /// @throws IllegalArgumentException if it describes none
+  /// @throws IllegalArgumentException if the description is invalid
   public ClusterSimulation<M> like(String description) {
     this.first = RunPlan.of(1).like(List.of(description.strip().split("\\s+")));
     return this;
   }
 
-  /// Runs one cluster after the other, each from its own seed.
+  /// Runs one simulated cluster per seed, sequentially.
   ///
-  /// @throws Violation at the first run in which something happened that never may; its message has
-  ///     the seed, and the smallest run found that fails as well
+  /// @throws Violation at the first run that violates an invariant. The message contains the seed
+  ///     and the smallest failing run that was found
   public Report run(int seeds) {
     SystemUnderTest systemUnderTest =
         cluster ->

@@ -6,9 +6,8 @@ import dengine.testkit.simulation.scenario.RunPlan;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// Looks for the smallest run that still fails: fewer nodes, fewer kinds of trouble, fewer clients,
-/// a shorter time. What is left out changes the course of what remains, so each smaller plan is
-/// tried with several seeds.
+/// Shrinks a failing run to fewer nodes, fault kinds and clients, and a shorter duration. Removing
+/// anything changes the rest of the run, so each smaller plan is tried with several seeds.
 final class FailureShrinker {
 
   private static final int SEEDS_EACH = 12;
@@ -72,7 +71,7 @@ final class FailureShrinker {
   /// How much smaller a plan is, for people.
   static String describe(RunPlan plan) {
     OptionalInt nodes = plan.nodes();
-    return "%s nodes, %s clients, %d election timeouts, %d of %d kinds of trouble"
+    return "%s nodes, %s clients, %d election timeouts, %d of %d fault kinds"
         .formatted(
             nodes.isPresent() ? nodes.getAsInt() : "any",
             plan.clients().isPresent() ? plan.clients().getAsInt() : "any",

@@ -21,8 +21,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// One run: a cluster of real nodes under everything that networks, disks, clocks and processes can
-/// do to it, from one seed.
+/// One seeded simulation of a cluster of real nodes under network, disk, clock and process faults.
 ///
 /// Trouble comes first. Then a random majority is healed while the rest stays as broken as it is
 /// for ever, and must make progress. Then all are healed, must come to agree, and must show every
@@ -173,13 +172,13 @@ final class Simulation {
     healMajority();
     awaitService("after a majority was healed");
     healAll();
-    awaitService("after all were healed");
+    awaitService("after all nodes were healed");
     scheduler.runUntil(scheduler.now() + 2 * parameters.electionTimeout());
     // In the middle of the clients' work, so that there is something to lose.
     machines().forEach(SimulatedMachine::losePower);
     machines().forEach(SimulatedMachine::start);
     workload.end();
-    awaitService("after all had lost power together");
+    awaitService("after all nodes had lost power together");
     awaitAgreement();
     awaitShortLogs();
     workload.judge();
@@ -257,7 +256,7 @@ final class Simulation {
     while (!workload.isServed()) {
       scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
       if (scheduler.now() > end) {
-        throw new Violation("the cluster does not serve " + when + ": " + machines());
+        throw new Violation("the cluster is unavailable " + when + ": " + machines());
       }
     }
   }
@@ -274,7 +273,7 @@ final class Simulation {
         end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
       }
       if (scheduler.now() > end) {
-        throw new Violation("the nodes do not come to agree: " + machines());
+        throw new Violation("the nodes do not converge: " + machines());
       }
     }
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Many runs, each in one thread, several at a time. Stops at the first that fails.
+/// Runs many single-threaded simulations in parallel. Stops at the first that fails.
 final class SimulationBatch {
 
   /// @param plan what failed; running it again fails again
@@ -86,7 +86,7 @@ final class SimulationBatch {
 
   private static void compare(Simulation.Outcome first, Simulation.Outcome second) {
     if (first.trace() != second.trace()) {
-      throw new Violation("the same seed did something else: " + first + ", then " + second);
+      throw new Violation("two runs of the same seed differ: " + first + ", then " + second);
     }
   }
 

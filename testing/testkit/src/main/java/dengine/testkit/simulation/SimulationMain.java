@@ -9,27 +9,26 @@ import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Runs the simulator from the command line. Prints what the first failing run was and how to
-/// repeat it.
+/// Runs the simulator from the command line. Prints the first failure and how to reproduce it.
 ///
-/// It reads its flags without a library: this module is published, and each project that tests with
-/// it would have the library too.
+/// Flags are parsed without a library, which would otherwise become a dependency of every project
+/// that uses this module.
 public final class SimulationMain {
 
   private static final String FLAGS =
       """
-      --seeds N          how many runs (200)
-      --from S           the first seed (1)
-      --threads N        how many runs at a time (1)
-      --twice            runs each seed twice; both must do the same
+      --seeds N          number of runs (default: 200)
+      --from S           first seed (default: 1)
+      --threads N        number of parallel runs (default: 1)
+      --twice            runs each seed twice and fails if the runs differ
       --marks            fails unless each rare event happened at least once
-      --bug NAME         plants a bug; 'all' looks for each of them, in at most --seeds runs
-      --blind            without comparing promises with what is on disk
+      --bug NAME         injects a bug; 'all' tries each for up to --seeds runs (more for rare bugs)
+      --blind            skips checking that acknowledged state is on disk
       --nodes N --clients N --horizon TIMEOUTS --without KIND,KIND
-                         a smaller run
+                         limit the nodes, clients, duration (election timeouts) and fault kinds
       --shrink           looks for the smallest run that still fails
-      --trace            with what the nodes log, and the outcome of each run
-      --digests          prints a digest of each run: two builds that behave alike print the same
+      --trace            prints the nodes' logs and the outcome of each run
+      --digests          prints a digest of each run, for comparing the behavior of two builds
       """;
 
   private static final String NOT_FOUND = "-";
@@ -49,13 +48,13 @@ public final class SimulationMain {
 
   private SimulationMain() {}
 
-  /// Exit code 0 if all runs passed, 1 if one failed, 2 for a wrong flag.
+  /// Exits with 0 if all runs passed, 1 if one failed, and 2 for an invalid flag.
   public static void main(String[] arguments) throws InterruptedException {
     SimulationMain main = new SimulationMain();
     try {
       main.read(List.of(arguments));
     } catch (IllegalArgumentException wrong) {
-      System.err.println("cannot read " + wrong.getMessage() + "; there are\n" + FLAGS);
+      System.err.println("invalid argument: " + wrong.getMessage() + "\nOptions:\n" + FLAGS);
       System.exit(2);
     }
     ENGINE.setLevel(main.trace ? Level.ALL : Level.OFF);
@@ -161,7 +160,7 @@ public final class SimulationMain {
         bugs++;
       }
     }
-    System.out.println(bugs + " planted bugs, " + missed + " missed within " + seeds + " seeds");
+    System.out.println(bugs + " injected bugs, " + missed + " missed within " + seeds + " seeds");
     return missed == 0;
   }
 
@@ -176,7 +175,7 @@ public final class SimulationMain {
       return NOT_FOUND;
     }
     if (!(found.get().cause() instanceof Violation)) {
-      throw new IllegalStateException("broken by " + first.flags(), found.get().cause());
+      throw new IllegalStateException("unexpected exception in the run with " + first.flags(), found.get().cause());
     }
     return String.valueOf(found.get().plan().seed() - first.seed() + 1);
   }

@@ -2,7 +2,7 @@ package dengine.testkit.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/// Something happened that never may.
+/// Thrown when a simulated run violates an invariant.
 public final class Violation extends AssertionError {
 
   private static final long serialVersionUID = 1L;

@@ -1,5 +1,6 @@
-/// A whole cluster in one thread: the real engine (algorithm, log, recovery, applying, store,
-/// client) on simulated clocks, disks, network and threads, everything drawn from one seed.
+/// Deterministic simulation of a cluster in one thread. The real engine (Raft, log, recovery, apply
+/// loop, store and client) runs on simulated clocks, disks, network and threads. One seed
+/// determines the whole run.
 @NullMarked
 package dengine.testkit.simulation;
 

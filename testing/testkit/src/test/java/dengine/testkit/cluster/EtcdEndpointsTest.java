@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients of etcd may ask any node, whoever leads.
+/// Tests that etcd clients can use any node, whichever is the leader.
 @Timeout(120)
 final class EtcdEndpointsTest {
 

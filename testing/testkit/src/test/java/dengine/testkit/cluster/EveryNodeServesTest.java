@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clients that pass on what only the leader can decide.
+/// Tests the forwarding of requests to the leader.
 @Timeout(120)
 final class EveryNodeServesTest {
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What locks and leases are known to get wrong.
+/// Tests well-known pitfalls of locks and leases.
 @Timeout(120)
 @Tag("slow")
 final class LockTrapsTest {

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A snapshot that rots while its node runs. The simulator found (seed 1000242 with keys that
-/// expire in every seed) that a leader led in vain when the only one who heard it needed that
-/// snapshot: nothing could be committed without it, and without that no other snapshot was taken.
+/// Tests a snapshot that becomes corrupt while its node runs. The simulator found (seed 1000242,
+/// with expiring keys in every seed) that a leader stalled if its only reachable follower needed
+/// that snapshot. Nothing could commit without the follower, so no new snapshot was taken.
 @Timeout(120)
 @Tag("slow")
 class RottenSnapshotTest {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Numbers of writes that are not used as they should be.
+/// Tests misuse of the sequence numbers that deduplicate writes.
 @Timeout(60)
 final class SessionsTest {
 

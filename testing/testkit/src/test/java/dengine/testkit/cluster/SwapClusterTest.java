@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What applications build on compare-and-swap, while nodes come and go.
+/// Tests common uses of compare-and-swap while nodes stop and restart.
 @Timeout(120)
 class SwapClusterTest {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A client whose servers die sends its writes again, and each takes effect once.
+/// Tests that writes retried after a server failure take effect exactly once.
 @Timeout(240)
 @Tag("slow")
 final class WritesSentAgainTest {

@@ -1,6 +1,6 @@
 package dengine.testkit.conformance;
 
-/// Whether a suite notices that a rule is broken.
+/// Determines whether a suite detects the violation of a rule.
 final class Broken {
 
   private Broken() {}

@@ -2,7 +2,7 @@ package dengine.testkit.conformance;
 
 import org.junit.jupiter.api.Tag;
 
-/// Our files, on the disk of this machine.
+/// Runs the conformance suite on the file storage engine, on a real disk.
 @Tag("slow")
 final class FileStorageConformanceTest extends QuietConformanceTest {
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/// Our own storage engine on a simulated disk, to which everything can be done.
+/// The file storage engine on a simulated disk that supports every fault.
 record FileSubject() implements StorageSubject {
 
   private static final Path DIRECTORY = Path.of("/data");

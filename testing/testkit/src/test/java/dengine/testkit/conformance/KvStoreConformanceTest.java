@@ -1,6 +1,6 @@
 package dengine.testkit.conformance;
 
-/// The key-value store in memory.
+/// Runs the conformance suite on the key-value store in memory.
 final class KvStoreConformanceTest extends QuietConformanceTest {
 
   @Override

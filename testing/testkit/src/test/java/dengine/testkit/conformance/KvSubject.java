@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/// The key-value stores.
+/// The conformance subject for the key-value stores.
 record KvSubject(Function<Path, KeyValueStore> opener)
     implements StateMachineSubject<KeyValueStore> {
 

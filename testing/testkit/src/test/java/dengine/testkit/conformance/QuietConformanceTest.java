@@ -5,7 +5,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
-/// What is killed and damaged all the time has a lot to say.
+/// A conformance test that silences the logging caused by injected crashes and corruption.
 abstract class QuietConformanceTest extends ConformanceTest {
 
   private static final Logger ENGINE = Logger.getLogger("dengine");

@@ -2,7 +2,7 @@ package dengine.testkit.conformance;
 
 import org.junit.jupiter.api.Tag;
 
-/// The key-value store on RocksDB.
+/// Runs the conformance suite on the key-value store on RocksDB.
 @Tag("slow")
 final class RocksStoreConformanceTest extends QuietConformanceTest {
 

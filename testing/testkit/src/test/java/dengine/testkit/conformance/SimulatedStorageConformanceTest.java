@@ -2,7 +2,7 @@ package dengine.testkit.conformance;
 
 import org.junit.jupiter.api.Tag;
 
-/// Our files, on a disk to which everything can be done.
+/// Runs the conformance suite on the file storage engine, on a simulated disk with every fault.
 @Tag("slow")
 final class SimulatedStorageConformanceTest extends QuietConformanceTest {
 

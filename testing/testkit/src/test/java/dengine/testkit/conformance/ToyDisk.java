@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A disk that holds what happened, in order, and forgets what was not synced.
+/// A toy disk that records operations in order and can lose the unsynced ones.
 final class ToyDisk {
 
   /// What happened.

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// Sums by key, in a file of its own, with a mistake.
+/// A toy state machine with an injected bug. It stores a sum per key in its own file.
 final class ToyMachine implements StateMachine {
 
   /// What it does wrong.

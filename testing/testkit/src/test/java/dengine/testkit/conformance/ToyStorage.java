@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A storage engine that remembers what happened, with a mistake.
+/// A toy storage engine with an injected bug. It stores a list of its operations.
 final class ToyStorage implements StorageEngine, LogStore, MetaStore {
 
   /// What it does wrong.

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// What an application's tests do with it.
+/// Uses [DengineCluster] as an application's tests would.
 @DengineCluster
 @Timeout(60)
 class DengineClusterTest {

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Tries every order of a handful of operations, straight from the definition of linearizability
-/// and with nothing clever: the yardstick for the checker that is.
+/// A reference checker that tries every order of a few operations, following the definition of
+/// linearizability. The optimized checker is tested against it.
 final class BruteForce {
 
   private final List<Operation> operations;

@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Plants single wrong answers into right histories.
+/// Injects a single incorrect response into a valid history.
 final class Lies {
 
   private Lies() {}

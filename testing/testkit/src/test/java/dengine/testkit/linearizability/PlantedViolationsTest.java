@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// One small history per way to be wrong; each must be flagged, and its right twin must not.
+/// Tests one small history per kind of violation. Each must fail, and its valid twin must pass.
 class PlantedViolationsTest {
 
   private static final Bytes K = Bytes.of("k");

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// Makes histories of a [SimulatedStore]: random calls, each taking effect at a random moment of
-/// its interval, so they are linearizable; and damages answers at random, so they may no longer be.
+/// Generates random histories of a [SimulatedStore]. Each call takes effect at a random point in
+/// its interval, so a history is linearizable unless its responses are then corrupted.
 ///
 /// @param clients how many act at the same time
 /// @param operations how many in all

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// All times are simulated, and in milliseconds.
+/// Simulates leader placement. All times are simulated, and in milliseconds.
 final class PlacementSimulationTest {
   static LongStream seeds() {
     return LongStream.range(0, 4).map(i -> TestSeed.get() + i);

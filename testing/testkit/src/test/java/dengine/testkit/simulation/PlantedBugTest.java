@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The proof that the simulation finds mistakes in the engine.
+/// Proves that the simulator detects injected bugs.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class PlantedBugTest {
 
-  private static final int MOST_SEEDS_PER_BUG = 500;
+  private static final int MAX_SEEDS_PER_BUG = 500;
 
   private static final int HARMLESS_SEEDS = 40;
 
@@ -101,7 +101,7 @@ class PlantedBugTest {
   private static Optional<Violation> find(
       String name, LongFunction<RunPlan> plan, Predicate<Violation> counts) {
     long known = KNOWN_SEEDS.containsKey(name) ? Long.parseLong(KNOWN_SEEDS.getString(name)) : 1;
-    LongStream all = LongStream.rangeClosed(1, MOST_SEEDS_PER_BUG);
+    LongStream all = LongStream.rangeClosed(1, MAX_SEEDS_PER_BUG);
     for (long seed : LongStream.concat(LongStream.of(known), all).distinct().toArray()) {
       Optional<Violation> found = violation(plan.apply(seed)).filter(counts);
       if (found.isPresent()) {

@@ -54,7 +54,7 @@ class SimulationTest {
       undecided += outcome.decided() ? 0 : 1;
     }
     System.out.printf(
-        "simulated %d seeds: %d elections, %d answers, %d looks at a platter%n",
+        "simulated %d seeds: %d elections, %d responses, %d disk checks%n",
         SEEDS, elections, answered, looks);
     // A simulation in which nothing happens would pass too.
     assertThat(elections).isGreaterThan(2L * SEEDS);

@@ -9,10 +9,9 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
-/// Something that was safe on a disk and is no longer what it was: a bit has rotted, a write was
-/// lost or went to another place. In a log only in files that were full before the last two, so
-/// that nothing permits to take it for a batch that was never completed: who opens this disk must
-/// refuse it, or not be concerned.
+/// Corrupts durable data with a flipped bit, a lost write or a misdirected write. In a log, it only
+/// affects full files before the last two, so the corruption cannot be mistaken for an incomplete
+/// batch. A node that opens the disk must either reject it or be unaffected.
 ///
 /// @param offset of the first byte that changed
 /// @param before the sector as it was

@@ -17,9 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Keeps in plain lists what a node writes to its log and its snapshots, and up to where it was
-/// synced, to compare it with what is found when the disk is opened from scratch after the node
-/// died.
+/// Records a node's log and snapshot writes and how far they were synced, for comparison with the
+/// data that is recovered after a crash.
 public final class ExpectedLog extends ForwardingStorage {
 
   private final LogModel synced;

@@ -12,9 +12,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Remembers which snapshots a node has, to compare them with what is found after it died: none
-/// that was reported as finished may be gone unless it was given up for newer ones, and none may be
-/// there that never was.
+/// Records a node's snapshots, for comparison with those recovered after a crash. A finished
+/// snapshot must exist unless newer ones replaced it, and no unknown snapshot may appear.
 public final class ExpectedSnapshots implements SnapshotStore {
 
   private final SnapshotStore inner;

@@ -9,7 +9,7 @@ import dengine.raft.Entry;
 import dengine.raft.Position;
 import java.util.List;
 
-/// A log around a log, and the rest of the storage as it is.
+/// A storage engine that wraps the log and delegates everything else.
 public abstract class ForwardingStorage implements StorageEngine, LogStore {
 
   private final StorageEngine engine;

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What a log holds, in plain lists.
+/// A list-based model of a log's contents.
 public final class LogModel {
 
   private HardState hard;

@@ -1,4 +1,4 @@
-/// What must be on a simulated disk, and what is wrong with it.
+/// Models of a simulated disk's expected contents, and disk faults.
 @NullMarked
 package dengine.testkit.simulation.disk;
 

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.random.RandomGenerator;
 
-/// What goes wrong now and then while there is trouble. Each fault has randomness of its own, so
-/// that one that is left out changes nothing about the next.
+/// Injects random faults during the fault phase of a run. Each fault has its own random generator,
+/// so disabling one does not affect the next.
 public final class FaultInjector {
 
   private static final List<FaultKind> KINDS =

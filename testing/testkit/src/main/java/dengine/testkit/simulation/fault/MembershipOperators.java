@@ -18,10 +18,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Operators that change the members while users work, mostly through the leader, and replace
-/// disks. They ask for anything at any time; the cluster must refuse what would lose its majority.
-/// It cannot refuse the loss of a disk, so the next one is lost only when the last one has been
-/// restored from the other nodes, and a majority remains without it.
+/// Simulated operators that change the membership under load, mostly through the leader, and
+/// replace disks. They request any change at any time, and the cluster must reject those that would
+/// lose its quorum. It cannot reject a disk loss, so a disk is wiped only after the previous one
+/// has been restored from other nodes, and only if a majority remains.
 public final class MembershipOperators {
 
   private static final int VOTERS_NEEDED = 3;
@@ -67,7 +67,7 @@ public final class MembershipOperators {
       case REDUCE -> reduce(random);
       case READDRESS -> readdress(machine, machine.address(), random);
       case MOVE_AWAY -> moveAway(machine, random);
-      default -> throw new IllegalArgumentException(kind + " is nothing to ask for");
+      default -> throw new IllegalArgumentException(kind + " is not a valid request");
     }
   }
 

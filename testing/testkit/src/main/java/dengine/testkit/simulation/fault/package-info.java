@@ -1,4 +1,4 @@
-/// Faults and changes of members while a run is under way.
+/// Injects faults and membership changes during a run.
 @NullMarked
 package dengine.testkit.simulation.fault;
 

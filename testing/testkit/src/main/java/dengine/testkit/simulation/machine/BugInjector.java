@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A [PlantedBug] at work in one process: it stands between the node and the network, and puts
-/// itself around its log. Does nothing where nothing is planted.
+/// Injects a [PlantedBug] into one process by intercepting its messages and wrapping its log. Does
+/// nothing if the run has no bug.
 public final class BugInjector {
 
   /// A message, and the node that the receiver takes for its sender.

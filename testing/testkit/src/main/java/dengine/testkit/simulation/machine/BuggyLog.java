@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// An honest log with a mistake around it. Tells the [BugInjector] of its process where it ends.
+/// Wraps a correct log to inject a bug. Reports the end of the log to its [BugInjector].
 final class BuggyLog extends ForwardingStorage {
 
   private static final int CUT = 2;

@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// Mistakes about who counts, and about snapshots on their way: what a node does not say, and what
-/// it hears besides.
+/// Injects membership and snapshot transfer bugs by suppressing and fabricating messages.
 final class BuggyMembership {
 
   private final PlantedBug bug;

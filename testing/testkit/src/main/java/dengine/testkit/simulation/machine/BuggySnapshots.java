@@ -8,7 +8,7 @@ import dengine.testkit.simulation.scenario.PlantedBug;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Honest snapshots with a mistake around them.
+/// Wraps a correct snapshot store to inject a bug.
 final class BuggySnapshots implements SnapshotStore {
 
   private final PlantedBug bug;

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The entry at each index, as the first node applied it: all other nodes must have the same entry
-/// there, and every snapshot must contain it, whatever became of the logs since.
+/// Checks that all nodes and snapshots agree with the entry that was first applied at each index,
+/// regardless of later changes to the logs.
 public final class CommittedLogChecker {
 
   private final InvariantChecker checker;
@@ -65,7 +65,7 @@ public final class CommittedLogChecker {
         checker.check(
             own.isEmpty() || own.get().equals(known),
             node,
-            "at index " + index + " it applied " + own + ", another node " + known);
+            "at index " + index + " it applied " + own + ", but another node applied " + known);
       } else {
         checker.check(
             own.isPresent(), node, "it has the state of " + upTo + ", which no node applied");

@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Sees everything that leaves a node and everything that a node shows, and knows what must never
-/// happen: two leaders in a term, terms and votes that go back, two states at one revision, and
-/// messages that promise what is not on disk (Figure 3 of the paper; rules D1-D9).
+/// Checks Raft's safety invariants against every message and status of a node. It detects two
+/// leaders in a term, terms and votes that regress, two states at one revision, and messages that
+/// acknowledge data that is not on disk (Figure 3 of the paper; rules D1-D9).
 public final class InvariantChecker {
 
   /// A look at the platter opens a copy of the disk, so only some acknowledgements get one, and a
@@ -32,7 +32,7 @@ public final class InvariantChecker {
   private static final int LOOK_ONE_VOTE_IN = 4;
 
   private static final int LARGEST_ENTRY = 1000;
-  private static final int MOST_CALLS = 500;
+  private static final int MAX_CALLS = 500;
 
   private final RandomGenerator random;
   private final Map<Long, Integer> leaders = new HashMap<>();
@@ -294,10 +294,10 @@ public final class InvariantChecker {
             && core.tailBytes() <= entries
             && core.held() <= 3 * node.parameters().machines() * core.unwritten()
             && core.unappliedBytes() <= core.tailBytes() + core.applyingBytes()
-            && status.load().calls() <= MOST_CALLS
-            && status.load().readers() <= MOST_CALLS,
+            && status.load().calls() <= MAX_CALLS
+            && status.load().readers() <= MAX_CALLS,
         node,
-        "something waits without bound: " + status.load());
+        "too much work is pending: " + status.load());
   }
 
   /// Says the same in every process: no identity hashes.

@@ -8,8 +8,8 @@ import dengine.testkit.simulation.scenario.PlantedBug;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What a node shows and tells of itself: never an older thing after a newer one, and that it leads
-/// only once it has applied the entry that opened its term.
+/// Checks that a node's reported status never regresses, and that it reports leadership only after
+/// applying the first entry of its term.
 final class LifecycleChecker {
 
   /// A subscriber changes the order of events, so most runs have none; nor do runs that look for
@@ -78,7 +78,7 @@ final class LifecycleChecker {
     Condition before = told;
     told = now;
     if (before != null) {
-      check(now.number() > before.number(), now, "is told after " + before);
+      check(now.number() > before.number(), now, "was reported after " + before);
       follows(before, now);
     }
   }

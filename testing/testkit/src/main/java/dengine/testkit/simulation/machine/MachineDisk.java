@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The disk of one machine: what becomes of it when processes die and the power goes, how it fails,
-/// fills up and rots, and whether what is found on it is what was written.
+/// The simulated disk of one machine. It models crashes, power loss, I/O errors, lack of space and
+/// corruption, and checks that the recovered data matches what was written.
 public final class MachineDisk {
 
   private static final String SNAPSHOT = "snapshot-";

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Who takes part, by what was committed: all nodes must say the same of each index, and no disk
-/// takes part that the cluster does not know.
+/// Checks that all nodes agree on the committed membership at each index, and that no disk unknown
+/// to the cluster participates.
 public final class MembershipChecker {
 
   private record Disk(int node, long incarnation) {}
@@ -74,7 +74,7 @@ public final class MembershipChecker {
     checker.check(
         known == null || isForsaken(known) || isSame(known, founders) || isForsaken(founders),
         node,
-        "a cluster was founded by " + known + ", and another one by " + founders);
+        "a cluster was bootstrapped with " + known + ", and another with " + founders);
     founded.add(disk(founders, node.id()));
     founders.members().forEach(id -> recognised.add(disk(founders, id)));
     alone |= founders.voters().size() == 1;
@@ -169,7 +169,7 @@ public final class MembershipChecker {
               || isSame(founders, membership)
               || isForsaken(membership),
           node,
-          "it was founded by " + membership + ", the cluster by " + founders);
+          "its initial members are " + membership + ", but the cluster's are " + founders);
       return;
     }
     Membership known = claimed.putIfAbsent(configuration.index(), membership);

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// One life of a node: its engine, its clock, and what its work runs on. When it dies, nothing of
-/// it has any effect any more.
+/// A node's simulated process from start to exit: its engine, clock and executors. A process that
+/// has died has no further effects.
 public final class NodeProcess implements Clock, Execution {
 
   private final SimulatedMachine machine;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
-/// What all parts of a run share.
+/// The state that all parts of a run share.
 ///
 /// @param machines by their number
 public record SimulatedCluster(

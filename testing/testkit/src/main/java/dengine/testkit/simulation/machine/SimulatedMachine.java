@@ -18,7 +18,7 @@ import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The surroundings of one node: its disk, its wall clock, its process, all of them unreliable.
+/// The simulated host of one node, with an unreliable disk, wall clock and process.
 public final class SimulatedMachine implements SimulatedNetwork.Station {
 
   public static final long CLUSTER = 7;
@@ -231,7 +231,7 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
                     .check(
                         latest.equals(shown),
                         this,
-                        "it goes by " + shown + ", the latest on disk is " + latest));
+                        "it uses " + shown + ", but the latest on disk is " + latest));
   }
 
   /// Tells a node where the others are, as its configuration or the cluster would.

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/// Delays, loses, duplicates and overtakes messages, cuts links in one or both directions, clogs
-/// them, and breaks connections.
+/// A simulated network that delays, drops, duplicates and reorders messages. It also partitions
+/// links in one or both directions, clogs them, and breaks connections.
 public final class SimulatedNetwork {
 
   /// Takes what arrives.

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Follows snapshots on their way, to count what happens to them.
+/// Tracks snapshot transfers to count coverage events.
 final class SnapshotTransferCoverage {
 
   /// The last request of a receiver.

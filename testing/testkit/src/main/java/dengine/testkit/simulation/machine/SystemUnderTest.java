@@ -7,7 +7,7 @@ import dengine.testkit.simulation.Violation;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// What runs on the simulated machines, and who uses it.
+/// The software that runs on the simulated machines, and its clients.
 @FunctionalInterface
 public interface SystemUnderTest {
 

@@ -3,7 +3,7 @@ package dengine.testkit.simulation.scenario;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// How often things happened. A rare path that a simulation never takes is not tested by it.
+/// Counts events, to show which rare code paths a simulation has exercised.
 public final class Coverage {
 
   private final Map<String, Long> counts = new TreeMap<>();

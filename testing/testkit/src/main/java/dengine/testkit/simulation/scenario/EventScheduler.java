@@ -2,8 +2,8 @@ package dengine.testkit.simulation.scenario;
 
 import java.util.PriorityQueue;
 
-/// What is going to happen, by simulated time in nanoseconds; what is due at the same time happens
-/// in the order in which it was entered.
+/// A queue of events ordered by simulated time in nanoseconds. Events that are due at the same time
+/// run in insertion order.
 public final class EventScheduler {
 
   private record Item(long time, long number, Runnable action) implements Comparable<Item> {

@@ -1,6 +1,6 @@
 package dengine.testkit.simulation.scenario;
 
-/// Kinds of trouble in a run. A smaller run, to find out what a failure needs, leaves some out.
+/// The kinds of fault in a run. Shrinking disables some to find out which a failure needs.
 public enum FaultKind {
   // That happens now and then.
   RESTART,

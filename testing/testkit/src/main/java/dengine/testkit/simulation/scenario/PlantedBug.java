@@ -3,10 +3,9 @@ package dengine.testkit.simulation.scenario;
 import dengine.testkit.storage.SimulatedDisk;
 import java.util.random.RandomGenerator;
 
-/// A mistake that implementations of Raft have made, put between the engine and its surroundings to
-/// see that the simulator notices it: what a node hears and says, what becomes of what it writes,
-/// what its clock shows, what its users do. None of them needs a switch in the engine, so none can
-/// be switched on in a release. [dengine.testkit.simulation.machine.BugInjector] does the work.
+/// An injected bug, modeled on real Raft bugs, that the simulator must detect. Each bug alters a
+/// node's messages, disk writes, clock or clients from outside. The engine has no switches for
+/// them, so none can be enabled in a release. See [dengine.testkit.simulation.machine.BugInjector].
 public enum PlantedBug {
   NONE,
   /// What the others are put in with, and no mistake: must not be found.

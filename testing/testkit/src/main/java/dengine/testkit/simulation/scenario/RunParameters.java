@@ -12,9 +12,9 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/// What is fixed for one run, drawn from its seed: the size of the cluster, limits so small that
-/// rare paths are common, and how bad network, disks, clocks and processes are. Times in
-/// nanoseconds, chances from 0 to 1.
+/// The parameters of one run, derived from its seed: the cluster size, limits small enough to make
+/// rare paths common, and fault rates for the network, disks, clocks and processes. Times are in
+/// nanoseconds, and probabilities range from 0 to 1.
 ///
 /// @param nodes members that found the cluster
 /// @param learners how many of them, the last ones, have no vote

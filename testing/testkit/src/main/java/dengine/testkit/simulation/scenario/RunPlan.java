@@ -7,7 +7,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What is run: everything follows from the seed, less what a smaller run leaves out.
+/// The specification of a run: its seed, and any restrictions that make the run smaller.
 ///
 /// @param seed all randomness comes from it
 /// @param bug what was planted

@@ -1,4 +1,4 @@
-/// What a run is made of: its seed's parameters, faults, planted bugs, and simulated time.
+/// The building blocks of a run: parameters, faults, injected bugs and simulated time.
 @NullMarked
 package dengine.testkit.simulation.scenario;
 

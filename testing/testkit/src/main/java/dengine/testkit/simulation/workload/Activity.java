@@ -1,6 +1,6 @@
 package dengine.testkit.simulation.workload;
 
-/// One kind of client in a [StoreWorkload], with the checks of what it was told.
+/// One kind of client in a [StoreWorkload], with the checks of its responses.
 interface Activity {
 
   /// Starts making calls.

@@ -5,7 +5,7 @@ import dengine.kv.watch.ChangeRecorder;
 import dengine.testkit.simulation.scenario.PlantedBug;
 import org.jspecify.annotations.Nullable;
 
-/// Reports other changes to the watches than those that happened.
+/// Injects bugs by reporting incorrect changes to watches.
 final class BuggyChangeRecorder implements ChangeRecorder {
 
   private static final int SOME = 17;

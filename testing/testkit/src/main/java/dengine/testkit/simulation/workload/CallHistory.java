@@ -14,7 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What clients asked and were told, and whether a store could have said so.
+/// Records client calls and responses, and checks that a correct store could have produced them.
 final class CallHistory {
 
   /// So long that the number of configurations decides, not the machine.

@@ -26,9 +26,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/// A user whose right to some keys comes and goes, and who writes, reads and watches them all the
-/// time. Nothing that happened at a revision at which there was no right may be his, whatever
-/// happens to leaders and disks. Digests of the states show that all replicas decide alike.
+/// A user who continuously writes, reads and watches keys while permission is granted and revoked.
+/// The user must have no access at any revision without the permission, despite leader and disk
+/// faults. State digests verify that all replicas make the same decisions.
 final class ChangingRights implements Activity {
 
   /// Only the user writes it.

@@ -13,11 +13,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 
-/// What a remote client runs on: a process that lives as long as the run, with connections that
-/// break and go silent.
+/// The simulated host of a remote client. It lives for the whole run, but its connections can break
+/// or stall.
 final class ClientHost implements ClientLoop {
 
-  private static final long MOST_DELAY = 3 * RunParameters.MILLI;
+  private static final long MAX_DELAY = 3 * RunParameters.MILLI;
 
   private final SimulatedCluster cluster;
   private final List<SimulatedChannel> wires = new ArrayList<>();
@@ -28,7 +28,7 @@ final class ClientHost implements ClientLoop {
   }
 
   long delay() {
-    return 1 + cluster.random().nextLong(MOST_DELAY);
+    return 1 + cluster.random().nextLong(MAX_DELAY);
   }
 
   /// When something gets through to a machine again; in the past if it does now.

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// An engine with its key-value store on a machine, and what it offers to remote clients.
+/// A simulated process that runs the key-value engine and serves remote clients.
 record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.RunningNode {
 
   private static final int MAX_REQUEST_BYTES = 1 << 20;

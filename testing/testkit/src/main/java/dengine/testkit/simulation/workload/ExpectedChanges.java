@@ -19,8 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What changed at each revision, as the store of whichever node came first has told it; every
-/// other store must tell the same.
+/// The changes at each revision, as first reported by any node. All others must report the same.
 final class ExpectedChanges {
 
   private final InvariantChecker checker;
@@ -113,7 +112,7 @@ final class ExpectedChanges {
     List<WatchEvent.Change> before = new ArrayList<>();
     known.forEach(change -> before.add(withoutPrevious(change)));
     checker.check(
-        before.equals(told), machine, "told changes " + told + ", another node " + before);
+        before.equals(told), machine, "reported " + told + ", but another node reported " + before);
   }
 
   private WatchEvent.Change apply(WatchEvent.Change change) {

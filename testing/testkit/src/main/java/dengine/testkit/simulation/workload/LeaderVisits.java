@@ -7,7 +7,7 @@ import dengine.testkit.simulation.machine.SimulatedMachine;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/// Does something with an engine that believes to lead, again and again until the run ends.
+/// Repeatedly runs an action on a node that considers itself the leader, until the run ends.
 final class LeaderVisits {
 
   private final SimulatedCluster cluster;

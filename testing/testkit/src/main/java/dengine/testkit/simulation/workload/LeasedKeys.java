@@ -31,10 +31,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/// Users with leases, which they renew, give up, or forget. Whatever happens to clocks, leaders and
-/// disks, a lease lives for its time from each acknowledged renewal, and from each election. All of
-/// its keys go at one revision, and none of them stays. Digests of the states show that all
-/// replicas agree. They also contend for a lock, which no two of them may believe to hold.
+/// Clients that renew, revoke or abandon key leases. Despite clock, leader and disk faults, a lease
+/// must last for its TTL after each acknowledged renewal and each election. All its keys must be
+/// deleted at one revision. State digests verify that all replicas agree. The clients also contend
+/// for a lock, and no two may believe that they hold it at once.
 final class LeasedKeys implements Activity {
 
   private static final String PREFIX = "/leased/";

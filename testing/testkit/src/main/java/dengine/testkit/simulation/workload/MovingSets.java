@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/// Some keys that transactions move from one range to another and back, all together, with a new
-/// value. Whatever happens to leaders and disks, at every revision and in every answer all of them
-/// are in one range and have one value.
+/// A workload whose transactions move a set of keys between two ranges and give them a new value.
+/// At every revision and in every response, all keys must be in one range and have the same value,
+/// despite leader and disk faults.
 final class MovingSets implements Activity {
 
   private static final KeyRange ALL = KeyRange.prefix("/sets/");

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/// A client that sends its writes again and again, also those that were answered. Each takes effect
-/// once, and has one answer. Every write has a key of its own, so that nothing hides another one.
+/// A client that tests deduplication by retrying writes, even acknowledged ones. Each write must
+/// take effect once and always get the same response. Each has its own key, so none masks another.
 final class NumberedWrites implements Activity {
 
   private static final String PREFIX = "/once/";
@@ -27,7 +27,7 @@ final class NumberedWrites implements Activity {
   /// Longer than a run.
   private static final Duration LIFETIME = Duration.ofDays(1);
 
-  private static final int MOST_OPEN = 20;
+  private static final int MAX_OPEN = 20;
   private static final Caller USER = new Caller("grace", 1);
 
   private final SimulatedCluster cluster;
@@ -84,7 +84,7 @@ final class NumberedWrites implements Activity {
                   });
       return;
     }
-    if (open.isEmpty() || (open.size() < MOST_OPEN && random.nextBoolean())) {
+    if (open.isEmpty() || (open.size() < MAX_OPEN && random.nextBoolean())) {
       open.add(++last);
     }
     long number = List.copyOf(open).get(random.nextInt(open.size()));

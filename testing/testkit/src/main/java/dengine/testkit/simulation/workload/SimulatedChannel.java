@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The connection of a client to a node, in place of gRPC's: messages arrive in order or not at
-/// all, late, and only as many as the other end asks for. It breaks when the node's process dies,
-/// when a fault resets it, or stays silent when nothing gets through.
+/// A simulated replacement for a client's gRPC connection. Messages are delayed and
+/// flow-controlled, and arrive in order or not at all. The connection breaks when the node dies or
+/// a fault resets it, and stalls when nothing gets through.
 final class SimulatedChannel extends ManagedChannel {
 
   private static final int READY_BYTES = 256 << 10;

@@ -30,9 +30,9 @@ import java.util.function.LongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Users who watch keys: on one machine after the other, going on from where they were, and over
-/// the wire, where the client does that by itself. With a history, two of them watch as etcd's
-/// clients do, and all sometimes go back to the floor. Only a compaction may stop them.
+/// Clients that watch keys and resume on other nodes, either explicitly or automatically through
+/// the remote client. With a history, two of them watch as etcd's clients do, and all sometimes go
+/// back to the floor. Only a compaction may stop them.
 final class SimulatedWatchers {
 
   private static final int MOST = 3;

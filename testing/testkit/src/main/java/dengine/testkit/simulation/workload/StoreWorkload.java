@@ -29,8 +29,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The engine with its key-value store, and clients of its own interface, each with one call at a
-/// time, and the history of what they were told. A call whose process dies has an unknown outcome.
+/// Runs the key-value engine with native API clients that each make one call at a time, and records
+/// their history. A call whose process dies has an unknown outcome.
 public final class StoreWorkload implements SystemUnderTest.Workload {
 
   /// A caller gives up somewhat later than the engine should have.

@@ -26,8 +26,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/// Money that moves between accounts by transactions. Whatever happens to leaders and disks, the
-/// sum is the same at every revision and in every answer, and an answer says what was done.
+/// A bank workload whose transactions transfer money between accounts. Despite leader and disk
+/// faults, the total must be the same at every revision and in every response, and each response
+/// must match what was applied.
 final class Transfers implements Activity {
 
   private static final List<Bytes> ACCOUNTS =

@@ -1,4 +1,4 @@
-/// Simulated users of the key-value engine, and what they must be able to see.
+/// Simulated clients of the key-value engine, and the checks of their results.
 @NullMarked
 package dengine.testkit.simulation.workload;
 
