@@ -20,7 +20,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/// What `testing/bench/run` starts: one subcommand for each benchmark. See `docs/performance.md`.
+/// The entry point of `testing/bench/run`, with one subcommand per benchmark. See
+/// `docs/performance.md`.
 @Command(
     name = "testing/bench/run",
     description = "Measures throughput, latency, memory and recovery times.",

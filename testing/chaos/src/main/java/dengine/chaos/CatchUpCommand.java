@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 
-/// A follower that was away catches up: first under load, then while it is killed again and again.
+/// Tests that a lagging follower catches up, first under load and then while repeatedly killed.
 ///
 /// One of three servers is down while clients write gigabytes. It comes back and gets a snapshot
 /// and the rest of the log while clients go on. The program prints how fast and how late they were

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// Three server processes, clients, and faults of every kind at the same time; then the checkers.
+/// Runs three server processes under load and concurrent faults of every kind, then the checkers.
 ///
 /// The seed chooses the node that keeps its state in memory. The other two are on RocksDB.
 @Command(

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/// What `testing/chaos/run` starts.
+/// The entry point of `testing/chaos/run`.
 @Command(
     name = "testing/chaos/run",
     description = {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/// The flags of a chaos run: how it goes, and what must have happened for it to count.
+/// The flags of a chaos run: its settings, and the minimum activity that it needs to pass.
 final class ChaosOptions {
 
   /// The longest run, in minutes, whose histories are kept whole: some 3 GB. Longer ones have

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// What a run did, and whether it passed.
+/// The statistics and verdict of a chaos run.
 ///
 /// @param lines for people to read
 /// @param failures why the run does not count as passed; empty if it does

@@ -24,8 +24,8 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// One chaos run: clients, watchers and faults at the same time; then the cluster is made whole,
-/// and the histories are checked.
+/// One chaos run. It runs clients, watchers and faults concurrently, then heals the cluster and
+/// checks the histories.
 final class ChaosRun {
 
   /// The longest time until all nodes hold the same after the last fault.

@@ -23,8 +23,9 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// A polite client beside a [CrowdMain] that wants more memory than the nodes have: no node may
-/// end, no call of the polite client may fail, and its p99 and the number of elections are bounded.
+/// Tests overload with a well-behaved client and a [CrowdMain] that demands more memory than the
+/// nodes have. No node may exit, and none of the well-behaved client's calls may fail. Its p99
+/// latency and the number of elections must stay within bounds.
 ///
 /// The crowd has a low priority: on machines of its own it would not take the nodes' processors.
 @Command(

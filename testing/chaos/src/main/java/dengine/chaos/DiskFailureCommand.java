@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/// A disk that fails under a running server, first under the leader, then under a follower.
+/// Tests a disk failure on a running server, first on the leader and then on a follower.
 ///
 /// The node must end with the exit code for input and output errors, the others must go on, and no
 /// acknowledged write may be missing, neither before nor after the node has come back on the same

@@ -19,8 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 
-/// Real disks in trouble: each fault once under the leader and once under a follower of a cluster
-/// that takes writes all the time.
+/// Injects each real disk fault once on the leader and once on a follower, under continuous writes.
 ///
 /// First a full disk: the nodes' data lies on file systems in memory, one of which has no room any
 /// more. Then, on another cluster with ordinary files, changed system calls: the N-th sync of the

@@ -16,9 +16,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 
-/// One server process becomes three, five, three and one again, each of them replaced on the way,
-/// while the clients of [ChaosCommand] work, and a nemesis kills, freezes and partitions as many
-/// nodes as the members of that moment tolerate.
+/// Resizes a cluster from one server to three, five, three and one, and replaces each server.
+/// Meanwhile the clients of [ChaosCommand] run, and a nemesis kills, pauses and partitions as many
+/// nodes as the current membership tolerates.
 ///
 /// Snapshots are taken so often, and so little of the log is kept, that a new member always needs
 /// one. A round that has begun when the time is over is finished.

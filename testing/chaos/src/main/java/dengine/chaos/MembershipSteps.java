@@ -28,8 +28,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What an operator does to a cluster over years, in a minute: one, three and five nodes, a wiped
-/// disk, each node replaced, the leader removed, three and one again.
+/// A sequence of membership changes: grow from one node to three and five, wipe a disk, replace
+/// each node, remove the leader, and shrink to three and one.
 ///
 /// Each step ends when the members are as they should be and all of them have a vote. For one
 /// thread.

@@ -17,8 +17,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 
-/// Power cuts of a whole cluster: afterwards every acknowledged write must be there, and none that
-/// was refused or never attempted.
+/// Tests power loss of a whole cluster. Every acknowledged write must survive, and no write may
+/// appear that was rejected or never attempted.
 ///
 /// Each node has a file system of its own on a loop device. While clients write, all nodes are
 /// frozen, so that no message travels any more, neither between them nor to clients. What is on

@@ -18,9 +18,9 @@ import org.HdrHistogram.SynchronizedHistogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Hours of bursts, with or without kills of the leader. Without kills no leader may lose its
-/// office; with them each must be replaced. Nothing acknowledged may be missing at the end, and
-/// memory, threads and open files of the nodes must not grow.
+/// A soak test that runs bursts of load for hours, optionally killing leaders. Without kills, the
+/// leader must not change. With kills, each leader must be replaced. No acknowledged write may be
+/// lost, and the nodes' memory, threads and open files must not grow.
 @Command(
     name = "soak",
     description = {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/// What a crowd may cost the polite client and the cluster.
+/// Tests the limits on how much an overload may affect a well-behaved client and the cluster.
 final class CrowdBoundsTest {
 
   private final CrowdCommand crowd =

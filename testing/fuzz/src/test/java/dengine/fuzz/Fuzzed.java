@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What the fuzzer calls: the target that `dengine.fuzz.target` names.
+/// The fuzzer's entry point, which runs the target named by `dengine.fuzz.target`.
 public final class Fuzzed {
 
   /// The agent allocates when strings are compared, a kilobyte and more for a byte of input. In the

@@ -5,9 +5,9 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
 
-/// Fails a decoder whose processor time or memory grows faster than its input. What is counted is
-/// all that is allocated, also what is garbage at once. A call that goes beyond is made again,
-/// because the first one loads classes; the cheapest counts.
+/// Fails a decoder whose CPU time or memory grows faster than its input. All allocations count,
+/// including short-lived ones. A call that exceeds the limit is repeated, because the first call
+/// loads classes. The cheapest attempt counts.
 public final class Meter {
 
   /// Bytes that decoding may allocate for each byte of its input.

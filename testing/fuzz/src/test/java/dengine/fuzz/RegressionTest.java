@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Each target with its seeds, with what once was too much for it (`src/test/resources/findings`),
-/// and with some thousand random changes of these. The search proper is `testing/fuzz/run`.
+/// Runs each target on its seeds, on inputs that once failed (`src/test/resources/findings`), and
+/// on a few thousand random mutations of both. Use `testing/fuzz/run` for full fuzzing.
 class RegressionTest {
 
   private static final int CHANGES = 2000;

@@ -2,7 +2,7 @@ package dengine.fuzz;
 
 import java.util.List;
 
-/// A format that crosses a trust boundary, and what decodes it.
+/// A fuzz target: a format that crosses a trust boundary, and its decoder.
 public interface Target {
 
   /// What it is called on the command line.

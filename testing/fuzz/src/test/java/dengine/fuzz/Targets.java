@@ -19,7 +19,7 @@ import dengine.storage.SnapshotTarget;
 import dengine.storage.VoteTarget;
 import java.util.List;
 
-/// All targets.
+/// The list of all fuzz targets.
 final class Targets {
 
   static final List<Target> ALL =

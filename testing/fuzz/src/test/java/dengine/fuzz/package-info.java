@@ -1,4 +1,4 @@
-/// Feeds decoders with bytes that nobody in his right mind would send.
+/// Fuzz tests that feed malformed input to decoders.
 @NullMarked
 package dengine.fuzz;
 

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// The identity file: as it is, and with a line of its checksum behind it.
+/// Fuzzes the identity file, both raw and with a valid checksum line appended.
 public final class IdentityTarget implements Target {
 
   private static final int CONSTANT_BYTES = 64 << 10;

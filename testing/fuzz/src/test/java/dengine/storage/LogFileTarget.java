@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// What follows the header of a log file: as it is, and as a chain of frames that verify.
+/// Fuzzes the body of a log file, both raw and as a chain of frames with valid checksums.
 public final class LogFileTarget implements Target {
 
   private final SealedLog sealed = new SealedLog();

@@ -7,7 +7,7 @@ import dengine.storage.log.Segment;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// One record of the log, with checksums that verify: flags, number of entries, then the body.
+/// Fuzzes one log record with valid checksums. The input holds the flags, entry count and body.
 public final class LogRecordTarget implements Target {
 
   private static final int PREFIX_BYTES = 2;

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/// The header of a log file.
+/// Fuzzes the header of a log file.
 public final class SegmentHeaderTarget implements Target {
 
   private static final int CONSTANT_BYTES = 8192;

@@ -18,7 +18,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
 
-/// A snapshot's file: as it is, and with all checksums put right, header, blocks and end.
+/// Fuzzes a snapshot file, both raw and with valid header, block and trailer checksums.
 public final class SnapshotTarget implements Target {
 
   /// A block, its window, and what opening takes.

@@ -7,7 +7,7 @@ import dengine.storage.log.Segment;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Records of term and vote, twelve bytes each, in frames that verify.
+/// Fuzzes 12-byte term and vote records, in frames with valid checksums.
 public final class VoteTarget implements Target {
 
   private static final int VOTE_BYTES = Long.BYTES + Integer.BYTES;

@@ -9,9 +9,9 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/// What a reader without a lock may see of a writer's batch: a whole record or none, and never an
-/// older one than before. The values are so large that each has a slab of its own. The writer frees
-/// that slab as soon as the value is replaced, and the next record takes its place in the
+/// Checks that a lock-free reader sees a whole record or none while a batch is applied, and never
+/// an older record than before. The values are so large that each has a slab of its own. The writer
+/// frees that slab as soon as the value is replaced, and the next record takes its place in the
 /// directory.
 ///
 /// A value is a number, written at several places; a reader reports -1 for a torn value, 0 for

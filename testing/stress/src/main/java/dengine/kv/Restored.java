@@ -16,8 +16,8 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/// What a reader without a lock may see of a store that restores a snapshot and applies further
-/// batches: the old state or the new one, never a mixture.
+/// Checks that a lock-free reader sees either the old state or the new one, never a mixture, while
+/// the store restores a snapshot and applies further batches.
 public final class Restored {
 
   private static final Bytes LEFT = Bytes.of("left");

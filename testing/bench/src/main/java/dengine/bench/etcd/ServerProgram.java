@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// What differs between the two servers: how a node starts, and how its heap is measured.
+/// Abstracts the differences between the two servers: starting a node and measuring its heap.
 sealed interface ServerProgram {
 
   String name();

@@ -1,4 +1,4 @@
-/// Our servers beside etcd's: the same client makes the same calls of etcd's protocol to both.
+/// Compares d-engine with etcd, using the same client and the same etcd API calls for both.
 @NullMarked
 package dengine.bench.etcd;
 

@@ -6,7 +6,8 @@ import java.util.function.Supplier;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/// What one side achieved in one slot. A figure that was not measured is NaN.
+/// The measurements of one side of a comparison in one time slot. A figure that was not measured is
+/// NaN.
 ///
 /// @param perSecond successful operations per second
 /// @param failed operations that failed

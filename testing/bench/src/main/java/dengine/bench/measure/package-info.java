@@ -1,4 +1,4 @@
-/// How benchmarks measure: loads, sides that take turns, and the report.
+/// Benchmark infrastructure: load generators, interleaved comparisons and reports.
 @NullMarked
 package dengine.bench.measure;
 

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The parts of [HeapUsage] that need a heap, and so a process, of their own.
+/// Runs the [HeapUsage] measurements that need their own heap in a separate process.
 final class HeapMain {
 
   private static final int KEYS = 1_000_000;

@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/// Waits for what a running cluster is expected to do.
+/// Waits for conditions on a running cluster.
 public final class Await {
 
   private Await() {}

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The data directory of a running node, seen from outside: files come and go meanwhile.
+/// Inspects the data directory of a running node, which may create and delete files concurrently.
 public record DataDirectory(Path path) {
 
   /// The files of the log, the preallocated next one included.

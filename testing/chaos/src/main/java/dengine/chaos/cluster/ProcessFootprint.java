@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/// What a process takes from its machine. Linux.
+/// The resource usage of a process. Linux only.
 ///
 /// @param memoryBytes its memory that is no file's
 /// @param threads how many it has

@@ -30,8 +30,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A watch at one server over a connection of its own, as an application has it that knows the gRPC
-/// protocol and not our client.
+/// A watch on one server over a dedicated connection, using plain gRPC instead of our client.
 final class ServerEventStream implements EventStream {
 
   /// The longest time until a watch has begun.

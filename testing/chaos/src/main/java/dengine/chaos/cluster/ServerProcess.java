@@ -16,8 +16,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One server process: started, killed and started again on the same data. For any number of
-/// threads.
+/// A server process that can be killed and restarted on the same data. Thread-safe.
 final class ServerProcess {
 
   private static final Duration STOP_PATIENCE = Duration.ofMinutes(1);

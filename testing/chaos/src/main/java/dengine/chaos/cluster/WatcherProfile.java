@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/// How one watcher behaves during a run.
+/// The behavior of one watcher during a run.
 ///
 /// @param scope what it watches
 /// @param protocol how it is connected

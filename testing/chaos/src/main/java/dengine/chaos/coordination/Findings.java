@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// What the checkers have judged, and what was wrong. For any number of threads, by its monitor.
+/// Records what the checkers have checked and the violations they found. Thread-safe.
 final class Findings {
 
   /// For each protocol and subject, so that one does not hide the others.

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Leases with two keys each. The keys go together, not before the time of the last acknowledged
-/// renewal is over, and at once with a revocation. For any number of threads.
+/// A workload of leases with two keys each. Both keys must be deleted together: immediately on
+/// revocation, and otherwise not before the last acknowledged renewal expires. Thread-safe.
 final class LeaseWorkload {
 
   private static final String PREFIX = "/leased/";

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Programs that take turns with a lock. No two believe at once that they hold it, and the cluster
-/// accepts no holder's transaction after that of a later one. For any number of threads.
+/// A workload of clients that contend for a lock. No two may believe that they hold it at once, and
+/// the cluster must not accept a holder's transaction after a later holder's. Thread-safe.
 final class LockWorkload {
 
   private static final Duration TTL = Duration.ofSeconds(2);

@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What transactions and queries mean, in the simplest way and without the store's code. It knows
-/// what [RandomTransactions] asks, and no more: nothing expires. For one thread.
+/// A reference model of transactions and queries that shares no code with the store. It supports
+/// only what [RandomTransactions] generates, so nothing expires. Not thread-safe.
 final class StoreModel {
 
   /// The keys after each revision.

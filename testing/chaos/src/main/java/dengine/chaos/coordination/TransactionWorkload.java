@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// [RandomTransactions], queries of the present and the past, and a watch of a range, judged by a
+/// Checks [RandomTransactions], current and historical queries, and a range watch against a
 /// [StoreModel]. The clients of all protocols share the keys and the model.
 ///
 /// Each transaction also writes a receipt, a key of its own. So in the end the store says which

@@ -1,4 +1,4 @@
-/// Transactions, ranges, leases and locks under faults, and the checkers of what they answer.
+/// Workloads and checkers for transactions, ranges, leases and locks under faults.
 @NullMarked
 package dengine.chaos.coordination;
 

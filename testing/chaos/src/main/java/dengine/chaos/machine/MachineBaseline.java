@@ -16,8 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/// How fast this machine's network and disk are without a cluster: the baseline that transfers and
-/// starts are compared with. Nothing else may run while one of these methods measures.
+/// Measures raw network and disk speed, as a baseline for transfer and startup times. Nothing else
+/// may run while one of these methods measures.
 public final class MachineBaseline {
 
   private static final int CHUNK = 256 << 10;

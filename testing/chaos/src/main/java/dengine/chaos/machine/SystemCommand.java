@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/// Runs programs of the operating system to their end.
+/// Runs operating system commands to completion.
 public final class SystemCommand {
 
   private SystemCommand() {}

@@ -1,5 +1,4 @@
-/// What takes the machine itself: file systems that fill up or lose power, and how fast it is at
-/// best.
+/// Host-level tools: file systems that fill up or lose power, and hardware speed baselines.
 @NullMarked
 package dengine.chaos.machine;
 

@@ -12,9 +12,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 
-/// Injects one fault after the other, only into the permitted nodes and into so many at a time as
-/// the present configuration tolerates: an outage that no configuration could survive shows
-/// nothing.
+/// Injects faults one by one into the permitted nodes. It affects only as many nodes at a time as
+/// the current configuration tolerates, because an unsurvivable outage proves nothing.
 public final class BoundedNemesis implements AutoCloseable {
 
   private static final Duration RECOVERY_PATIENCE = Duration.ofMinutes(2);

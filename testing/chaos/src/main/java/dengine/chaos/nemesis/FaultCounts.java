@@ -4,7 +4,7 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/// How often each fault was injected. For any number of threads.
+/// Counts how often each fault was injected. Thread-safe.
 public final class FaultCounts {
 
   /// A kind of fault.

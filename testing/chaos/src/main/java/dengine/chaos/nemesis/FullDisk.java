@@ -12,7 +12,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// One node's file system in memory, which can be left without room.
+/// An in-memory file system for one node, which a test can fill up.
 ///
 /// One thread fills it; any may ask whether it is full.
 public final class FullDisk {

@@ -12,8 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/// A client that takes all the room of the data quota, so that the writes of others are refused.
-/// For one thread at a time.
+/// A client that exhausts the data quota, so that other writes are rejected. Not thread-safe.
 public final class GreedyClient implements AutoCloseable {
 
   private static final String PREFIX = "/greedy/";

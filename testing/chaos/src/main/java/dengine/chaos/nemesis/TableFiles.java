@@ -12,8 +12,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Damages the RocksDB table files below a directory, in place. A running database may delete files
-/// meanwhile.
+/// Corrupts the RocksDB table files under a directory, in place. A running database may delete
+/// files meanwhile.
 record TableFiles(Path directory) {
 
   /// Flips one bit of a byte sequence in each file that contains it.

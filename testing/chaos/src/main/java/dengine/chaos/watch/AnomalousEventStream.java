@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A stream that shows an [Anomaly] now and then.
+/// An event stream that occasionally injects an [Anomaly].
 final class AnomalousEventStream implements EventStream {
 
   /// One change in this many is wrong.

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Every write that clients attempted, with its outcome: what an event must be explained by. A
+/// Records every attempted write and its outcome, so that each event can be traced to a write. A
 /// value identifies its write, because each is written once; a delete is identified by its
 /// revision.
 ///

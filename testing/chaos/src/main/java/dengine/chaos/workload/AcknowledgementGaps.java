@@ -2,7 +2,7 @@ package dengine.chaos.workload;
 
 import java.time.Duration;
 
-/// The longest time in which clients got no acknowledgement. For any number of threads.
+/// Measures the longest interval in which clients received no acknowledgement. Thread-safe.
 public final class AcknowledgementGaps {
 
   private long last = System.nanoTime();

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// A client that shows an [Anomaly] now and then. For one thread.
+/// A client that occasionally injects an [Anomaly]. Not thread-safe.
 final class AnomalousClient implements TestClient {
 
   /// One operation in this many is wrong.

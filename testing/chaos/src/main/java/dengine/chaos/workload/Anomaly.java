@@ -1,6 +1,6 @@
 package dengine.chaos.workload;
 
-/// What a client or a watch pretends now and then, to prove that the checkers notice it.
+/// An incorrect result that a client or watch injects, to prove that the checkers detect it.
 public enum Anomaly {
   NONE,
 

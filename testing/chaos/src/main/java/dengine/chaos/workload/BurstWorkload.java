@@ -16,8 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
-/// Writers that all write as fast as the cluster permits, pause together, and begin again: what
-/// batch jobs do to a store that others wait for.
+/// A workload that imitates batch jobs: all writers run at full speed, pause together, and repeat.
 ///
 /// Each key has one writer and one write under way, whose values count up, so that a write that was
 /// acknowledged and then lost shows. [#run] belongs to one thread.

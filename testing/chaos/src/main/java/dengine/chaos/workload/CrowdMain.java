@@ -24,10 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.stream.Stream;
 
-/// Greedy clients, as a process of its own: together they have a thousand of the largest values
-/// under way, some scan them all, and neither watches nor the answers to unary reads are read.
-/// It prints a line when it has started, and responds to each line of input with the number of
-/// values stored so far.
+/// A separate process of clients that overload the cluster. They keep a thousand maximum-size
+/// values in flight, and some scan all values. They never consume watch events or the responses to
+/// unary reads. It prints a line when it has started, and responds to each line of input with the
+/// number of values stored so far.
 public final class CrowdMain {
 
   /// The crowd writes this many keys: [#FOLDER] and a number from 0.

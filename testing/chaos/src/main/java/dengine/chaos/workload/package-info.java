@@ -1,4 +1,4 @@
-/// What clients do during a run, and the record of it that is checked afterwards.
+/// Client workloads, and the histories that they record for the checkers.
 @NullMarked
 package dengine.chaos.workload;
 

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// How changed calls are counted in strace's output.
+/// Tests the counting of injected system calls in strace's output.
 final class SyscallInjectionTest {
 
   @TempDir Path folder;

@@ -45,7 +45,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// The checker of watches on watches that resume where others ended, and on how watches end.
+/// Tests the watch checker on resumed and terminated watches.
 class WatchResumptionTest {
 
   @Test

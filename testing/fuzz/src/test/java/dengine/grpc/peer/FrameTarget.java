@@ -8,7 +8,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// The frames of a peer: a handshake, and any others.
+/// Fuzzes the frames of a peer: a handshake, and any others.
 public final class FrameTarget implements Target {
 
   private static final int LONGEST_FRAME = 1 << 16;

@@ -7,7 +7,7 @@ import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// The headers of a handshake, one in each line.
+/// Fuzzes the handshake headers, one per line.
 public final class HandshakeTarget implements Target {
 
   private static final int CONSTANT_BYTES = 8192;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A packet of the peer protocol: as it is, and with a correct version and checksum.
+/// Fuzzes a peer protocol packet, both raw and with a valid version and checksum.
 public final class PacketTarget implements Target {
 
   private static final int CONSTANT_BYTES = 8192;

@@ -18,7 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// A request of `RaftClientService`: the first byte selects the method, the message follows.
+/// Fuzzes a request of `RaftClientService`: the first byte selects the method, the message follows.
 public final class RequestTarget implements Target {
 
   /// Memory that a message with the largest number of parts may take, beyond eight times its size.

@@ -28,7 +28,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// One message of a session: parsed, and its commands started.
+/// Fuzzes a session message by parsing it and starting its commands.
 public final class SessionTarget implements Target {
 
   static final AsyncClient CLIENT =

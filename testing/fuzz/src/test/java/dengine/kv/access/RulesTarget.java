@@ -9,7 +9,7 @@ import dengine.fuzz.Target;
 import java.util.List;
 import java.util.Optional;
 
-/// Decodes the rules of access, and commands with a caller.
+/// Decodes access rules, and commands that carry a caller.
 public final class RulesTarget implements Target {
 
   /// Java's `readUTF` makes room for a text of the promised length, at most 64 KiB, six times.

@@ -14,7 +14,7 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.III_Result;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/// What threads that meet in the node's hand-offs may see.
+/// Stress tests for memory visibility in the handoffs between a node's threads.
 public final class Handoffs {
 
   private Handoffs() {}

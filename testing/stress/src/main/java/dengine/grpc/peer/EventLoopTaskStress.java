@@ -11,7 +11,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.I_Result;
 
-/// Requests of a task race with its run on the event loop.
+/// A stress test in which requests for a task race with its execution on the event loop.
 public final class EventLoopTaskStress {
 
   private EventLoopTaskStress() {}

@@ -10,7 +10,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/// Threads race to request runs of one task.
+/// A stress test in which threads race to request runs of one task.
 public final class CoalescingTaskStress {
 
   private CoalescingTaskStress() {}

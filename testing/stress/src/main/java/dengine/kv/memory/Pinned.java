@@ -9,9 +9,9 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.III_Result;
 import org.openjdk.jcstress.infra.results.Z_Result;
 
-/// Epoch pins of more readers than there are cells: the writer must not free what a reader needs,
-/// and readers must not disturb each other's pins. Two threads in each test: with more of them,
-/// jcstress would skip it on a machine of two cores.
+/// Stress tests for epoch pins with more readers than cells. The writer must not free memory that a
+/// reader needs, and readers must not disturb each other's pins. Each test has two threads, because
+/// jcstress would skip a larger test on two cores.
 public final class Pinned {
 
   private static final int CELLS = 16;

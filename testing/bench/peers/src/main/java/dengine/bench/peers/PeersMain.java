@@ -20,7 +20,7 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/// What `testing/bench/peers/run` starts.
+/// The entry point of `testing/bench/peers/run`.
 @Command(
     name = "testing/bench/peers/run",
     description = {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The processes and directories of a run. They go when it ends, also by Ctrl-C.
+/// The processes and directories of a run. They are removed when it ends, even after Ctrl-C.
 ///
 /// Synchronized because the shutdown hook closes it while the main thread still runs.
 final class Workspace implements AutoCloseable {

@@ -12,8 +12,9 @@ import io.microraft.persistence.RaftStoreSerializer;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
 
-/// The bytes for MicroRaft's store, which leaves their format to the application. Entries and
-/// snapshots are binary and whole, the rare rest is text. No node restarts, so nothing is read.
+/// The serializer for MicroRaft's store, which leaves the format to the application. Entries and
+/// snapshots are written in full as binary, and the rare other records as text. No node restarts,
+/// so nothing is read.
 final class MicroRaftSerializer implements RaftStoreSerializer {
 
   private record WriteOnly<T>(Function<T, byte[]> format) implements Serializer<T> {

@@ -1,6 +1,6 @@
 package dengine.bench.peers.nodes;
 
-/// What a side did in one slot. It goes from process to process as one line.
+/// The result of one engine in one time slot, passed between processes as a line of text.
 ///
 /// @param perSecond commands that succeeded
 /// @param failed commands that failed or got no response

@@ -1,4 +1,4 @@
-/// What runs in the process of one side: three nodes of its engine, and the load.
+/// The code that runs in each engine's benchmark process: three nodes and the load generator.
 ///
 /// A process has the libraries of d-engine or those of the other engines, never both. So only
 /// `DengineNodes` may use classes of d-engine.
