@@ -6,35 +6,35 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Administration of a cluster, with blocking calls. `EmbeddedEngine` and `GrpcClient` each have
-/// one. Safe for any number of threads.
+/// The blocking API for cluster administration. `EmbeddedEngine` and `GrpcClient` each provide an
+/// instance. Thread-safe.
 ///
 /// **Outcomes.** A change that returns is committed. One that throws a [RejectedException] did not
 /// happen and never will; [MembershipChangeRefusedException] says why. One that throws
-/// [OutcomeUnknownException] may or may not take effect: look at [#listMembers].
+/// [OutcomeUnknownException] may or may not take effect: check [#listMembers].
 ///
-/// **Which node answers.** Only the leader changes members, raises the cluster version and
-/// transfers leadership. `GrpcClient`'s admin finds it; an embedded engine's throws
-/// [NotLeaderException] on any other node. Every other call is answered by the node that is asked,
-/// about itself.
+/// **Routing.** Only the leader changes members, raises the cluster version and transfers
+/// leadership. `GrpcClient`'s admin finds it; an embedded engine's throws [NotLeaderException] on
+/// any other node. Every other call is handled by the node that receives it and applies to that
+/// node.
 ///
 /// **Deadlines.** Every call ends within [#deadline]; [#saveSnapshot] ends when no data arrives for
 /// that long.
 public interface Admin {
 
-  /// This admin with another deadline for each call.
+  /// Returns a view of this admin with a different deadline for each call.
   ///
-  /// @param deadline longest time a call may take, retries included; positive
+  /// @param deadline the timeout for each call, including retries; must be positive
   Admin withDeadline(Duration deadline);
 
-  /// Longest time a call may take.
+  /// The timeout for each call.
   Duration deadline();
 
-  /// The configuration in force, which may not be committed yet. The leader's answer also has the
-  /// lag of each member.
+  /// Returns the current membership, which may not be committed yet. The leader's response also
+  /// includes each member's replication lag.
   ClusterMembership listMembers();
 
-  /// The members alone, see [#listMembers].
+  /// Returns only the members; see [#listMembers].
   default List<ClusterMember> members() {
     return listMembers().members();
   }
@@ -46,17 +46,17 @@ public interface Admin {
   /// @return index of the committed configuration
   long add(NewMember member);
 
-  /// Adds a node as a learner, see [#add].
+  /// Adds a node as a learner; see [#add].
   default long addLearner(int id, String address, boolean readOnly) {
     return add(new NewMember(id, address, readOnly, 0, 0));
   }
 
-  /// Makes learners voters, all in one step. This is the only way to promote a read-only learner.
+  /// Promotes learners to voters in one step. This is the only way to promote a read-only learner.
   ///
   /// @return index of the committed configuration
   long promote(List<Integer> ids);
 
-  /// Makes a voter a learner, which stays one until [#promote] is called.
+  /// Demotes a voter to a learner. It remains a learner until [#promote] is called.
   ///
   /// @return index of the committed configuration
   long demote(int id);
@@ -71,8 +71,8 @@ public interface Admin {
   /// @return index of the committed configuration
   long readdress(int id, String address);
 
-  /// Replaces a member, which may be dead, by a new node. The new node joins as a learner; once it
-  /// has caught up, one step gives it a vote and removes the old member. Waits for that within the
+  /// Replaces a member, which may be dead, with a new node. The new node joins as a learner; once
+  /// it has caught up, one step promotes it and removes the old member. Waits for that within the
   /// deadline; if it takes longer, the cluster completes it in the background.
   default Replacement replace(int oldId, int newId, String newAddress) {
     if (oldId < 1) {
@@ -84,9 +84,9 @@ public interface Admin {
     return Replacement.await(this, oldId, newId, left);
   }
 
-  /// Users and roles.
+  /// Returns the API for managing users and roles.
   default Auth auth() {
-    throw new UnsupportedOperationException("this administration has no users");
+    throw new UnsupportedOperationException("this Admin does not support users and roles");
   }
 
   /// Transfers leadership to another voter.
@@ -99,12 +99,12 @@ public interface Admin {
     transferLeadership(0);
   }
 
-  /// Takes the node of this engine out of service for maintenance, or back into it. While it is
-  /// out, it hands leadership to other nodes, and reports that it is not ready; it keeps its vote
-  /// and its data, and answers all calls. A restart takes it back into service. For a server, use
+  /// Drains this engine's node for maintenance, or returns it to service. A drained node transfers
+  /// leadership to other nodes and reports that it is not ready. It keeps its vote and its data,
+  /// and still serves all calls. A restart returns it to service. For a server, use
   /// `dengine drain`.
   ///
-  /// @param out false for back into service
+  /// @param out true to drain the node, false to return it to service
   /// @throws OutcomeUnknownException if the end of a persistent drain was not stored in time
   default void drain(boolean out) {
     throw new UnsupportedOperationException("use 'dengine drain' with the address of the node");
@@ -132,8 +132,8 @@ public interface Admin {
     throw new UnsupportedOperationException("this admin cannot raise the cluster version");
   }
 
-  /// Takes a snapshot of the node's applied state now, whatever its snapshot policy. This may take
-  /// long: choose a deadline that fits the data; servers accept up to a day.
+  /// Takes a snapshot of the node's applied state now, regardless of its snapshot policy. This may
+  /// take a long time, so choose a deadline that suits the data size. Servers accept up to a day.
   ///
   /// `GrpcClient`'s admin asks the leader, or another node if the leader cannot be reached. To be
   /// sure that the snapshot has every write acknowledged so far, make a linearizable read first and
@@ -144,28 +144,27 @@ public interface Admin {
   Snapshot createSnapshot();
 
   /// Writes a node's newest snapshot to a stream, for a backup. The history of changes is left out,
-  /// because it holds deleted values. Another node may have a newer snapshot; which node is asked
-  /// is as in [#createSnapshot]. After an exception the stream has an incomplete snapshot: discard
-  /// it.
+  /// because it holds deleted values. Another node may have a newer snapshot. The node is chosen as
+  /// in [#createSnapshot]. After an exception the stream has an incomplete snapshot: discard it.
   ///
-  /// @param out not closed
-  /// @return which snapshot it is
+  /// @param out the destination, which is left open
+  /// @return the snapshot's metadata
   /// @throws SnapshotFailedException if there is none, or it cannot be read
   /// @throws IOException if `out` throws it
   Snapshot saveSnapshot(OutputStream out) throws IOException;
 
   /// Calls the listener with the committed configuration, and with each one that is committed
-  /// later, in the order of their indexes. A slow listener may miss some in between, but never the
-  /// last.
+  /// later, in the order of their indexes. A slow listener may miss intermediate states, but never
+  /// the last.
   ///
   /// @param listener called by one thread at a time; should not block
   Watching watchMembership(Consumer<ClusterMembership> listener);
 
-  /// The registration of a listener.
+  /// A handle for unregistering a listener.
   interface Watching extends AutoCloseable {
 
-    /// Ends it: no call of the listener starts after this returns. A remote client waits up to a
-    /// second for one that is running.
+    /// Unregisters the listener. No listener call starts after this returns. A remote client waits
+    /// up to a second for one that is running.
     @Override
     void close();
   }

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// The key-value store without blocking: the methods of [Client], which return futures. A future
-/// completes within the client's deadline, with the result or with the exception that the blocking
-/// call would throw. A remote client completes it on its network thread, so functions given to
-/// `thenApply` and the like must not block. An embedded engine has a pool for them, and may run
-/// them concurrently.
+/// The asynchronous key-value API. Its methods mirror those of [Client] but return futures. A
+/// future completes within the client's deadline, with the result or with the exception that the
+/// blocking call would throw. A remote client completes it on its network thread, so functions
+/// given to `thenApply` and the like must not block. An embedded engine has a thread pool for them,
+/// and may run them concurrently.
 public interface AsyncClient {
 
   /// See [Client#atLeast].
@@ -18,16 +18,16 @@ public interface AsyncClient {
     throw new UnsupportedOperationException("this client cannot wait for a revision");
   }
 
-  /// A client for one write that may be sent again: it takes effect once. Transactions that read
-  /// something fail with [OutcomeUnknownException] if they have taken place before. For embedded
-  /// engines; clients over the network number their writes by themselves.
+  /// Returns a client for one deduplicated write, which takes effect once however often it is
+  /// retried. A transaction that contains reads fails with [OutcomeUnknownException] if it was
+  /// already applied. This is for embedded engines; remote clients deduplicate automatically.
   default AsyncClient numbered(WriteNumber number) {
     throw new UnsupportedOperationException(
-        "this client numbers its writes by itself, or not at all");
+        "this client does not support caller-supplied write numbers for deduplication");
   }
 
-  /// This client with calls that work on every node, see `EmbeddedClient.viaLeader`. A client over
-  /// the network finds the leader in any case, and returns itself.
+  /// Returns a view that forwards calls to the leader, so that they work on every node; see
+  /// `EmbeddedClient.viaLeader`. A remote client always finds the leader, and returns itself.
   default AsyncClient viaLeader() {
     return this;
   }
@@ -58,7 +58,7 @@ public interface AsyncClient {
 
   /// See [Client#commit].
   default CompletableFuture<TransactionResult> commit(Transaction transaction) {
-    throw new UnsupportedOperationException("this client has no transactions");
+    throw new UnsupportedOperationException("this client does not support transactions");
   }
 
   /// See [Client#putAll].
@@ -73,7 +73,7 @@ public interface AsyncClient {
 
   /// See [Client#timeLeft(Bytes)].
   default CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
-    throw new UnsupportedOperationException("this client cannot tell the time that a key has left");
+    throw new UnsupportedOperationException("this client does not support reading a key's remaining TTL");
   }
 
   /// See [Client#timeLeft(String)].
@@ -159,7 +159,7 @@ public interface AsyncClient {
 
   /// See [Client#query].
   default CompletableFuture<RangeResult> query(RangeQuery query) {
-    throw new UnsupportedOperationException("this client has no queries");
+    throw new UnsupportedOperationException("this client does not support range queries");
   }
 
   /// See [Client#compact].
@@ -167,13 +167,13 @@ public interface AsyncClient {
     throw new UnsupportedOperationException("this client cannot compact the history");
   }
 
-  /// Grants, renews, ends or looks at leases, see [Leases].
+  /// Grants, renews, revokes or inspects leases; see [Leases].
   default CompletableFuture<List<LeaseStatus>> lease(LeaseRequest request) {
-    throw new UnsupportedOperationException("this client has no leases");
+    throw new UnsupportedOperationException("this client does not support leases");
   }
 
-  /// See [Client#watch(Bytes, WatchOptions)]; the future completes when the watch has begun. Take
-  /// its events with [Watch#listen] or [Watch#publisher].
+  /// See [Client#watch(Bytes, WatchOptions)]; the future completes when the watch has started.
+  /// Consume its events with [Watch#listen] or [Watch#publisher].
   CompletableFuture<Watch> watch(Bytes key, WatchOptions options);
 
   /// See [Client#watch(Bytes)] and [#watch(Bytes, WatchOptions)].

@@ -3,8 +3,8 @@ package dengine.api;
 import java.util.List;
 import java.util.Optional;
 
-/// Users and roles. Changes go through the log: when a method returns, the change holds on every
-/// node for everything that is read or written from then on.
+/// Manages authentication, users and roles. Changes are replicated through the log. Once a method
+/// returns, the change applies to all subsequent reads and writes on every node.
 ///
 /// ```java
 /// Auth auth = client.admin().auth();
@@ -16,19 +16,19 @@ import java.util.Optional;
 /// A name has 1 to 230 characters, without control characters.
 public interface Auth {
 
-  /// Whether users have to sign in.
+  /// Whether authentication is enabled.
   boolean isEnabled();
 
-  /// From now on users have to sign in.
+  /// Enables authentication.
   ///
   /// @throws InvalidRequestException if no user has the role [Role#ADMIN]: nobody could change
   ///     users and roles afterwards
   void enable();
 
-  /// From now on every client that reaches a node may do everything. Users and roles stay.
+  /// Disables authentication, giving every client full access. Users and roles are kept.
   void disable();
 
-  /// All users, by name.
+  /// All users, sorted by name.
   List<User> users();
 
   /// All user-defined roles, sorted by name. Built-in roles such as [Role#ADMIN] are not listed.
@@ -36,9 +36,9 @@ public interface Auth {
 
   /// Adds a user without roles.
   ///
-  /// @param password 8 characters or more; empty for a user who signs in by certificate only. The
-  ///     array is not kept
-  /// @throws InvalidRequestException if there is such a user
+  /// @param password 8 characters or more; empty for a user who authenticates by certificate only.
+  ///     The array is not kept
+  /// @throws InvalidRequestException if the user already exists
   void addUser(String name, Optional<char[]> password);
 
   /// Adds a user with a password and without roles.
@@ -46,21 +46,21 @@ public interface Auth {
     addUser(name, Optional.of(password));
   }
 
-  /// Changes the password of a user, who has to sign in again.
+  /// Changes a user's password. The user must then authenticate again.
   void setPassword(String name, Optional<char[]> password);
 
-  /// Removes a user, whose connections may do nothing from then on.
+  /// Removes a user. The user's open connections lose all permissions.
   void removeUser(String name);
 
-  /// Gives a user a role.
+  /// Grants a role to a user.
   void grant(String user, String role);
 
-  /// Takes a role from a user.
+  /// Revokes a role from a user.
   void revoke(String user, String role);
 
-  /// Makes a role, or replaces what it permits.
+  /// Creates a role, or replaces its permissions.
   void putRole(Role role);
 
-  /// Removes a role, and takes it from all users.
+  /// Removes a role and revokes it from all users.
   void removeRole(String name);
 }

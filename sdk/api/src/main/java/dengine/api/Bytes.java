@@ -7,7 +7,7 @@ import java.util.HexFormat;
 /// An immutable sequence of bytes: a key or a value. Ordered as unsigned bytes, like in the store.
 public final class Bytes implements Comparable<Bytes> {
 
-  /// No bytes.
+  /// The empty sequence.
   public static final Bytes EMPTY = new Bytes(new byte[0]);
 
   private final byte[] content;
@@ -21,7 +21,7 @@ public final class Bytes implements Comparable<Bytes> {
     return content.length == 0 ? EMPTY : new Bytes(content.clone());
   }
 
-  /// The UTF-8 form of this text.
+  /// Encodes a string as UTF-8.
   public static Bytes of(String text) {
     return wrap(text.getBytes(StandardCharsets.UTF_8));
   }
@@ -77,7 +77,7 @@ public final class Bytes implements Comparable<Bytes> {
     return Arrays.hashCode(content);
   }
 
-  /// The text where it is printable ASCII, hexadecimal otherwise.
+  /// Returns the bytes as text if they are printable ASCII, and in hexadecimal otherwise.
   @Override
   public String toString() {
     for (byte b : content) {

@@ -1,8 +1,9 @@
 package dengine.api;
 
-/// The application has closed the client, the watch or the engine. From an embedded engine, a write
-/// that ends so is in no log; one that may be ends with [OutcomeUnknownException]. From a client of
-/// a server, a write that was in flight may or may not have taken effect.
+/// Thrown when the application has closed the client, the watch or the engine. With an embedded
+/// engine, a write that fails with this exception is not in any log; a write that might be fails
+/// with [OutcomeUnknownException] instead. With a remote client, a write that was in flight may or
+/// may not have taken effect.
 public final class ClosedException extends DEngineException {
 
   private static final long serialVersionUID = 1L;

@@ -5,11 +5,11 @@ import java.util.Optional;
 
 /// The cluster's configuration: its members and their votes.
 ///
-/// @param index its place in the log; 0 for the founding configuration. Of two committed ones, the
-///     one with the higher index is the later
+/// @param index its log index; 0 for the initial configuration. A committed configuration with a
+///     higher index is more recent
 /// @param committed whether it is final. An uncommitted configuration is in force already, but may
 ///     still be undone
-/// @param leader id of the leader that the answering node knows; 0 for none
+/// @param leader id of the leader that the responding node knows; 0 for none
 /// @param members ascending by id
 public record ClusterMembership(
     long index, boolean committed, int leader, List<ClusterMember> members) {

@@ -1,7 +1,8 @@
 package dengine.api;
 
-/// No node could serve the call: there was no leader, no quorum or no connection, the node was not
-/// ready, or a read's deadline passed. A write that ends so was never appended to the log.
+/// Thrown when no node could serve the call: there was no leader, no quorum or no connection, the
+/// node was not ready, or a read's deadline passed. A write that fails with this exception was
+/// never appended to the log.
 public final class ClusterUnavailableException extends RejectedException {
 
   private static final long serialVersionUID = 1L;

@@ -1,6 +1,6 @@
 package dengine.api;
 
-/// What must be true of a key for a [Transaction] to do one thing instead of another.
+/// A comparison on a key that decides which branch of a [Transaction] runs.
 ///
 /// ```java
 /// Condition.absent("leader")
@@ -9,19 +9,19 @@ package dengine.api;
 /// ```
 public sealed interface Condition {
 
-  /// The key that is looked at; of a range where it begins.
+  /// The key that is compared, or the start of the range.
   Bytes key();
 
-  /// How what is there is compared to what is given: it must be…
+  /// The comparison operator. The stored value is on the left, and the given value on the right.
   enum Comparison {
     EQUAL,
     NOT_EQUAL,
     GREATER,
     LESS;
 
-    /// Whether a comparison with this result fulfils the condition.
+    /// Whether a comparison with this result satisfies the condition.
     ///
-    /// @param order below, equal to, or above 0, as of [Comparable#compareTo]
+    /// @param order negative, zero or positive, as returned by [Comparable#compareTo]
     public boolean accepts(int order) {
       return switch (this) {
         case EQUAL -> order == 0;
@@ -32,21 +32,20 @@ public sealed interface Condition {
     }
   }
 
-  /// A number that the store keeps of each key, see [KeyValue]. It is 0 of a key that does not
-  /// exist.
+  /// A numeric attribute of a key; see [KeyValue]. It is 0 for a key that does not exist.
   enum Counter {
     VERSION,
     CREATE_REVISION,
     MOD_REVISION,
-    /// The lease that the key ends with.
+    /// The id of the lease that the key is attached to.
     LEASE
   }
 
-  /// About the value. Values are compared byte by byte, as unsigned numbers. A key that does not
-  /// exist has none, and fulfils no condition of this kind.
+  /// A condition on a key's value. Values are compared as unsigned bytes. The condition is always
+  /// false for a key that does not exist.
   record OfValue(Bytes key, Comparison comparison, Bytes value) implements Condition {}
 
-  /// About a number.
+  /// A condition on a numeric attribute of a key.
   ///
   /// @param number 0 or more
   record OfCounter(Bytes key, Counter counter, Comparison comparison, long number)
@@ -58,14 +57,13 @@ public sealed interface Condition {
     }
   }
 
-  /// About every key of a range. If there is none, it is as if there were one key that does not
-  /// exist.
+  /// A condition on every key in a range. An empty range is treated like a single missing key.
   ///
-  /// @param each what must be true of each key; its own key does not count
+  /// @param each the condition that each key must satisfy; its own key is ignored
   record OfRange(KeyRange keys, Condition each) implements Condition {
     public OfRange {
       if (each instanceof OfRange) {
-        throw new InvalidRequestException("a condition of a range cannot have another one in it");
+        throw new InvalidRequestException("a range condition cannot contain another range condition");
       }
     }
 
@@ -75,13 +73,13 @@ public sealed interface Condition {
     }
   }
 
-  /// The same is true of every key in a range:
+  /// Requires a condition to hold permanentlyy key in a range:
   ///
   /// ```java
   /// Condition.all(KeyRange.prefix("/jobs/"), Condition.modRevision(Bytes.EMPTY, LESS, seen + 1))
   /// ```
   ///
-  /// @param each whose own key does not count
+  /// @param each the condition that each key must satisfy; its own key is ignored
   static Condition all(KeyRange keys, Condition each) {
     return new OfRange(keys, each);
   }
@@ -116,32 +114,32 @@ public sealed interface Condition {
     return value(Bytes.of(key), Comparison.EQUAL, Bytes.of(value));
   }
 
-  /// The key has a value that compares so with this one.
+  /// Compares the key's value with the given value.
   static Condition value(Bytes key, Comparison comparison, Bytes value) {
     return new OfValue(key, comparison, value);
   }
 
-  /// The key has been written so often since it was created.
+  /// Compares the key's version, which is the number of writes since it was created.
   static Condition version(Bytes key, Comparison comparison, long number) {
     return new OfCounter(key, Counter.VERSION, comparison, number);
   }
 
-  /// The key has been written so often since it was created.
+  /// Compares the key's version, which is the number of writes since it was created.
   static Condition version(String key, Comparison comparison, long number) {
     return version(Bytes.of(key), comparison, number);
   }
 
-  /// The key was created at such a revision.
+  /// Compares the revision at which the key was created.
   static Condition createRevision(Bytes key, Comparison comparison, long revision) {
     return new OfCounter(key, Counter.CREATE_REVISION, comparison, revision);
   }
 
-  /// The key ends with such a lease; 0 for none.
+  /// Compares the id of the key's lease, which is 0 if it has none.
   static Condition lease(Bytes key, Comparison comparison, long id) {
     return new OfCounter(key, Counter.LEASE, comparison, id);
   }
 
-  /// The key was last written at such a revision.
+  /// Compares the revision at which the key was last modified.
   static Condition modRevision(Bytes key, Comparison comparison, long revision) {
     return new OfCounter(key, Counter.MOD_REVISION, comparison, revision);
   }

@@ -1,6 +1,6 @@
 package dengine.api;
 
-/// The errors of calls. Each subclass says what the caller may conclude.
+/// The base class of d-engine's exceptions. Each subclass says what the caller may conclude.
 public abstract sealed class DEngineException extends RuntimeException
     permits RejectedException, OutcomeUnknownException, ClosedException, EngineStoppedException {
 

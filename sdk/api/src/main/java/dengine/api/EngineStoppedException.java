@@ -1,7 +1,7 @@
 package dengine.api;
 
-/// An error stopped the engine, because it could no longer keep its guarantees: a failed disk, a
-/// damaged log, a broken invariant. The cause says which.
+/// Thrown when the engine has stopped because it could no longer keep its guarantees, for example
+/// after a disk failure, log corruption or an invariant violation. The cause says which.
 public final class EngineStoppedException extends DEngineException {
 
   private static final long serialVersionUID = 1L;

@@ -1,9 +1,9 @@
 package dengine.api;
 
-/// A key with all that the store knows of it.
+/// A key with its value and all of its metadata.
 ///
 /// @param keyValue the key, its value and its revisions
-/// @param lease the lease that the key ends with; 0 for none
+/// @param lease the lease that the key is attached to; 0 for none
 public record Entry(KeyValue keyValue, long lease) {
 
   /// The key.

@@ -1,6 +1,6 @@
 package dengine.api;
 
-/// The request exceeds a limit or is not valid. The same request will fail again.
+/// Thrown when a request exceeds a limit or is not valid. The same request will fail again.
 public sealed class InvalidRequestException extends RejectedException
     permits PermissionDeniedException, NotFoundException {
 
@@ -10,9 +10,9 @@ public sealed class InvalidRequestException extends RejectedException
     super(message);
   }
 
-  /// @param field what is wrong
-  /// @param value what was given (a size, a number, a name; never a value's content)
-  /// @param permitted what may be given
+  /// @param field the name of the invalid field
+  /// @param value the rejected size, number or name; never the content of a stored value
+  /// @param permitted a description of the valid values
   public InvalidRequestException(String field, Object value, String permitted) {
     super(field + " = " + value + ", permitted: " + permitted);
   }

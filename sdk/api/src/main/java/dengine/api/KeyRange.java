@@ -3,10 +3,10 @@ package dengine.api;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// A range of keys in the order of their unsigned bytes: `KeyRange.prefix("/jobs/")`.
+/// A range of keys in unsigned byte order, such as `KeyRange.prefix("/jobs/")`.
 ///
-/// @param from the first key that may belong to it; empty for the least
-/// @param to the first key behind it; empty for no end
+/// @param from the start key, inclusive; empty for no lower bound
+/// @param to the end key, exclusive; empty for no upper bound
 public record KeyRange(Bytes from, Optional<Bytes> to) {
 
   private static final byte HIGHEST = (byte) 0xff;
@@ -16,22 +16,22 @@ public record KeyRange(Bytes from, Optional<Bytes> to) {
     return from(Bytes.EMPTY);
   }
 
-  /// This key and all above it.
+  /// All keys greater than or equal to `first`.
   public static KeyRange from(Bytes first) {
     return new KeyRange(first, Optional.empty());
   }
 
-  /// The keys from `first` up to `end`, which is not one of them.
+  /// The keys from `first` (inclusive) to `end` (exclusive).
   public static KeyRange of(Bytes first, Bytes end) {
     return new KeyRange(first, Optional.of(end));
   }
 
-  /// The keys from `first` up to `end`, which is not one of them.
+  /// The keys from `first` (inclusive) to `end` (exclusive).
   public static KeyRange of(String first, String end) {
     return of(Bytes.of(first), Bytes.of(end));
   }
 
-  /// One key alone.
+  /// A range that contains a single key.
   public static KeyRange only(Bytes key) {
     // The next possible key is the same with a zero byte behind it.
     byte[] next = Arrays.copyOf(key.unsafeArray(), key.length() + 1);
@@ -57,7 +57,7 @@ public record KeyRange(Bytes from, Optional<Bytes> to) {
     return prefix(Bytes.of(prefix));
   }
 
-  /// Whether it is the range of [#only].
+  /// Whether this is a single-key range, as created by [#only].
   public boolean isOneKey() {
     return to.isPresent()
         && to.get().length() == from.length() + 1

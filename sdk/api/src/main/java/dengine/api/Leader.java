@@ -4,6 +4,6 @@ package dengine.api;
 ///
 /// @param id the leader's node id
 /// @param address its `host:port` in the cluster's configuration; empty for a node that listens on
-///     no port. An embedded engine takes no reads or writes there
+///     no port. An embedded engine does not accept reads or writes at that address
 /// @param term the term it leads
 public record Leader(int id, String address, long term) {}

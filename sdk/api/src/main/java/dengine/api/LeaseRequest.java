@@ -3,15 +3,15 @@ package dengine.api;
 import java.time.Duration;
 import java.util.List;
 
-/// What [AsyncClient#lease] does. [Leases] has a method for each.
+/// A lease operation for [AsyncClient#lease]. [Leases] has a method for each operation.
 public sealed interface LeaseRequest {
 
-  /// Most leases of one [Renew].
+  /// The maximum number of leases in one [Renew].
   int MOST_RENEWED = 10_000;
 
-  /// Begins a lease. The answer has it.
+  /// Grants a lease. The response contains its status.
   ///
-  /// @param id above 0; 0 for a new one
+  /// @param id a positive lease id, or 0 to have one assigned
   record Grant(long id, Duration timeToLive) implements LeaseRequest {
     public Grant {
       if (id < 0) {
@@ -23,8 +23,8 @@ public sealed interface LeaseRequest {
     }
   }
 
-  /// Gives leases their full time again. The answer has one status for each, in this order and
-  /// without keys; nothing remains of one that has ended.
+  /// Resets leases to their full TTL. The response contains one status per lease, in request order
+  /// and without keys. An expired or revoked lease has a remaining time of zero.
   record Renew(List<Long> ids) implements LeaseRequest {
     public Renew {
       ids = List.copyOf(ids);
@@ -34,19 +34,19 @@ public sealed interface LeaseRequest {
     }
   }
 
-  /// Ends a lease, and removes its keys. The answer is empty.
+  /// Revokes a lease and deletes its keys. The response is empty.
   record Revoke(long id) implements LeaseRequest {}
 
-  /// Looks at a lease. The answer has its status, or nothing if there is no such lease.
+  /// Looks up a lease. The response contains its status, or is empty if the lease does not exist.
   ///
-  /// @param withKeys false if the answer may lack the keys, which take time where there are many
+  /// @param withKeys false if the response may omit the keys, which is faster if there are many
   record Inspect(long id, boolean withKeys) implements LeaseRequest {
-    /// With its keys.
+    /// Looks up a lease, including its keys.
     public Inspect(long id) {
       this(id, true);
     }
   }
 
-  /// The answer has all leases, in ascending order and without their keys.
+  /// Lists all leases in ascending order of id, without their keys.
   record ListAll() implements LeaseRequest {}
 }

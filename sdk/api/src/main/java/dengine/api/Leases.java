@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/// Leases: many keys that end together unless somebody renews them. `client.leases()` has them.
+/// The lease API, returned by `client.leases()`. Keys attached to a lease expire together unless
+/// the lease is renewed.
 ///
 /// ```java
 /// LeaseStatus lease = client.leases().grant(Duration.ofSeconds(10));
@@ -13,57 +14,57 @@ import java.util.concurrent.CompletionException;
 /// client.put("/workers/7/port", "8080", TimeToLive.of(lease.id()));
 /// ```
 ///
-/// Once the lease has not been renewed for its time to live, all its keys are removed at one
-/// revision. Writing a key with another time to live, or none, takes it out of its lease. Time is
-/// the cluster's, see [Client#put(Bytes, Bytes, Duration)]; a new leader gives every lease its full
-/// time again, so that no election costs anybody a lease.
+/// If a lease is not renewed within its time to live (TTL), all its keys are deleted at one
+/// revision. Writing a key with a different TTL, or without one, detaches it from its lease. Leases
+/// use cluster time; see [Client#put(Bytes, Bytes, Duration)]. A new leader resets every lease to
+/// its full TTL, so an election never causes a lease to expire.
 ///
-/// [dengine.recipes.KeptLease] renews a lease by itself. Safe for any number of threads.
+/// [dengine.recipes.KeptLease] renews a lease automatically. Thread-safe.
 public final class Leases {
 
   private final AsyncClient client;
 
-  /// The leases of this client's cluster.
+  /// Creates the lease API for a client.
   public Leases(AsyncClient client) {
     this.client = client;
   }
 
-  /// Begins a lease.
+  /// Grants a lease.
   public LeaseStatus grant(Duration timeToLive) {
     return grant(0, timeToLive);
   }
 
-  /// Begins a lease with a number that the caller chooses. Unlike [#grant(Duration)], it is not
-  /// sent again if its answer is lost.
+  /// Grants a lease with an id that the caller chooses. Unlike [#grant(Duration)], the request is
+  /// not retried if its response is lost.
   ///
-  /// @param id above 0
-  /// @throws InvalidRequestException if there is such a lease already
+  /// @param id the lease id, which is positive
+  /// @throws InvalidRequestException if the lease already exists
   public LeaseStatus grant(long id, Duration timeToLive) {
     return ask(new LeaseRequest.Grant(id, timeToLive)).get(0);
   }
 
-  /// Gives a lease its full time again.
+  /// Renews a lease, resetting it to its full TTL.
   ///
-  /// @throws NotFoundException if it has ended
+  /// @throws NotFoundException if the lease has expired or was revoked
   public void renew(long id) {
     if (ask(new LeaseRequest.Renew(List.of(id))).get(0).remaining().isZero()) {
       throw NotFoundException.lease(id);
     }
   }
 
-  /// Ends a lease, and removes its keys.
+  /// Revokes a lease and deletes its keys.
   ///
-  /// @throws NotFoundException if it has ended already
+  /// @throws NotFoundException if the lease has expired or was revoked
   public void revoke(long id) {
     var unused = ask(new LeaseRequest.Revoke(id));
   }
 
-  /// The lease with those of its keys that the caller may read; empty if it has ended.
+  /// Returns a lease with the keys that the caller may read; empty if it expired or was revoked.
   public Optional<LeaseStatus> status(long id) {
     return ask(new LeaseRequest.Inspect(id)).stream().findFirst();
   }
 
-  /// All leases, in ascending order of their numbers and without their keys.
+  /// Lists all leases in ascending order of id, without their keys.
   public List<LeaseStatus> list() {
     return ask(new LeaseRequest.ListAll());
   }

@@ -9,8 +9,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The states of a node: when it serves, which node leads, when it stops. `EmbeddedEngine` reports
-/// the node in this process, `GrpcClient` one of the cluster's. Safe for any number of threads.
+/// Reports a node's state: whether it is serving, which node is the leader, and when it stops.
+/// `EmbeddedEngine` reports the local node, and `GrpcClient` reports one of the servers.
+/// Thread-safe.
 ///
 /// ```java
 /// engine.lifecycle().watch(now -> {
@@ -18,27 +19,27 @@ import java.util.function.Predicate;
 /// });
 /// ```
 ///
-/// **States, not transitions.** A new listener gets the present state first, then each later one in
-/// order. So it need not know what happened before, and the last state it got is the present one.
+/// **States, not transitions.** A new listener gets the current state first, then each later one in
+/// order. So it need not know what happened before, and the last state it got is the current one.
 ///
 /// **A slow listener does not delay the node.** Its states wait in a queue. When there are more
 /// than [#MAX_WAITING], all but the newest are dropped; the gap in [NodeState#number] shows how
 /// many.
 public interface Lifecycle {
 
-  /// Most states that wait for a listener.
+  /// The maximum number of states queued for a listener.
   int MAX_WAITING = 64;
 
-  /// The present state.
+  /// The current state.
   ///
-  /// @throws ClusterUnavailableException if the node is in another process and does not answer in
+  /// @throws ClusterUnavailableException if the node is in another process and does not respond in
   ///     time
   NodeState state();
 
-  /// Calls the listener with the present state and with each later one.
+  /// Calls the listener with the current state and with each later one.
   ///
   /// @param listener called by one thread at a time, and never on a thread that the node needs, so
-  ///     it may block. An exception is logged, and the next state is delivered all the same
+  ///     it may block. An exception is logged, and the next state is still delivered
   Admin.Watching watch(Consumer<? super NodeState> listener);
 
   /// Why a node in this process should get no traffic even though it may know a leader: it is
@@ -49,12 +50,12 @@ public interface Lifecycle {
     return Optional.empty();
   }
 
-  /// The present leader, if the node knows one.
+  /// The current leader, if the node knows one.
   default Optional<Leader> leader() {
     return state().leader();
   }
 
-  /// The node's term at present.
+  /// The node's current term.
   default long term() {
     return state().term();
   }
@@ -62,7 +63,7 @@ public interface Lifecycle {
   /// Waits until the node serves: it knows a leader, or leads and has applied everything that
   /// earlier leaders committed.
   ///
-  /// @throws ClusterUnavailableException if that takes longer, or the thread is interrupted
+  /// @throws ClusterUnavailableException if the timeout elapses, or the thread is interrupted
   /// @throws EngineStoppedException if an error stops the node
   /// @throws ClosedException if it was closed
   default Leader waitReady(Duration timeout) {
@@ -72,11 +73,11 @@ public interface Lifecycle {
 
   /// Waits for a state.
   ///
-  /// @param wanted tested with the present state and with each later one
+  /// @param wanted tested with the current state and with each later one
   /// @return the first state that matches
-  /// @throws ClusterUnavailableException if that takes longer, or the thread is interrupted
-  /// @throws EngineStoppedException if an error stops the node before
-  /// @throws ClosedException if the node is closed before
+  /// @throws ClusterUnavailableException if the timeout elapses, or the thread is interrupted
+  /// @throws EngineStoppedException if an error stops the node first
+  /// @throws ClosedException if the node is closed first
   default NodeState await(Predicate<? super NodeState> wanted, Duration timeout) {
     CompletableFuture<NodeState> answer = new CompletableFuture<>();
     Admin.Watching watching =

@@ -4,7 +4,7 @@ package dengine.api;
 ///
 /// @param id its node id, at least 1
 /// @param address its `host:port` in the cluster's configuration
-/// @param role its role, as far as the answering node knows
+/// @param role its role, as far as the responding node knows
 public record Member(int id, String address, Role role) {
 
   /// The Raft role of a node.

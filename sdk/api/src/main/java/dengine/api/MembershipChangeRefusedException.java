@@ -1,12 +1,12 @@
 package dengine.api;
 
-/// The members cannot be changed in this way, at least not now. Nothing was changed.
+/// Thrown when a membership change is rejected, possibly only for now. Nothing was changed.
 public final class MembershipChangeRefusedException extends RejectedException {
 
   private static final long serialVersionUID = 1L;
   private final Reason reason;
 
-  /// Why a change is refused.
+  /// Why a change is rejected.
   public enum Reason {
     /// Another change is in progress, or the leader was elected just now and does not know yet
     /// whether one is, or which members answer. `GrpcClient` retries until its deadline; an
@@ -21,7 +21,7 @@ public final class MembershipChangeRefusedException extends RejectedException {
     this.reason = reason;
   }
 
-  /// Why the change was refused.
+  /// Why the change was rejected.
   public Reason reason() {
     return reason;
   }

@@ -1,17 +1,17 @@
 package dengine.api;
 
-/// A node to be added with [Admin#add]. It always joins as a learner; the factories say what
-/// becomes of it: [#voter], [#readOnly] or [#replacing].
+/// A node to be added with [Admin#add]. It always joins as a learner; the factory method determines
+/// its final role: [#voter], [#readOnly] or [#replacing].
 ///
 /// @param id the node's id, at least 1; no other running node may use it
 /// @param address where the other members reach it, `host:port`
-/// @param readOnly whether it stays a learner for ever
+/// @param readOnly whether it stays a learner permanently
 /// @param incarnation the random number that was written when its disk was set up; 0 if unknown:
 ///     the node then sends it when it first connects
 /// @param replaces the member that is removed in the step that makes this node a voter; 0 for none
 public record NewMember(int id, String address, boolean readOnly, long incarnation, int replaces) {
 
-  /// Most bytes of an address.
+  /// The maximum length of an address, in bytes.
   public static final int MAX_ADDRESS_BYTES = 1024;
 
   public NewMember {
@@ -27,7 +27,7 @@ public record NewMember(int id, String address, boolean readOnly, long incarnati
         !readOnly || replaces == 0,
         "replaces",
         replaces,
-        "0 where readOnly is set: a node that never gets a vote cannot replace a member");
+        "0 if readOnly is set: a node that never gets a vote cannot replace a member");
   }
 
   /// A node that becomes a voter once it has caught up.

@@ -6,8 +6,8 @@ import java.util.OptionalLong;
 
 /// The state of a node at one moment, as [Lifecycle] reports it.
 ///
-/// @param number counts the node's states since its start, from 1 without gaps. A gap between two
-///     states that a listener gets means that it was too slow and the states between them were
+/// @param number the state's sequence number, counted from 1 when the node starts. A gap between
+///     two states that a listener gets means that it was too slow and the states between them were
 ///     dropped
 /// @param nodeId the node's id; 0 from a client that has never reached a node
 /// @param phase whether the node serves
@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 /// @param leader the leader of that term, if the node knows it
 /// @param firstCommit index of the first entry of the term, once the node has applied it. From then
 ///     on the node has everything that earlier leaders acknowledged, which a linearizable read
-///     waits for. Where that entry is no longer known, a later one of the same term
-/// @param cause the error that stops the node, if one does, as text
+///     waits for. If that entry is no longer known, this is a later entry of the same term
+/// @param cause a description of the error that stopped the node, if any
 public record NodeState(
     long number,
     int nodeId,
@@ -34,20 +34,21 @@ public record NodeState(
   /// `STOPPED` are final.
   public enum Phase {
 
-    /// The node knows no leader that serves: it has just started, or there is an election.
+    /// The node does not know of a serving leader: it has just started, or an election is in
+    /// progress.
     WAITING,
 
     /// The node knows a leader, or leads and has applied everything that earlier leaders committed.
     SERVING,
 
-    /// The node refuses new calls, finishes those in progress, and transfers leadership.
+    /// The node rejects new calls, finishes those in progress, and transfers leadership.
     STOPPING,
 
     /// The node has stopped and released everything. `GrpcClient` does not report this: the node's
-    /// connections end before.
+    /// connections close first.
     STOPPED,
 
-    /// Reported by `GrpcClient` only: no server answers. The other values are the last known ones.
+    /// Reported by `GrpcClient` only: no server responds. The other values are the last known ones.
     UNREACHABLE
   }
 
@@ -63,7 +64,7 @@ public record NodeState(
     return phase == Phase.SERVING;
   }
 
-  /// Whether the node leads and takes calls.
+  /// Whether the node is the leader and accepts calls.
   public boolean isLeader() {
     return isServing() && role.isPresent() && role.get() == Member.Role.LEADER;
   }

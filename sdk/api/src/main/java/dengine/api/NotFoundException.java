@@ -1,7 +1,7 @@
 package dengine.api;
 
-/// What the request refers to does not exist: a lease that has ended, or a key that was to keep its
-/// value.
+/// Thrown when a request refers to something that does not exist: an expired or revoked lease, or a
+/// key whose value the request was meant to keep.
 public final class NotFoundException extends InvalidRequestException {
 
   private static final long serialVersionUID = 1L;
@@ -15,37 +15,37 @@ public final class NotFoundException extends InvalidRequestException {
     this.session = session;
   }
 
-  /// The session by whose numbers a client's writes are known has ended. This attempt had no
-  /// effect; an earlier one may have.
+  /// Reports that the client's deduplication session has ended. This attempt had no effect; an
+  /// earlier one may have.
   public static NotFoundException session(long id) {
     return new NotFoundException(
         "the client's session " + Long.toHexString(id) + " has ended", false, true);
   }
 
-  /// Whether a client's session has ended, and not a lease or a key.
+  /// Whether the missing item is a client session rather than a lease or a key.
   public boolean isSession() {
     return session;
   }
 
-  /// There is no such lease, or none any more.
+  /// Reports that a lease does not exist.
   public static NotFoundException lease(long id) {
     return new NotFoundException(
-        "there is no lease " + Long.toHexString(id) + ": it has ended, or was never granted",
+        "there is no lease " + Long.toHexString(id) + ": it has expired, was revoked or was never granted",
         true,
         false);
   }
 
-  /// There is no such key.
+  /// Reports that a key does not exist.
   public static NotFoundException key(Bytes key) {
     return new NotFoundException("there is no key " + key, false, false);
   }
 
-  /// For a message that came over the network.
+  /// Creates an exception from an error message received over the network.
   public static NotFoundException of(String message, boolean lease) {
     return new NotFoundException(message, lease, false);
   }
 
-  /// Whether a lease is missing, and not a key.
+  /// Whether the missing item is a lease rather than a key.
   public boolean isLease() {
     return lease;
   }

@@ -2,8 +2,8 @@ package dengine.api;
 
 import java.util.Optional;
 
-/// The node that was asked is not the leader. `GrpcClient` goes to the leader itself. The caller of
-/// an embedded engine has to send the request to the engine that leads.
+/// Thrown when the node that received the request is not the leader. `GrpcClient` retries on the
+/// leader automatically. The caller of an embedded engine must send the request to the leader.
 public final class NotLeaderException extends RejectedException {
 
   private static final long serialVersionUID = 1L;
@@ -15,8 +15,8 @@ public final class NotLeaderException extends RejectedException {
   public NotLeaderException(int leaderId, String leaderAddress) {
     super(
         leaderId == 0
-            ? "this node does not lead, and knows no leader at present"
-            : "this node does not lead; the leader is node "
+            ? "this node is not the leader, and no leader is currently known"
+            : "this node is not the leader; the leader is node "
                 + leaderId
                 + (leaderAddress.isEmpty() ? "" : " at " + leaderAddress));
     this.leaderId = leaderId;
@@ -30,8 +30,8 @@ public final class NotLeaderException extends RejectedException {
 
   /// The leader's `host:port` in the cluster's configuration, if known: the address at which the
   /// other members reach it. Clients reach a standalone server at the same port, but the host may
-  /// have another name for them, in containers for instance. An embedded engine takes no reads or
-  /// writes there: only its own process can make them.
+  /// have another name for them, in containers for instance. An embedded engine does not accept
+  /// reads or writes at that address: only its own process can make them.
   public Optional<String> leaderAddress() {
     return leaderAddress.isEmpty() ? Optional.empty() : Optional.of(leaderAddress);
   }

@@ -3,25 +3,25 @@ package dengine.api;
 import java.time.Duration;
 import java.util.Optional;
 
-/// One of the things that a [Transaction] does.
+/// A read or write within a [Transaction].
 public sealed interface Operation {
 
-  /// The key that is read or written; of a range where it begins.
+  /// The key that is read or written, or the start of the range.
   Bytes key();
 
   /// Stores a value.
   ///
-  /// @param ttl see [Client#put(Bytes, Bytes, Duration)]; empty for a key that never expires. Of
-  ///     several keys with the same time to live, each expires a millisecond after the one before
+  /// @param ttl see [Client#put(Bytes, Bytes, Duration)]; empty for a key that never expires. If
+  ///     several keys have the same TTL, each expires a millisecond after the one before
   record Put(Bytes key, Bytes value, Optional<Duration> ttl) implements Operation {}
 
-  /// Removes a key. One that does not exist is no error.
+  /// Deletes a key. It is not an error if the key does not exist.
   record Delete(Bytes key) implements Operation {}
 
-  /// Reads a key, as the operations before it have left it.
+  /// Reads a key. The read sees the transaction's earlier operations.
   record Get(Bytes key) implements Operation {}
 
-  /// Reads a range of keys, as the operations before it have left it.
+  /// Reads a range of keys. The read sees the transaction's earlier operations.
   record Query(RangeQuery query) implements Operation {
     @Override
     public Bytes key() {
@@ -29,7 +29,7 @@ public sealed interface Operation {
     }
   }
 
-  /// Removes all keys of a range.
+  /// Removes all keys in a range.
   record DeleteRange(KeyRange keys) implements Operation {
     @Override
     public Bytes key() {
@@ -37,12 +37,12 @@ public sealed interface Operation {
     }
   }
 
-  /// Gives a key another time to live, and leaves its value.
+  /// Changes a key's TTL without changing its value.
   ///
   /// @param ttl empty for a key that never expires
   record Touch(Bytes key, Optional<Duration> ttl) implements Operation {}
 
-  /// Does what another transaction says. Its conditions are about the state before all operations.
+  /// A nested transaction. Its conditions are evaluated before any operation is applied.
   record Nested(Transaction transaction) implements Operation {
     @Override
     public Bytes key() {
@@ -55,22 +55,22 @@ public sealed interface Operation {
     return new Put(key, value, Optional.empty());
   }
 
-  /// Stores a text.
+  /// Stores a string.
   static Operation put(String key, String value) {
     return put(Bytes.of(key), Bytes.of(value));
   }
 
-  /// Stores a value that expires, see [Client#put(Bytes, Bytes, Duration)].
+  /// Stores a value that expires; see [Client#put(Bytes, Bytes, Duration)].
   static Operation put(Bytes key, Bytes value, Duration ttl) {
     return new Put(key, value, Optional.of(ttl));
   }
 
-  /// Stores a text that expires.
+  /// Stores a string that expires.
   static Operation put(String key, String value, Duration ttl) {
     return put(Bytes.of(key), Bytes.of(value), ttl);
   }
 
-  /// Removes all keys of a range.
+  /// Removes all keys in a range.
   static Operation delete(KeyRange keys) {
     return new DeleteRange(keys);
   }

@@ -1,8 +1,8 @@
 package dengine.api;
 
-/// The write may or may not take effect, now or a little later: its deadline passed, the leader
-/// lost its leadership, or the connection broke after the write was sent. A retry is safe only for
-/// an idempotent write, or for a compare-and-swap whose value no other client writes.
+/// Thrown when a write may or may not take effect, now or a little later: its deadline passed, the
+/// leader lost its leadership, or the connection broke after the write was sent. A retry is safe
+/// only for an idempotent write, or for a compare-and-swap whose value no other client writes.
 public final class OutcomeUnknownException extends DEngineException {
 
   private static final long serialVersionUID = 1L;

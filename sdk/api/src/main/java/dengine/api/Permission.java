@@ -2,14 +2,14 @@ package dengine.api;
 
 import java.util.Locale;
 
-/// What a role may do with some keys.
+/// A role's permission to access a range of keys.
 ///
 /// @param access reading, writing, or both
-/// @param range one key, all keys with one beginning, or any other range that has a key
+/// @param range a single key, a prefix, or any other non-empty range
 public record Permission(Access access, KeyRange range) {
 
-  /// What may be done. Compare-and-swap needs both, because its result says whether the value is as
-  /// expected.
+  /// The type of access. Compare-and-swap needs both read and write access, because its result
+  /// reveals whether the value is as expected.
   public enum Access {
     READ,
     WRITE,
@@ -28,29 +28,29 @@ public record Permission(Access access, KeyRange range) {
 
   public Permission {
     if (!range.contains(range.from())) {
-      throw new InvalidRequestException("range", range, "an end above its beginning");
+      throw new InvalidRequestException("range", range, "a range whose end is greater than its start");
     }
     if (range.isOneKey() && range.from().length() == 0) {
       throw new InvalidRequestException("key bytes", 0, "1 or more; a prefix may be empty");
     }
   }
 
-  /// For one key, or for all keys that begin with it.
+  /// Creates a permission for a single key or a prefix.
   public Permission(Access access, Bytes keys, boolean prefix) {
     this(access, prefix ? KeyRange.prefix(keys) : KeyRange.only(keys));
   }
 
-  /// For one key.
+  /// Creates a permission for a single key.
   public static Permission key(Access access, String key) {
     return new Permission(access, Bytes.of(key), false);
   }
 
-  /// For all keys that begin with a prefix, which may be empty.
+  /// Creates a permission for all keys with a prefix, which may be empty.
   public static Permission prefix(Access access, String prefix) {
     return new Permission(access, Bytes.of(prefix), true);
   }
 
-  /// Whether it is for all keys with one beginning.
+  /// Whether this permission is for a prefix.
   public boolean prefix() {
     return range.equals(KeyRange.prefix(range.from()));
   }
@@ -65,12 +65,12 @@ public record Permission(Access access, KeyRange range) {
     return range.contains(key);
   }
 
-  /// Whether it covers all keys of a range.
+  /// Whether it covers all keys in a range.
   public boolean includesAll(KeyRange other) {
     return range.containsAll(other);
   }
 
-  /// Whether it covers all keys with this beginning.
+  /// Whether it covers all keys with this prefix.
   public boolean includesAll(Bytes beginning) {
     return range.containsAll(KeyRange.prefix(beginning));
   }

@@ -1,14 +1,14 @@
 package dengine.api;
 
-/// The user may not do this, or the client has not signed in. The same request will fail again
-/// until an administrator grants the right.
+/// Thrown when the user lacks a permission or the client has not authenticated. The same request
+/// will fail again until an administrator grants the permission.
 public final class PermissionDeniedException extends InvalidRequestException {
 
   private static final long serialVersionUID = 1L;
 
   private final boolean signInNeeded;
 
-  /// A user who has signed in may not do this.
+  /// Creates an exception for an authenticated user who lacks a permission.
   public PermissionDeniedException(String message) {
     this(message, false);
   }
@@ -19,7 +19,7 @@ public final class PermissionDeniedException extends InvalidRequestException {
     this.signInNeeded = signInNeeded;
   }
 
-  /// Whether the client has not signed in, or its sign-in is no longer valid.
+  /// Whether authentication is required: the client has not authenticated, or must do so again.
   public boolean isSignInNeeded() {
     return signInNeeded;
   }

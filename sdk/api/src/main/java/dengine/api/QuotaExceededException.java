@@ -2,12 +2,12 @@ package dengine.api;
 
 import java.time.Duration;
 
-/// The stored data has reached its limit on one of the cluster's voters, and this write would make
-/// it larger. Nothing was written. Reads, deletes, and writes that need no more room than what they
-/// replace go on; as soon as there is room again, so do all others.
+/// Thrown when a write would grow the data while a voter has reached its storage quota. Nothing was
+/// written. Reads, deletes and writes that need no more space than the data they replace still
+/// succeed. Other writes succeed again as soon as space is freed.
 ///
-/// The message names the limit, what is in use, and what to do. `GrpcClient` does not retry such a
-/// write by itself: room seldom returns within a deadline.
+/// The message gives the limit, the current usage and what to do. `GrpcClient` does not retry such
+/// a write, because space is rarely freed within a deadline.
 public final class QuotaExceededException extends RateLimitedException {
 
   private static final long serialVersionUID = 1L;

@@ -10,16 +10,14 @@ import java.util.Optional;
 /// ```
 ///
 /// @param keys the range
-/// @param limit most entries to return; 0 for all, which must fit into one answer. In ascending
-///     order of keys there may be fewer, if they are large: see [RangeResult#more]
-/// @param revision the revision to read at; 0 for the present one. For past ones nodes have to keep
-///     a history, see the manual
-/// @param content what to return of each key
-/// @param order which entries come first
-/// @param descending whether the order is turned round
-/// @param changed only keys that were written and created at such revisions; the count has the
-///     others
-///     as well
+/// @param limit the maximum number of entries; 0 for all, which must fit in one response. A query
+///     in ascending key order may return fewer if the entries are large; see [RangeResult#more]
+/// @param revision the revision to read at; 0 for the current one. Reading a past revision requires
+///     the nodes to keep history; see the manual
+/// @param content what to return for each key
+/// @param order the attribute to sort by
+/// @param descending whether to sort in descending order
+/// @param changed filters entries by mod and create revision; does not affect the count
 /// @param policy the consistency of the read
 public record RangeQuery(
     KeyRange keys,
@@ -31,13 +29,13 @@ public record RangeQuery(
     Revisions changed,
     ReadPolicy policy) {
 
-  /// What a query returns of each key.
+  /// What a query returns for each key.
   public enum Content {
-    /// Everything.
+    /// Keys, values and metadata.
     ENTRIES,
-    /// Everything but the values.
+    /// Keys and metadata, without values.
     KEYS,
-    /// Nothing: only the number of keys.
+    /// Only the number of keys.
     COUNT
   }
 
@@ -50,18 +48,18 @@ public record RangeQuery(
     VALUE
   }
 
-  /// Bounds for revisions, all included. 0 for none.
+  /// Inclusive bounds on a key's mod and create revisions. 0 means unbounded.
   ///
-  /// @param leastMod least revision of the last write
-  /// @param mostMod greatest revision of the last write
-  /// @param leastCreate least revision of the creation
-  /// @param mostCreate greatest revision of the creation
+  /// @param leastMod minimum revision of the last write
+  /// @param mostMod maximum revision of the last write
+  /// @param leastCreate minimum revision at which the key was created
+  /// @param mostCreate maximum revision at which the key was created
   public record Revisions(long leastMod, long mostMod, long leastCreate, long mostCreate) {
 
     /// No bounds.
     public static final Revisions ANY = new Revisions(0, 0, 0, 0);
 
-    /// Whether a key was created and last written at such revisions.
+    /// Whether a key's create and mod revisions are within the bounds.
     public boolean include(long create, long mod) {
       return mod >= leastMod
           && create >= leastCreate
@@ -79,29 +77,29 @@ public record RangeQuery(
     }
   }
 
-  /// All entries of a range as they are now, in ascending order of keys, linearizable.
+  /// Creates a linearizable query for all current entries in a range, in ascending key order.
   public static RangeQuery of(KeyRange keys) {
     return new RangeQuery(
         keys, 0, 0, Content.ENTRIES, Order.KEY, false, Revisions.ANY, ReadPolicy.LINEARIZABLE);
   }
 
-  /// This query with at most this many entries.
+  /// Returns a copy that reads at most this many entries.
   public RangeQuery limit(int most) {
     return new RangeQuery(keys, most, revision, content, order, descending, changed, policy);
   }
 
-  /// This query at a past revision.
+  /// Returns a copy that reads at a past revision.
   public RangeQuery at(long past) {
     return new RangeQuery(keys, limit, past, content, order, descending, changed, policy);
   }
 
-  /// The query for the entries that follow a result of this one, at the same revision; empty if
-  /// there are none. If anything is written meanwhile, it needs nodes that keep a history.
+  /// Returns the query for the next page, at the same revision; empty after the last page. If
+  /// anything is written between pages, the nodes must keep history.
   ///
-  /// @throws InvalidRequestException unless the order is that of keys
+  /// @throws InvalidRequestException if the query is not sorted by key
   public Optional<RangeQuery> after(RangeResult page) {
     if (order != Order.KEY) {
-      throw new InvalidRequestException("order of a query that is continued", order, "KEY");
+      throw new InvalidRequestException("order of a paginated query", order, "KEY");
     }
     if (!page.more() || page.entries().isEmpty()) {
       return Optional.empty();
@@ -116,12 +114,12 @@ public record RangeQuery(
         new RangeQuery(rest, limit, same, content, order, descending, changed, policy));
   }
 
-  /// This query without values.
+  /// Returns a copy that omits the values.
   public RangeQuery keysOnly() {
     return with(Content.KEYS);
   }
 
-  /// This query for the number of keys alone.
+  /// Returns a copy that only counts the keys.
   public RangeQuery countOnly() {
     return with(Content.COUNT);
   }
@@ -130,22 +128,22 @@ public record RangeQuery(
     return new RangeQuery(keys, limit, revision, wanted, order, descending, changed, policy);
   }
 
-  /// This query with another order.
+  /// Returns a copy that sorts by the given attribute.
   public RangeQuery orderBy(Order by) {
     return new RangeQuery(keys, limit, revision, content, by, descending, changed, policy);
   }
 
-  /// This query with its order turned round.
+  /// Returns a copy with the sort order reversed.
   public RangeQuery reversed() {
     return new RangeQuery(keys, limit, revision, content, order, !descending, changed, policy);
   }
 
-  /// This query for keys that were created and last written at such revisions.
+  /// Returns a copy that filters keys by their create and mod revisions.
   public RangeQuery changed(Revisions bounds) {
     return new RangeQuery(keys, limit, revision, content, order, descending, bounds, policy);
   }
 
-  /// This query with this consistency.
+  /// Returns a copy with the given read consistency.
   public RangeQuery policy(ReadPolicy freshness) {
     return new RangeQuery(keys, limit, revision, content, order, descending, changed, freshness);
   }

@@ -2,11 +2,11 @@ package dengine.api;
 
 import java.util.List;
 
-/// What a [RangeQuery] found.
+/// The result of a [RangeQuery].
 ///
-/// @param revision the present revision, at which or after which the keys were read
+/// @param revision the current revision, even if the query read a past one
 /// @param entries in the order of the query
-/// @param count number of keys in the range, whatever the limit
+/// @param count number of keys in the range, regardless of the limit
 /// @param more whether the limit left entries out
 public record RangeResult(long revision, List<Entry> entries, long count, boolean more) {
   public RangeResult {

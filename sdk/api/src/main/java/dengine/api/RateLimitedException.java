@@ -2,7 +2,8 @@ package dengine.api;
 
 import java.time.Duration;
 
-/// A limit was reached, such as a full queue. Nothing was written; retry after [#retryAfter].
+/// Thrown when a limit is reached, such as a full queue. Nothing was written; retry after
+/// [#retryAfter].
 public sealed class RateLimitedException extends RejectedException permits QuotaExceededException {
 
   private static final long serialVersionUID = 1L;
@@ -13,7 +14,7 @@ public sealed class RateLimitedException extends RejectedException permits Quota
     this.retryAfter = retryAfter;
   }
 
-  /// @param message complete, without advice on when to retry
+  /// @param message the complete message; no retry advice is appended
   RateLimitedException(Duration retryAfter, String message) {
     super(message);
     this.retryAfter = retryAfter;

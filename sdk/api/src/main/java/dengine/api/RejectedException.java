@@ -1,6 +1,7 @@
 package dengine.api;
 
-/// The request was refused: a write is not in the log and never will be. A retry is safe.
+/// Thrown when a request is rejected. A rejected write is not in the log and never will be, so it
+/// is safe to retry.
 public abstract sealed class RejectedException extends DEngineException
     permits NotLeaderException,
         InvalidRequestException,

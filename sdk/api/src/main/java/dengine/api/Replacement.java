@@ -8,13 +8,13 @@ import java.util.concurrent.TimeoutException;
 
 /// The progress of [Admin#replace].
 ///
-/// @param complete whether the new node has its vote and the old one is removed. Otherwise the new
+/// @param complete whether the new node is a voter and the old one is removed. Otherwise the new
 ///     node is a learner that is still catching up; the cluster completes the replacement, and the
 ///     old member keeps its vote until then
 /// @param membership the last known configuration
 public record Replacement(boolean complete, ClusterMembership membership) {
 
-  /// Waits until the new node has replaced the old one, or the time is over.
+  /// Waits until the new node has replaced the old one, or the timeout elapses.
   static Replacement await(Admin admin, int oldId, int newId, Duration atMost) {
     CompletableFuture<ClusterMembership> done = new CompletableFuture<>();
     Admin.Watching watching =
@@ -32,7 +32,7 @@ public record Replacement(boolean complete, ClusterMembership membership) {
       throw new IllegalStateException(e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new OutcomeUnknownException("interrupted while a node replaces another one", e);
+      throw new OutcomeUnknownException("interrupted while waiting for a member to be replaced", e);
     }
   }
 

@@ -2,16 +2,16 @@ package dengine.api;
 
 import java.util.List;
 
-/// A name for what some users may do.
+/// A named set of permissions that can be granted to users.
 ///
-/// @param name how users get it
-/// @param permissions what it permits with keys
+/// @param name the name by which the role is granted
+/// @param permissions the role's permissions on keys
 public record Role(String name, List<Permission> permissions) {
 
-  /// May do everything: keys, members, snapshots, users. It always exists.
+  /// The built-in role with full access to keys, members, snapshots and users.
   public static final String ADMIN = "admin";
 
-  /// May read the status and metrics of nodes, and no keys. It always exists.
+  /// The built-in role that may read node status and metrics, but not keys.
   public static final String MONITOR = "monitor";
 
   /// May take and download snapshots, which contain all keys and password hashes. If the cluster

@@ -1,10 +1,10 @@
 package dengine.api;
 
-/// A finished snapshot of one node.
+/// Describes a completed snapshot of one node.
 ///
 /// @param nodeId the node that took it
 /// @param index index of the last log entry it includes
-/// @param term of that entry
+/// @param term the term of that entry
 /// @param bytes length of its file
 /// @param createdMillis when it was taken, in milliseconds since 1970
 public record Snapshot(int nodeId, long index, long term, long bytes, long createdMillis) {}

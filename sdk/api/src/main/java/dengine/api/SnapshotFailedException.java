@@ -1,7 +1,8 @@
 package dengine.api;
 
-/// There is no snapshot, or it could not be taken or read: a full disk, a state machine without
-/// snapshots, a damaged file. The node goes on, with its data unchanged.
+/// Thrown when there is no snapshot, or one could not be taken or read. Possible causes are a full
+/// disk, a corrupt file, or a state machine that does not support snapshots. The node keeps running
+/// with its data unchanged.
 public final class SnapshotFailedException extends RejectedException {
 
   private static final long serialVersionUID = 1L;

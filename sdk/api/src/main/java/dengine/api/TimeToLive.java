@@ -3,14 +3,14 @@ package dengine.api;
 import dengine.api.expiry.Expiry;
 import java.time.Duration;
 
-/// How long a key may live: 1 millisecond to a hundred years.
+/// Special values and conversions for a key's time to live (TTL), which is 1 ms to 100 years.
 public final class TimeToLive {
 
-  /// The longest time to live, a hundred years. For a permanent key, give none.
+  /// The maximum TTL, 100 years. For a permanent key, omit the TTL.
   public static final Duration LONGEST = Duration.ofDays(36_525);
 
-  /// Stands for the time that a key has left: the write changes its value, and neither renews nor
-  /// ends its time to live. A key without one, or that does not exist, becomes permanent.
+  /// A special TTL that makes a write change the value but keep the key's existing expiry. A key
+  /// that has no TTL, or does not exist yet, becomes permanent.
   ///
   /// ```java
   /// client.replace(lock, me, newToken, TimeToLive.KEEP);
@@ -22,7 +22,7 @@ public final class TimeToLive {
 
   private TimeToLive() {}
 
-  /// Stands for a lease: the key ends with it, see [Leases].
+  /// Returns a special TTL that attaches the key to a lease; see [Leases].
   ///
   /// ```java
   /// client.put("/workers/7", "busy", TimeToLive.of(lease));
@@ -36,7 +36,7 @@ public final class TimeToLive {
     return Duration.ofSeconds(-lease, LEASE_NANOS);
   }
 
-  /// The time for a number from [#millis].
+  /// Converts a result of [#millis] back to a TTL.
   public static Duration ofMillis(long millis) {
     Expiry expiry = Expiry.decode(millis);
     if (expiry instanceof Expiry.WithLease leased) {
@@ -45,8 +45,8 @@ public final class TimeToLive {
     return expiry instanceof Expiry.Keep ? KEEP : Duration.ofMillis(millis);
   }
 
-  /// The time in whole milliseconds, rounded up; -1 for [#KEEP]; below that, -1 minus its id, for a
-  /// lease.
+  /// Encodes a TTL as whole milliseconds, rounded up. [#KEEP] is encoded as -1, and a lease as -1
+  /// minus its id.
   ///
   /// @throws InvalidRequestException if it is not positive, or longer than [#LONGEST]
   public static long millis(Duration ttl) {

@@ -3,8 +3,9 @@ package dengine.api;
 import java.util.List;
 import java.util.Map;
 
-/// Operations on several keys that take place together: all at one revision, or none. Nobody sees
-/// one without the others, and nothing happens between the conditions and the operations.
+/// An atomic transaction on several keys. Its operations all take effect at one revision, or none
+/// does. Readers never see a partial result, and no other write comes between the conditions and
+/// the operations.
 ///
 /// ```java
 /// KeyValue from = client.get("/accounts/ada").orElseThrow();
@@ -15,9 +16,9 @@ import java.util.Map;
 /// boolean done = client.commit(transfer).succeeded(); // if not: read again, and try again
 /// ```
 ///
-/// @param conditions all must be true for `operations` to take place; none is always true
-/// @param operations in their order
-/// @param alternatives take place instead if a condition is not true
+/// @param conditions must all be true for `operations` to run; an empty list counts as true
+/// @param operations run in order if all conditions are true
+/// @param alternatives run instead if any condition is false
 public record Transaction(
     List<Condition> conditions, List<Operation> operations, List<Operation> alternatives) {
 
@@ -27,17 +28,17 @@ public record Transaction(
     alternatives = List.copyOf(alternatives);
   }
 
-  /// A transaction that does something if all of this is true; what, [#then] says.
+  /// Creates a transaction with these conditions. Set its operations with [#then].
   public static Transaction when(Condition... conditions) {
     return new Transaction(List.of(conditions), List.of(), List.of());
   }
 
-  /// A transaction that does this in any case.
+  /// Creates an unconditional transaction.
   public static Transaction of(Operation... operations) {
     return new Transaction(List.of(), List.of(operations), List.of());
   }
 
-  /// A transaction that does this in any case: a batch that was collected step by step.
+  /// Creates an unconditional transaction from a list of operations.
   public static Transaction of(List<Operation> operations) {
     return new Transaction(List.of(), operations, List.of());
   }
@@ -47,12 +48,12 @@ public record Transaction(
         values.entrySet().stream().map(e -> Operation.put(e.getKey(), e.getValue())).toList());
   }
 
-  /// This transaction with what it does if all conditions are true.
+  /// Returns a copy that runs these operations if all conditions are true.
   public Transaction then(Operation... whatToDo) {
     return new Transaction(conditions, List.of(whatToDo), alternatives);
   }
 
-  /// This transaction with what it does if a condition is not true. Nothing unless called.
+  /// Returns a copy that runs these operations if any condition is false. The default is none.
   public Transaction otherwise(Operation... whatToDo) {
     return new Transaction(conditions, operations, List.of(whatToDo));
   }

@@ -3,16 +3,15 @@ package dengine.api;
 import java.util.List;
 import java.util.Optional;
 
-/// What a [Transaction] did.
+/// The result of a [Transaction].
 ///
-/// @param succeeded whether all conditions were true, and the operations took place; otherwise the
+/// @param succeeded whether all conditions were true, and the operations ran; otherwise the
 ///     alternatives did
-/// @param revision of the transaction, and of all that it wrote
-/// @param found one for each [Operation.Get] that took place, in their order; empty where the key
-///     does not exist
-/// @param ranges one for each [Operation.Query] that took place
+/// @param revision the revision of the transaction and of all its writes
+/// @param found one for each [Operation.Get] that ran, in order; empty where the key does not exist
+/// @param ranges one for each [Operation.Query] that ran
 /// @param removed number of keys that each [Operation.DeleteRange] removed
-/// @param nested one for each [Operation.Nested] that took place
+/// @param nested one for each [Operation.Nested] that ran
 public record TransactionResult(
     boolean succeeded,
     long revision,

@@ -2,11 +2,11 @@ package dengine.api;
 
 import java.util.List;
 
-/// A user who may sign in.
+/// A user account.
 ///
-/// @param name also the common name of a client's certificate that stands for this user
-/// @param roles what the user may do
-/// @param hasPassword whether there is a password; without one, only a certificate signs in
+/// @param name the user name; a client certificate with this common name identifies the user
+/// @param roles the roles granted to the user
+/// @param hasPassword whether a password is set; if not, the user needs a client certificate
 public record User(String name, List<String> roles, boolean hasPassword) {
 
   public User {

@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 
-/// A stream of the changes of a key, or of all keys below a prefix. A change comes when the watched
-/// node has applied it.
+/// A stream of changes to a key, or to all keys under a prefix. A change is delivered once the
+/// watched node has applied it.
 ///
-/// **Order.** Changes come in the order of the log, each exactly once and without a gap. When that
-/// is no longer possible, the last event is a [WatchEvent.Canceled] that says why. A write that
-/// changes nothing, such as the deletion of a key that does not exist, gives no event.
+/// **Order.** Changes arrive in log order, each exactly once and without a gap. When that is no
+/// longer possible, the last event is a [WatchEvent.Canceled] that says why. A write that changes
+/// nothing, such as the deletion of a key that does not exist, produces no event.
 ///
 /// **Watch first, then scan.** The watch delivers every change after [#revision]. So a scan at
 /// revision *r*, and the events after *r*, together are complete:
@@ -25,11 +25,10 @@ import java.util.function.Consumer;
 /// ```
 ///
 /// **Receiving events.** Use one of four ways: [#next] and [#poll], [#iterator], [#listen], or
-/// [#publisher]; never two for the same watch. Events that were not taken yet wait in a bounded
+/// [#publisher]; never two for the same watch. Events that have not been consumed wait in a bounded
 /// buffer.
 ///
-/// Safe for any number of threads. Close it after use; a watch that delivered its last event is
-/// closed.
+/// Thread-safe. Close it after use; a watch that delivered its last event is closed.
 public interface Watch extends Iterable<WatchEvent>, AutoCloseable {
 
   /// The watch delivers exactly the changes with a greater revision than this.
@@ -37,14 +36,14 @@ public interface Watch extends Iterable<WatchEvent>, AutoCloseable {
 
   /// Waits for the next event.
   ///
-  /// @throws ClosedException if there is none: the watch was closed, or its last event was taken
+  /// @throws ClosedException if there is none: the watch was closed, or its last event was consumed
   /// @throws ClusterUnavailableException if the thread is interrupted; nothing is lost
   WatchEvent next();
 
   /// Waits for the next event for a limited time.
   ///
   /// @param timeout zero to return at once
-  /// @throws ClosedException if there is none: the watch was closed, or its last event was taken
+  /// @throws ClosedException if there is none: the watch was closed, or its last event was consumed
   /// @throws ClusterUnavailableException if the thread is interrupted; nothing is lost
   Optional<WatchEvent> poll(Duration timeout);
 
@@ -56,14 +55,14 @@ public interface Watch extends Iterable<WatchEvent>, AutoCloseable {
   /// Calls a listener with each event, one at a time, the last one included. It runs on the
   /// client's threads, so it must not block for long. If it throws, the watch is closed.
   ///
-  /// @throws IllegalStateException if the events are already received in another way
+  /// @throws IllegalStateException if the events are already being consumed in another way
   void listen(Consumer<? super WatchEvent> listener);
 
   /// The events as a reactive stream for one subscriber. It completes after the last event;
   /// cancelling it closes the watch.
   Flow.Publisher<WatchEvent> publisher();
 
-  /// Ends the watch and drops the events that were not taken.
+  /// Ends the watch and drops the events that were not consumed.
   @Override
   void close();
 }

@@ -5,8 +5,8 @@ import java.util.Optional;
 /// An event of a [Watch].
 public sealed interface WatchEvent {
 
-  /// Index of the log entry that made the change, the same that the write returned. Several changes
-  /// may share one. [Progress] and [Canceled] define their own meaning.
+  /// Index of the log entry that made the change, which is the revision that the write returned.
+  /// Several changes may share one. [Progress] and [Canceled] define their own meaning.
   long revision();
 
   /// A change of a key.
@@ -15,7 +15,7 @@ public sealed interface WatchEvent {
     /// The key that changed.
     Bytes key();
 
-    /// The value before the change; empty if there was none, or if the watch did not ask for it,
+    /// The value before the change; empty if there was none, or if the watch did not ask for it;
     /// see [WatchOptions#previousValues].
     Optional<Bytes> previous();
   }
@@ -25,11 +25,11 @@ public sealed interface WatchEvent {
 
   /// A key was removed.
   ///
-  /// @param expired whether its time to live was over
+  /// @param expired whether the key was deleted because its TTL expired
   record Delete(long revision, Bytes key, Optional<Bytes> previous, boolean expired)
       implements Change {}
 
-  /// A sign that the watch is alive, sent at a configured interval while there are no changes.
+  /// A progress notification, sent at a configured interval while there are no changes.
   ///
   /// @param revision every change up to it was delivered
   record Progress(long revision) implements WatchEvent {}
@@ -45,19 +45,20 @@ public sealed interface WatchEvent {
   /// Why a watch could not continue.
   enum Reason {
 
-    /// The application took events more slowly than they came. Those up to [Canceled#revision] were
-    /// delivered: start a new watch after it, or read the present state and watch from there.
+    /// The application consumed events more slowly than they arrived. Those up to
+    /// [Canceled#revision] were delivered: start a new watch after it, or read the current state
+    /// and watch from there.
     BUFFER_OVERFLOW,
 
     /// The node's history no longer has the next changes, or not the previous values that were
-    /// requested: it installed a snapshot, or the revision was too old. Read the present state and
+    /// requested: it installed a snapshot, or the revision was too old. Read the current state and
     /// watch from there.
     COMPACTED,
 
     /// The node stopped, or the client was closed.
     STOPPED,
 
-    /// The user has lost the right to read these keys, or is no user any more.
+    /// The user has lost permission to read these keys, or has been removed.
     FORBIDDEN
   }
 }

@@ -1,11 +1,11 @@
 package dengine.api;
 
-/// Options of a watch: `WatchOptions.DEFAULT.from(revision).withPreviousValues()`.
+/// Options for a watch, such as `WatchOptions.DEFAULT.from(revision).withPreviousValues()`.
 ///
 /// @param fromRevision first revision whose changes are delivered; 0 for changes from now on
-/// @param previousValues whether each change has the value before it
-/// @param bufferSize most events that may wait to be taken, 1 to [#LARGEST_BUFFER]; 0 for the
-///     node's configured number, which is also the largest it grants
+/// @param previousValues whether each change includes the previous value
+/// @param bufferSize the maximum number of buffered events, 1 to [#LARGEST_BUFFER]; 0 for the
+///     node's configured size, which is also the largest it allows
 public record WatchOptions(long fromRevision, boolean previousValues, int bufferSize) {
 
   /// The largest buffer of any watch, in events.
@@ -23,22 +23,22 @@ public record WatchOptions(long fromRevision, boolean previousValues, int buffer
     }
   }
 
-  /// These options, beginning with the changes of this revision. A node keeps a bounded history of
-  /// the latest changes; an older revision is refused, see [CompactedException]. A future revision
-  /// is accepted, however far it is: the watch begins and delivers nothing before it. A revision of
-  /// another cluster may so lead to a long silence; compare it with the revision of a read.
+  /// Returns a copy that starts at this revision, inclusive. A node keeps a bounded history, and
+  /// rejects an older revision with [CompactedException]. Any future revision is accepted, and the
+  /// watch delivers nothing until it is reached. A revision from another cluster can therefore
+  /// leave the watch silent for a long time; check it against the revision of a read.
   public WatchOptions from(long revision) {
     return new WatchOptions(revision, previousValues, bufferSize);
   }
 
-  /// These options with the value before each change. A node keeps previous values only while a
-  /// watch asks for them, so a watch with previous values that starts in the past may be refused
-  /// where one without them is not.
+  /// Returns a copy that includes the previous value in each change. A node keeps previous values
+  /// only while a watch asks for them, so a watch with previous values that starts in the past may
+  /// be rejected even if one without them would be accepted.
   public WatchOptions withPreviousValues() {
     return new WatchOptions(fromRevision, true, bufferSize);
   }
 
-  /// These options with room for this many waiting events, limited by the node's own setting
+  /// Returns a copy that buffers up to this many events, limited by the node's own setting
   /// (`raft.watch.watcher_buffer_size`, or `EngineConfig.withWatch`).
   public WatchOptions bufferSize(int events) {
     return new WatchOptions(fromRevision, previousValues, events);

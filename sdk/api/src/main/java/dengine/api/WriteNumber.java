@@ -1,21 +1,21 @@
 package dengine.api;
 
-/// A number by which the cluster knows a write again: sent twice with the same number, it takes
-/// effect once, and gets the same answer. `GrpcClient` numbers its writes by itself.
+/// The deduplication id (idempotency key) of a write. A write that is retried with the same id
+/// takes effect once and returns the same response. `GrpcClient` assigns these ids automatically.
 ///
-/// Errors are not remembered: the refusal of one attempt says nothing about another one.
+/// Errors are not cached, so the rejection of one attempt says nothing about another attempt.
 ///
-/// @param session a lease that no other client uses for this, see [Leases]. It belongs to the
-///     user of its first write. Each write leaves it at least half of its time; when it is over,
-///     its numbers are forgotten
+/// @param session the id of a lease that no other client uses as a session; see [Leases]. The
+///     session belongs to the user who makes its first write. After each write, at least half of
+///     its TTL remains. When it expires, its write numbers are forgotten
 /// @param number 1 for the first write of the session, and at most 4096 above `answered`
-/// @param answered all writes up to this number have their answers, and will not be sent again
+/// @param answered all writes up to this number have received a response and will not be retried
 public record WriteNumber(long session, long number, long answered) {
 
   public WriteNumber {
     if (session < 1 || number <= answered || answered < 0) {
       throw new InvalidRequestException(
-          "number of a write", number, "above " + answered + ", of a session above 0");
+          "write number", number, "above " + answered + ", with a session id above 0");
     }
   }
 }

@@ -11,16 +11,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
-/// Holds programs back until another one lets them go on:
+/// A distributed barrier, which blocks processes until another process releases them:
 ///
 /// ```java
 /// DistributedBarrier barrier = DistributedBarrier.of(client, "migration");
 /// barrier.raise();
 /// migrate();
-/// barrier.lower(); // whoever is in await() goes on
+/// barrier.lower(); // releases all callers of await()
 /// ```
 ///
-/// It stays raised when the program that raised it dies.
+/// It stays raised when the process that raised it dies.
 public final class DistributedBarrier {
 
   /// A watch on a partitioned node stays silent, so a waiter also reads the key at this interval.
@@ -34,20 +34,20 @@ public final class DistributedBarrier {
     this.key = key;
   }
 
-  /// The barrier of this name; it is down unless somebody has raised it.
+  /// Returns the barrier with this name. A barrier is down until it is raised.
   ///
-  /// @param client any client of the cluster; it is not closed
-  /// @param name any text of up to 1024 bytes; the key is `/barriers/name`
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param name any string of up to 1024 bytes; the key is `/barriers/name`
   public static DistributedBarrier of(Client client, String name) {
     return new DistributedBarrier(client, "/barriers/" + RecipeKeys.segment(name));
   }
 
-  /// Holds back whoever waits from now on. Does nothing if it is raised already.
+  /// Raises the barrier, so that waiters block. Does nothing if it is already raised.
   public void raise() {
     client.put(key, "");
   }
 
-  /// Lets everybody go on.
+  /// Lowers the barrier, releasing all waiters.
   public void lower() {
     client.delete(key);
   }

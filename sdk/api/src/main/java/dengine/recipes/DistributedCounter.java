@@ -6,13 +6,13 @@ import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import java.util.Optional;
 
-/// A number that many programs change:
+/// A distributed atomic counter:
 ///
 /// ```java
 /// long next = DistributedCounter.of(client, "invoices").add(1);
 /// ```
 ///
-/// It is stored as text, so that people and other programs can read and set it.
+/// It is stored as text, so that people and other processes can read and set it.
 public final class DistributedCounter {
 
   private final Client client;
@@ -23,24 +23,24 @@ public final class DistributedCounter {
     this.key = key;
   }
 
-  /// The counter of this name; it begins with 0.
+  /// Returns the counter with this name. Its initial value is 0.
   ///
-  /// @param client any client of the cluster; it is not closed
-  /// @param name any text of up to 1024 bytes; the key is `/counters/name`
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param name any string of up to 1024 bytes; the key is `/counters/name`
   public static DistributedCounter of(Client client, String name) {
     return new DistributedCounter(client, Bytes.of("/counters/" + RecipeKeys.segment(name)));
   }
 
-  /// The present number, linearizable.
+  /// Reads the current value with linearizable consistency.
   public long get() {
     return client.get(key).map(DistributedCounter::number).orElse(0L);
   }
 
-  /// Adds to the number, and returns the sum.
+  /// Atomically adds to the counter and returns the new value.
   ///
   /// @param delta negative to subtract
-  /// @throws dengine.api.OutcomeUnknownException if it may have been added, or not
-  /// @throws ArithmeticException if the sum is no `long`; the number stays as it is
+  /// @throws dengine.api.OutcomeUnknownException if the delta may or may not have been added
+  /// @throws ArithmeticException if the sum overflows a `long`; the counter is unchanged
   public long add(long delta) {
     for (; ; ) {
       Optional<KeyValue> present = client.get(key);
@@ -57,7 +57,7 @@ public final class DistributedCounter {
       return Long.parseLong(stored.text().strip());
     } catch (NumberFormatException e) {
       throw new InvalidRequestException(
-          "the value of " + stored.key() + " is no whole number: " + stored.value());
+          "the value of " + stored.key() + " is not an integer: " + stored.value());
     }
   }
 }

@@ -6,7 +6,7 @@ import dengine.api.KeyValue;
 import java.time.Duration;
 import java.util.Optional;
 
-/// A lock that one program in the cluster holds at a time:
+/// A distributed lock, held by at most one process at a time:
 ///
 /// ```java
 /// DistributedLock lock = DistributedLock.of(client, "nightly report");
@@ -15,8 +15,9 @@ import java.util.Optional;
 /// }
 /// ```
 ///
-/// It is fair: who waits longest is next. It belongs to the [Holding], not to a thread, and is not
-/// reentrant. See the package about what happens when its holder dies or is paused.
+/// The lock is fair: waiters acquire it in arrival order. It belongs to the [Holding], not to a
+/// thread, and is not reentrant. See the package documentation for what happens when its holder
+/// dies or is paused.
 public final class DistributedLock {
 
   private final WaitingLine line;
@@ -27,39 +28,39 @@ public final class DistributedLock {
     this.holder = holder;
   }
 
-  /// The lock of this name, the same for all who ask for it.
+  /// Returns the lock with this name. All clients that use the same name share the lock.
   ///
-  /// @param client any client of the cluster; it is not closed
-  /// @param name any text of up to 1024 bytes; the keys of the lock begin with `/locks/name/`
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param name any string of up to 1024 bytes; the keys of the lock begin with `/locks/name/`
   public static DistributedLock of(Client client, String name) {
     String prefix = RecipeKeys.prefix("locks", name);
     return new DistributedLock(
         new WaitingLine(client, prefix, WaitingLine.DEFAULT_TTL, 1), Bytes.EMPTY);
   }
 
-  /// This lock with another time to live: how long others wait when its holder has died. Shorter
-  /// than an election takes, and a change of the leader may cost the lock. 10 seconds unless set.
+  /// Returns a copy with a different TTL, which is how long others wait after the holder dies. If
+  /// the TTL is shorter than an election, a leader change may cause the lock to be lost. The
+  /// default is 10 seconds.
   public DistributedLock withTimeToLive(Duration ttl) {
     return new DistributedLock(
         new WaitingLine(line.client(), line.prefix(), ttl, line.places()), holder);
   }
 
-  /// This lock with a text that tells others who holds it; see [#holder].
+  /// Returns a copy with a label that identifies the holder to others; see [#holder].
   public DistributedLock as(String who) {
     return new DistributedLock(line, Bytes.of(who));
   }
 
-  /// Waits until this program holds the lock.
+  /// Waits until this process holds the lock.
   ///
   /// @throws dengine.api.ClusterUnavailableException if the cluster cannot be reached, or the
-  ///     thread
-  ///     is interrupted
+  ///     thread is interrupted
   public Holding lock() {
     return new Holding(line.enter(holder));
   }
 
-  /// This lock as a [java.util.concurrent.locks.Lock]. Each call makes another one, which waits for
-  /// the others as for other programs: keep it to enter it again.
+  /// Adapts this lock to [java.util.concurrent.locks.Lock]. Each call returns a new instance, which
+  /// competes with the others like a separate process. Reuse the instance for reentrant locking.
   public ThreadLock forThreads() {
     return new ThreadLock(this);
   }
@@ -77,7 +78,7 @@ public final class DistributedLock {
     return line.enter(holder, timeout).map(Holding::new);
   }
 
-  /// What the present holder calls itself; empty if nobody holds the lock.
+  /// Returns the current holder's label; empty if the lock is free.
   public Optional<String> holder() {
     return line.first().map(KeyValue::text);
   }

@@ -5,14 +5,14 @@ import dengine.api.Client;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Permits for a limited number of programs at a time:
+/// A distributed semaphore, which admits a limited number of processes at a time:
 ///
 /// ```java
 /// DistributedSemaphore downloads = DistributedSemaphore.of(client, "downloads", 3);
 /// try (Holding permit = downloads.acquire()) { … }
 /// ```
 ///
-/// Who waits longest is next. All must give the same number of permits.
+/// Waiters acquire permits in arrival order. All users must specify the same number of permits.
 public final class DistributedSemaphore {
 
   private final WaitingLine line;
@@ -21,18 +21,18 @@ public final class DistributedSemaphore {
     this.line = line;
   }
 
-  /// The semaphore of this name.
+  /// Returns the semaphore with this name.
   ///
-  /// @param client any client of the cluster; it is not closed
-  /// @param name any text of up to 1024 bytes; the keys begin with `/semaphores/name/`
-  /// @param permits how many programs may hold one at a time
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param name any string of up to 1024 bytes; the keys begin with `/semaphores/name/`
+  /// @param permits how many processes may hold a permit at a time
   public static DistributedSemaphore of(Client client, String name, int permits) {
     String prefix = RecipeKeys.prefix("semaphores", name);
     return new DistributedSemaphore(
         new WaitingLine(client, prefix, WaitingLine.DEFAULT_TTL, permits));
   }
 
-  /// This semaphore with another time to live, see [DistributedLock#withTimeToLive].
+  /// Returns a copy with a different TTL; see [DistributedLock#withTimeToLive].
   public DistributedSemaphore withTimeToLive(Duration ttl) {
     return new DistributedSemaphore(
         new WaitingLine(line.client(), line.prefix(), ttl, line.places()));
@@ -41,8 +41,7 @@ public final class DistributedSemaphore {
   /// Waits for a permit.
   ///
   /// @throws dengine.api.ClusterUnavailableException if the cluster cannot be reached, or the
-  ///     thread
-  ///     is interrupted
+  ///     thread is interrupted
   public Holding acquire() {
     return new Holding(line.enter(Bytes.EMPTY));
   }

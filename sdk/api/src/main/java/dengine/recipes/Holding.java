@@ -4,8 +4,8 @@ import dengine.api.Condition;
 import dengine.api.Condition.Comparison;
 import java.util.Optional;
 
-/// What a program holds until it closes it, or loses it: a [DistributedLock], a permit of a
-/// [DistributedSemaphore], or the [Leadership] of a group. Any thread may use and close it.
+/// A lock handle: an acquired [DistributedLock], [DistributedSemaphore] permit or [Leadership]. It
+/// is held until it is closed or lost. Any thread may use and close it.
 public sealed class Holding implements AutoCloseable permits Leadership {
 
   final OwnedKey place;
@@ -14,9 +14,9 @@ public sealed class Holding implements AutoCloseable permits Leadership {
     this.place = place;
   }
 
-  /// A number that grows from each holder of a lock to the next. Pass it to other systems with
-  /// every request, and have them refuse a smaller one than they have seen: then a holder that was
-  /// paused, and does not know that it has lost the lock, does no harm.
+  /// Returns the fencing token, which increases with each new holder of a lock. Pass it to other
+  /// systems with every request, and make them reject a token lower than one they have seen. A
+  /// paused holder that does not know it has lost the lock can then do no harm.
   public long fencingToken() {
     return place.createRevision();
   }
@@ -33,13 +33,13 @@ public sealed class Holding implements AutoCloseable permits Leadership {
     place.onLost(task);
   }
 
-  /// Why this was lost, in words for a person; empty unless [#onLost] is due.
+  /// A human-readable reason for the loss; empty unless this was lost as described in [#onLost].
   public Optional<String> whyLost() {
     return place.whyLost();
   }
 
-  /// True of a transaction as long as this is held. What a program writes to d-engine with this
-  /// condition needs no fencing token:
+  /// Returns a transaction condition that is true as long as this is held. Writes to d-engine that
+  /// are guarded by this condition need no fencing token:
   ///
   /// ```java
   /// client.commit(Transaction.when(held.condition()).then(Operation.put("report", "done")));
@@ -50,7 +50,7 @@ public sealed class Holding implements AutoCloseable permits Leadership {
 
   /// Releases this, and waits for the cluster to confirm, even if the thread is interrupted. The
   /// wait ends at the client's deadline or when this would have expired, whichever is first. If
-  /// this is already lost, it does not wait at all. Throws no exception.
+  /// this is already lost, it does not wait at all. Never throws.
   @Override
   public void close() {
     place.close();

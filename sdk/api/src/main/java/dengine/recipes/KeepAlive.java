@@ -21,9 +21,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Renews a key or a lease until it is released or lost. Both are final. Thread-safe.
+/// Renews a key or a lease until it is released or lost. Both states are final. Thread-safe.
 ///
-/// The owner counts nine tenths of the time to live, from before it sent the renewal. It therefore
+/// The owner relies on only 90% of the TTL, measured from before it sent the renewal. It therefore
 /// notices a loss before the cluster does, unless the process is paused or the clocks run at very
 /// different rates.
 abstract class KeepAlive implements RecipeScope.Resource {

@@ -11,7 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// A lease that is renewed until it is closed: for keys that say that a process is there.
+/// A lease with automatic keepalive, renewed until it is closed. Use it for keys that show that a
+/// process is alive.
 ///
 /// ```java
 /// try (KeptLease alive = KeptLease.begin(client, Duration.ofSeconds(10))) {
@@ -20,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 /// } // the key is gone
 /// ```
 ///
-/// Safe for any number of threads.
+/// Thread-safe.
 public final class KeptLease implements AutoCloseable {
 
   private final long id;
@@ -33,7 +34,7 @@ public final class KeptLease implements AutoCloseable {
     renewals.renewed(sentAt);
   }
 
-  /// Begins a lease, and renews it from now on.
+  /// Grants a lease and keeps it alive.
   ///
   /// @param timeToLive how long the keys outlive a process that has crashed or is cut off
   public static KeptLease begin(Client client, Duration timeToLive) {
@@ -41,9 +42,9 @@ public final class KeptLease implements AutoCloseable {
     return new KeptLease(client, client.leases().grant(timeToLive), sentAt);
   }
 
-  /// Renews a lease that exists, from now on. Closing it ends the lease, as if it had begun here.
+  /// Keeps an existing lease alive. Closing the result revokes the lease.
   ///
-  /// @throws NotFoundException if it has ended
+  /// @throws NotFoundException if the lease has expired or was revoked
   public static KeptLease of(Client client, long id) {
     long sentAt = RecipeScope.of(client).scheduler().nanoTime();
     client.leases().renew(id);
@@ -51,17 +52,17 @@ public final class KeptLease implements AutoCloseable {
     return new KeptLease(client, present, sentAt);
   }
 
-  /// The lease's number.
+  /// The lease id.
   public long id() {
     return id;
   }
 
-  /// For writes of keys that end with the lease.
+  /// Returns the special TTL that attaches a written key to this lease.
   public Duration timeToLive() {
     return TimeToLive.of(id);
   }
 
-  /// Whether the lease certainly lasts, as far as this machine's clock can tell.
+  /// Whether the lease is known to be valid, according to this machine's clock.
   public boolean isAlive() {
     return renewals.isValid();
   }
@@ -73,7 +74,7 @@ public final class KeptLease implements AutoCloseable {
   }
 
   /// Revokes the lease, which removes its keys. Waits like [Holding#close], so not at all if the
-  /// lease is already lost. Throws no exception.
+  /// lease is already lost. Never throws.
   @Override
   public void close() {
     renewals.close();
@@ -97,13 +98,13 @@ public final class KeptLease implements AutoCloseable {
               leases -> {
                 boolean exists = !leases.get(0).remaining().isZero();
                 if (!exists) {
-                  lose("it has ended");
+                  lose("the lease expired or was revoked");
                 }
                 return exists;
               });
     }
 
-    /// A program may restart and resume the same lease.
+    /// A process may restart and resume the same lease.
     @Override
     public boolean outlivesClient() {
       return !isReleased();

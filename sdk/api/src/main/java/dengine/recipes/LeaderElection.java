@@ -8,8 +8,8 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Elects one of several programs to lead the others. This is about the application's own groups,
-/// not about the leader of the d-engine cluster.
+/// Leader election among an application's own processes. It is unrelated to the election of the
+/// d-engine cluster's leader.
 ///
 /// ```java
 /// LeaderElection election = LeaderElection.of(client, "workers");
@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 /// }
 /// ```
 ///
-/// Who campaigns longest is next. See the package about what happens when a leader dies or is
-/// paused.
+/// Candidates become the leader in arrival order. See the package documentation for what happens
+/// when a leader dies or is paused.
 public final class LeaderElection {
 
   private final WaitingLine line;
@@ -29,26 +29,25 @@ public final class LeaderElection {
     this.line = line;
   }
 
-  /// The election of this name.
+  /// Returns the election with this name.
   ///
-  /// @param client any client of the cluster; it is not closed
-  /// @param name any text of up to 1024 bytes; the keys begin with `/elections/name/`
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param name any string of up to 1024 bytes; the keys begin with `/elections/name/`
   public static LeaderElection of(Client client, String name) {
     String prefix = RecipeKeys.prefix("elections", name);
     return new LeaderElection(new WaitingLine(client, prefix, WaitingLine.DEFAULT_TTL, 1));
   }
 
-  /// This election with another time to live, see [DistributedLock#withTimeToLive].
+  /// Returns a copy with a different TTL; see [DistributedLock#withTimeToLive].
   public LeaderElection withTimeToLive(Duration ttl) {
     return new LeaderElection(new WaitingLine(line.client(), line.prefix(), ttl, line.places()));
   }
 
-  /// Waits until this program leads.
+  /// Waits until this process is the leader.
   ///
-  /// @param value what the others are told of it, such as an address
+  /// @param value the value to publish as the leader, such as an address
   /// @throws dengine.api.ClusterUnavailableException if the cluster cannot be reached, or the
-  ///     thread
-  ///     is interrupted
+  ///     thread is interrupted
   public Leadership campaign(String value) {
     return new Leadership(line.enter(Bytes.of(value)));
   }
@@ -61,15 +60,15 @@ public final class LeaderElection {
     return line.enter(Bytes.of(value), timeout).map(Leadership::new);
   }
 
-  /// What the present leader said of itself; empty if there is none.
+  /// Returns the value that the current leader published; empty if there is no leader.
   public Optional<String> leader() {
     return line.first().map(KeyValue::text);
   }
 
-  /// Tells who leads, now and after each change, until it is closed.
+  /// Reports the current leader and every change to a listener, until the result is closed.
   ///
-  /// @param listener gets what the leader says of itself, empty while there is none; one call at a
-  ///     time, on a thread of its own
+  /// @param listener receives the leader's published value, or empty if there is no leader; called
+  ///     serially on a dedicated thread
   public PrefixCache observe(Consumer<? super Optional<String>> listener) {
     return PrefixCache.observe(
         line.client(),

@@ -9,17 +9,16 @@ public final class Leadership extends Holding {
     super(place);
   }
 
-  /// What the group is told of its leader, an address for instance.
+  /// The value that this leader has published, such as an address.
   public String value() {
     return place.value().text();
   }
 
-  /// Tells the group something else. The leadership goes on.
+  /// Publishes a new value without giving up leadership.
   ///
-  /// @throws dengine.api.ClosedException if this program does not lead any more
-  /// @throws dengine.api.OutcomeUnknownException if the cluster did not answer in time: the group
-  ///     may
-  ///     see either value
+  /// @throws dengine.api.ClosedException if this process is no longer the leader
+  /// @throws dengine.api.OutcomeUnknownException if the cluster did not respond in time: the group
+  ///     may see either value
   public void proclaim(String value) {
     place.replace(Bytes.of(value));
   }

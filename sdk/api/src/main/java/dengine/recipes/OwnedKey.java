@@ -124,7 +124,7 @@ final class OwnedKey extends KeepAlive {
 
   /// Reports that the key no longer exists.
   void gone() {
-    lose("somebody removed it, or it has expired");
+    lose("its key was deleted or has expired");
   }
 
   /// Changes the value.
@@ -142,7 +142,7 @@ final class OwnedKey extends KeepAlive {
       }
       verify(client.get(key));
     }
-    throw new ClosedException("the place at " + key);
+    throw new ClosedException("the claim on key " + key);
   }
 
   @Override

@@ -29,18 +29,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The keys below a prefix in this program's memory, which follow every change:
+/// A local in-memory cache of the keys under a prefix, kept up to date by a watch:
 ///
 /// ```java
 /// try (PrefixCache settings = PrefixCache.follow(client, "/settings/")) {
-///   Optional<KeyValue> limit = settings.get("/settings/limit"); // asks nobody
+///   Optional<KeyValue> limit = settings.get("/settings/limit"); // no network call
 /// }
 /// ```
 ///
-/// It is usually some milliseconds behind, and while the cluster cannot be reached, or its user may
-/// no longer read the keys, it keeps what it has and tries again. Several keys that a transaction
-/// changes do not change at the same instant here. One thread follows the changes; any thread may
-/// read.
+/// The cache usually lags by a few milliseconds. If the cluster is unreachable or the user loses
+/// read permission, the cache keeps its contents and retries. The changes of a transaction do not
+/// appear atomically in the cache. One thread applies the changes; any thread may read.
 public final class PrefixCache implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(PrefixCache.class.getName());
@@ -85,17 +84,17 @@ public final class PrefixCache implements AutoCloseable {
 
   /// Reads the keys, and follows their changes until the cache is closed.
   ///
-  /// @param client any client of the cluster; it is not closed
-  /// @param prefix keys that begin with it; empty for all keys
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param prefix the key prefix; empty for all keys
   /// @throws DEngineException if the keys cannot be read
   public static PrefixCache follow(Client client, String prefix) {
     return follow(client, prefix, cache -> {});
   }
 
-  /// Reads the keys, and tells a listener of each change.
+  /// Reads the keys, and notifies a listener of each change.
   ///
   /// @param listener called once the keys are read, and after each change; one call at a time. The
-  ///     cache does not change meanwhile
+  ///     cache does not change during a call
   public static PrefixCache follow(
       Client client, String prefix, Consumer<? super PrefixCache> listener) {
     PrefixCache cache = new PrefixCache(client, Bytes.of(prefix), listener);
@@ -139,17 +138,17 @@ public final class PrefixCache implements AutoCloseable {
         });
   }
 
-  /// The key as this program knows it.
+  /// Returns the cached entry for a key.
   public Optional<KeyValue> get(Bytes key) {
     return Optional.ofNullable(keys.get(key));
   }
 
-  /// The key as this program knows it.
+  /// Returns the cached entry for a key.
   public Optional<KeyValue> get(String key) {
     return get(Bytes.of(key));
   }
 
-  /// All keys in ascending order, a copy.
+  /// Returns a copy of all cached entries, in ascending key order.
   public List<KeyValue> entries() {
     return List.copyOf(keys.values());
   }

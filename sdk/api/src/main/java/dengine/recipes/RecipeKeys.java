@@ -3,7 +3,7 @@ package dengine.recipes;
 import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
 
-/// The keys of recipes: `/kind/name/`, and one below it for each participant.
+/// Builds the keys that recipes use: a `/kind/name/` prefix, with one key for each participant.
 final class RecipeKeys {
 
   /// Leaves room for the participant within the longest key.
@@ -20,7 +20,7 @@ final class RecipeKeys {
   static String segment(String name) {
     if (name.isEmpty() || Bytes.of(name).length() > LONGEST_NAME) {
       throw new InvalidRequestException(
-          "bytes of the name", Bytes.of(name).length(), "1 to " + LONGEST_NAME);
+          "name bytes", Bytes.of(name).length(), "1 to " + LONGEST_NAME);
     }
     return name.replace("%", "%25").replace("/", "%2F");
   }

@@ -2,6 +2,6 @@ package dengine.recipes;
 
 /// An instance of a service in the [ServiceRegistry].
 ///
-/// @param name tells it from the others
-/// @param address what callers need to know
+/// @param name identifies the instance within its service
+/// @param address how callers reach the instance
 public record ServiceInstance(String name, String address) {}

@@ -76,7 +76,7 @@ public final class ServiceRegistration implements AutoCloseable {
   }
 
   /// Removes the instance from the registry. Waits like [Holding#close], or for up to a second if
-  /// the instance is being registered again. Throws no exception.
+  /// the instance is being registered again. Never throws.
   @Override
   public void close() {
     synchronized (this) {

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Where the instances of services are:
+/// A service registry, for registering and discovering service instances:
 ///
 /// ```java
 /// ServiceRegistry registry = ServiceRegistry.of(client);
@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 /// List<ServiceInstance> all = registry.instances("billing");
 /// ```
 ///
-/// An instance that died is gone after its time to live. One that could not reach the cluster for a
-/// while comes back by itself.
+/// An instance that dies is removed when its TTL expires. An instance that was temporarily unable
+/// to reach the cluster is registered again automatically.
 public final class ServiceRegistry {
 
   private final Client client;
@@ -30,24 +30,24 @@ public final class ServiceRegistry {
     this.ttl = new WaitingLine(client, "", ttl, 1).ttl();
   }
 
-  /// The registry of this cluster.
+  /// Returns the service registry of the client's cluster.
   ///
-  /// @param client any client of the cluster; it is not closed
+  /// @param client any client of the cluster; the caller remains responsible for closing it
   public static ServiceRegistry of(Client client) {
     return new ServiceRegistry(client, WaitingLine.DEFAULT_TTL);
   }
 
-  /// This registry with another time to live, see [DistributedLock#withTimeToLive].
+  /// Returns a copy with a different TTL; see [DistributedLock#withTimeToLive].
   public ServiceRegistry withTimeToLive(Duration other) {
     return new ServiceRegistry(client, other);
   }
 
   /// Registers an instance until the registration is closed, or the process dies.
   ///
-  /// @param service any text of up to 1024 bytes; the keys begin with `/services/service/`
-  /// @param instance tells this instance from the others. If it is registered again, as after a
-  ///     restart, the latest registration counts
-  /// @param address what callers need to know
+  /// @param service any string of up to 1024 bytes; the keys begin with `/services/service/`
+  /// @param instance identifies the instance within its service. If it is registered again, as
+  ///     after a restart, the latest registration wins
+  /// @param address how callers reach the instance
   public ServiceRegistration register(String service, String instance, String address) {
     String prefix = RecipeKeys.prefix("services", service) + RecipeKeys.segment(instance) + "/";
     Bytes value = Bytes.of(address);
@@ -66,16 +66,16 @@ public final class ServiceRegistry {
         .toList();
   }
 
-  /// The instances of a service, by name. Keys `/services/service/name` that other programs write
-  /// count as well.
+  /// The instances of a service, sorted by name. Keys `/services/service/name` that other processes
+  /// write are included.
   public List<ServiceInstance> instances(String service) {
     String prefix = RecipeKeys.prefix("services", service);
     return instances(prefix, Pages.entries(client, prefix));
   }
 
-  /// Tells the instances of a service, now and after each change, until it is closed.
+  /// Reports a service's current instances and every change, until the result is closed.
   ///
-  /// @param listener one call at a time, on a thread of its own
+  /// @param listener called serially on a dedicated thread
   public PrefixCache observe(String service, Consumer<? super List<ServiceInstance>> listener) {
     String prefix = RecipeKeys.prefix("services", service);
     return PrefixCache.observe(client, prefix, keys -> instances(prefix, keys), listener);

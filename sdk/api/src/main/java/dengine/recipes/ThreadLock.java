@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// - It throws a [DEngineException] if the cluster does not respond within the client's deadline.
 ///   A timed `tryLock` returns false instead if its timeout comes first.
-/// - It can be lost, see [#holding]. The thread learns that by a [ConcurrentModificationException]
-///   when it locks again, or unlocks for the last time. It still has to unlock as often as it has
+/// - It can be lost; see [#holding]. The thread then gets a [ConcurrentModificationException] when
+///   it locks again, or unlocks for the last time. It still has to unlock as often as it has
 ///   locked. Unlocking a lost lock never blocks.
 public final class ThreadLock implements Lock {
 
@@ -34,9 +34,9 @@ public final class ThreadLock implements Lock {
     this.lock = lock;
   }
 
-  /// What this thread holds, for its fencing token and for notice of its loss.
+  /// Returns this thread's lock handle, which provides the fencing token and loss notification.
   ///
-  /// @throws IllegalMonitorStateException if this thread has not locked
+  /// @throws IllegalMonitorStateException if this thread does not hold the lock
   public Holding holding() {
     if (!local.isHeldByCurrentThread() || held == null) {
       throw new IllegalMonitorStateException("this thread does not hold the lock");
@@ -71,7 +71,7 @@ public final class ThreadLock implements Lock {
       if (!Thread.interrupted()) {
         throw failure;
       }
-      InterruptedException interrupted = new InterruptedException("while waiting for a lock");
+      InterruptedException interrupted = new InterruptedException("interrupted while waiting for a lock");
       interrupted.initCause(failure);
       throw interrupted;
     }
@@ -135,11 +135,11 @@ public final class ThreadLock implements Lock {
   }
 
   private static ConcurrentModificationException lost(Holding what) {
-    return new ConcurrentModificationException("another program may have had the lock: " + what);
+    return new ConcurrentModificationException("the lock was lost, and another process may have held it: " + what);
   }
 
   @Override
   public Condition newCondition() {
-    throw new UnsupportedOperationException("a lock in the cluster has no conditions");
+    throw new UnsupportedOperationException("distributed locks do not support conditions");
   }
 }

@@ -23,12 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Programs that wait for the same thing, in the order in which they came: each has an [OwnedKey]
-/// below a prefix, and those with the lowest create revisions have their turn. Who waits for a
-/// single place watches the key right before its own, so that one program wakes when a place is
-/// free.
+/// A FIFO queue of processes that wait for the same resource. Each has an [OwnedKey] under a
+/// prefix, and those with the lowest create revisions hold the resource. If it allows only one
+/// holder, each waiter watches the key just before its own, so a release wakes only one process.
 ///
-/// @param places how many may have their turn at a time
+/// @param places the maximum number of concurrent holders
 record WaitingLine(Client client, String prefix, Duration ttl, int places) {
 
   /// How long a place outlives a process that died, unless the application says otherwise.

@@ -1,14 +1,15 @@
-/// What programs coordinate with, built from the calls of a [dengine.api.Client]: locks,
-/// semaphores, elections, barriers, counters, a registry of services, and a cached view of keys.
+/// Coordination recipes built on a [dengine.api.Client]: locks, semaphores, leader elections,
+/// barriers, counters, a service registry and a key cache.
 ///
-/// All of them work with an embedded engine as with a `GrpcClient`. An embedded engine's own client
-/// refuses what a leader has to decide; `engine.client().viaLeader()` works on every node.
+/// All recipes work with both an embedded engine and a `GrpcClient`. An embedded engine's own
+/// client rejects leader-only calls on a follower; `engine.client().viaLeader()` works on every
+/// node.
 ///
-/// **What is held ends by itself** when its holder no longer renews it: the process died, or cannot
-/// reach the cluster. The time is the cluster's, so the clocks of machines may differ. A holder
-/// that was paused for long may learn of its loss later than the next holder of its gain. Where
-/// that matters, pass [dengine.recipes.Holding#fencingToken] along, or write by a transaction with
-/// [dengine.recipes.Holding#condition].
+/// **A held resource is released automatically** when its holder stops renewing it, because the
+/// process died or cannot reach the cluster. Expiry uses cluster time, so the machines' clocks may
+/// differ. After a long pause, a holder may notice its loss only after the next holder has taken
+/// over. If that matters, pass [dengine.recipes.Holding#fencingToken] to other systems, or guard
+/// writes with [dengine.recipes.Holding#condition] in a transaction.
 @NullMarked
 package dengine.recipes;
 

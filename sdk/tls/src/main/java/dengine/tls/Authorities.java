@@ -11,7 +11,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// The JDK's rules for which certificates come from an authority.
+/// Creates JDK trust managers that verify certificates against certificate authorities (CAs).
 final class Authorities {
 
   private Authorities() {}
@@ -34,7 +34,7 @@ final class Authorities {
           return found;
         }
       }
-      throw new IllegalStateException("this Java has no trust manager for X.509");
+      throw new IllegalStateException("this JVM has no trust manager for X.509");
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalStateException("cannot trust the certificates in " + files, e);
     }

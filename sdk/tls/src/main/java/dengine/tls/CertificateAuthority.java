@@ -48,10 +48,10 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 
-/// An authority of one's own, good enough for a small installation: makes certificates for nodes
-/// and clients. It needs the library Bouncy Castle (`bcpkix-jdk18on`).
+/// A private certificate authority (CA) for small installations, which issues node and client
+/// certificates. It requires the Bouncy Castle library (`bcpkix-jdk18on`).
 ///
-/// Keys are of the curve P-256, which every client knows.
+/// Keys use the P-256 curve, which all clients support.
 public final class CertificateAuthority {
 
   /// A clock that is a little slow must not refuse a new certificate.
@@ -71,8 +71,8 @@ public final class CertificateAuthority {
 
   /// A certificate with its private key.
   ///
-  /// @param certificate what others see
-  /// @param key the secret
+  /// @param certificate the public certificate
+  /// @param key the private key
   public record Issued(X509Certificate certificate, PrivateKey key) {
 
     /// Writes both as PEM files, the key readable by its owner only.
@@ -129,9 +129,9 @@ public final class CertificateAuthority {
     }
   }
 
-  /// A new authority.
+  /// Creates a new CA.
   ///
-  /// @param name what its certificate calls it
+  /// @param name the common name in its certificate
   public static CertificateAuthority create(String name, Duration validity) {
     SecureRandom random = new SecureRandom();
     KeyPair pair = keyPair(random);
@@ -149,34 +149,34 @@ public final class CertificateAuthority {
               false,
               extensions.createSubjectKeyIdentifier(pair.getPublic()));
     } catch (CertIOException | GeneralSecurityException e) {
-      throw new IllegalStateException("cannot make a certificate", e);
+      throw new IllegalStateException("cannot create a certificate", e);
     }
     return new CertificateAuthority(sign(builder, pair.getPrivate()), pair.getPrivate());
   }
 
-  /// An authority whose certificate and key are in files.
+  /// Loads a CA from its certificate and key files.
   ///
-  /// @throws TlsFileException if they cannot be used, or are no authority's
+  /// @throws TlsFileException if the files are unusable or do not belong to a CA
   public static CertificateAuthority read(Path certificate, Path key) {
     Identity found = Identity.read(certificate, key, Optional.empty());
     X509Certificate own = found.chain().get(0);
     if (own.getBasicConstraints() < 0) {
-      throw new TlsFileException(certificate, "not the certificate of an authority");
+      throw new TlsFileException(certificate, "not a CA certificate");
     }
     if (Instant.now().isAfter(own.getNotAfter().toInstant())) {
       throw new TlsFileException(
           certificate,
-          "expired on " + own.getNotAfter().toInstant() + ", so nobody would accept what it signs");
+          "expired on " + own.getNotAfter().toInstant() + ", so the certificates that it signs would be rejected");
     }
     return new CertificateAuthority(own, found.key());
   }
 
-  /// Its certificate and key, to be written to files.
+  /// The CA's own certificate and key, for writing to files.
   public Issued own() {
     return new Issued(certificate, key);
   }
 
-  /// A certificate for a node: for its connections from clients, and to and from its peers.
+  /// Issues a node certificate, for serving clients and for connections to and from peers.
   ///
   /// @param hosts host names and IP addresses by which clients reach the node
   /// @param peerName the name by which peers accept it, [NodeTls#PEER_NAME] unless configured
@@ -194,9 +194,9 @@ public final class CertificateAuthority {
         new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth});
   }
 
-  /// A certificate for a client.
+  /// Issues a client certificate.
   ///
-  /// @param name who it is
+  /// @param name the common name, which identifies the user
   public Issued client(String name, Duration validity) {
     return issue(name, List.of(), validity, new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth});
   }
@@ -229,7 +229,7 @@ public final class CertificateAuthority {
             new GeneralNames(names.toArray(GeneralName[]::new)));
       }
     } catch (CertIOException | GeneralSecurityException e) {
-      throw new IllegalStateException("cannot make a certificate", e);
+      throw new IllegalStateException("cannot create a certificate", e);
     }
     return new Issued(sign(builder, key), pair.getPrivate());
   }
@@ -240,7 +240,7 @@ public final class CertificateAuthority {
       generator.initialize(new ECGenParameterSpec("secp256r1"), random);
       return generator.generateKeyPair();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no elliptic curves", e);
+      throw new IllegalStateException("this JVM does not support elliptic curve keys", e);
     }
   }
 
@@ -284,7 +284,7 @@ public final class CertificateAuthority {
     }
   }
 
-  /// The authority's name.
+  /// The CA's name.
   @Override
   public String toString() {
     return certificate.getSubjectX500Principal().getName(X500Principal.RFC2253);

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.TrustManager;
 
-/// A client's side of TLS, from files that are read again when they change.
+/// The client-side TLS context, built from files that are reloaded when they change.
 public final class ClientTls implements AutoCloseable {
 
   private final Reloaded<Loaded> context;
@@ -36,7 +36,7 @@ public final class ClientTls implements AutoCloseable {
     return new Loaded(TlsContexts.client(own, trust), Optional.of(check));
   }
 
-  /// For the next connection.
+  /// The TLS context for the next connection.
   public SslContext context() {
     return context.get().context();
   }

@@ -11,7 +11,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
-/// A private key with its certificate, and those that lead from it to an authority.
+/// A private key with its certificate chain.
 record Identity(PrivateKey key, List<X509Certificate> chain) {
 
   private static final System.Logger LOGGER = System.getLogger(Identity.class.getName());
@@ -32,7 +32,7 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
           certificate,
           "the certificate "
               + bundle.get(0).getSubjectX500Principal()
-              + " does not belong to the key in "
+              + " does not match the key in "
               + key
               + (bundle.size() > 1 ? ", nor does any other in this file" : ""));
     }

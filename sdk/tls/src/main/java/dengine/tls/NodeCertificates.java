@@ -19,7 +19,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// A node's side of TLS, from files that are read again when they change. For any thread.
+/// A node's TLS contexts, built from files that are reloaded when they change. Thread-safe.
 public final class NodeCertificates implements AutoCloseable {
 
   /// Under this name a session keeps the verdict on its certificate, which takes long to find.
@@ -51,7 +51,7 @@ public final class NodeCertificates implements AutoCloseable {
 
   /// Reads the files.
   ///
-  /// @param settings of any mode but [TlsMode#OFF]
+  /// @param settings the TLS settings, whose mode must not be [TlsMode#OFF]
   /// @throws TlsFileException if one of the files cannot be used
   public NodeCertificates(NodeTls settings) {
     this(settings, Reloaded.PERIOD);
@@ -103,22 +103,22 @@ public final class NodeCertificates implements AutoCloseable {
         check);
   }
 
-  /// What the node speaks.
+  /// The node's TLS mode.
   public TlsMode mode() {
     return settings.mode();
   }
 
-  /// For the next client or peer that connects by gRPC.
+  /// The context for the next incoming gRPC connection from a client or peer.
   public SslContext forServices() {
     return contexts.get().services();
   }
 
-  /// For the next connection by HTTP/1.1.
+  /// The context for the next incoming HTTP/1.1 connection.
   public SslContext forPages() {
     return contexts.get().pages();
   }
 
-  /// For the next connection to a peer, whose certificate it checks.
+  /// The context for the next outgoing connection to a peer. It verifies the peer's certificate.
   public SslContext forPeers() {
     return contexts.get().peers();
   }
@@ -140,7 +140,7 @@ public final class NodeCertificates implements AutoCloseable {
     contexts.look();
   }
 
-  /// Why the other end of this session is no peer; empty for a peer.
+  /// Why the other end of this session is rejected as a peer; empty if it is accepted.
   public Optional<String> refusalOfPeer(SSLSession session) {
     return refusal(contexts.get().trust(), session);
   }
@@ -152,14 +152,14 @@ public final class NodeCertificates implements AutoCloseable {
       trust.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
       return Optional.empty();
     } catch (SSLPeerUnverifiedException e) {
-      return Optional.of("it shows no certificate");
+      return Optional.of("it presented no certificate");
     } catch (CertificateException e) {
       return Optional.of(String.valueOf(e.getMessage()));
     }
   }
 
-  /// Whether the certificate that was shown comes from the clients' authority. The handshake also
-  /// accepts those of the peers' authority, which may be a whole company's.
+  /// Whether the presented certificate was issued by the client CA. The handshake also accepts
+  /// certificates from the peer CA, which may be shared by a whole company.
   public boolean isOfClient(SSLSession session) {
     if (settings.peerAuthority().isEmpty()) {
       return true; // there is one authority, and the handshake has asked it
@@ -172,7 +172,7 @@ public final class NodeCertificates implements AutoCloseable {
     return verdict;
   }
 
-  /// Whether clients have to show a certificate.
+  /// Whether clients must present a certificate.
   public boolean requiresClientCertificates() {
     return settings.clientCertificates();
   }

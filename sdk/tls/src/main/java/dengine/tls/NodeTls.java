@@ -5,18 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// How a node protects its connections.
+/// A node's TLS settings.
 ///
-/// Peers always know each other mutually: a peer's certificate has to come from the peers'
-/// authority **and** to carry one of the permitted names. One that only proves that some company
-/// signed it opens nothing.
+/// Peers always use mutual TLS. A peer's certificate must be issued by the peer certificate
+/// authority (CA) **and** contain one of the permitted names. A signature from a company-wide CA is
+/// not enough on its own.
 ///
-/// @param mode what the node speaks
-/// @param files its certificate and key, and the authority of clients
-/// @param peerAuthority the authority of peers; empty for that of clients
+/// @param mode whether the node uses TLS, plaintext or both
+/// @param files the node's certificate and key, and the client CA
+/// @param peerAuthority the peer CA; empty to use the client CA
 /// @param peerNames a peer's certificate must have one of these names: a DNS name (`*.` at its
 ///     start stands for one label), IP address, URI or common name
-/// @param clientCertificates whether every client must show a certificate of the authority
+/// @param clientCertificates whether every client must present a certificate from the client CA
 public record NodeTls(
     TlsMode mode,
     TlsFiles files,
@@ -27,7 +27,7 @@ public record NodeTls(
   /// The name that `dengine cert node` writes into each node's certificate.
   public static final String PEER_NAME = "peer.dengine.internal";
 
-  /// Everything in the clear.
+  /// Plaintext only.
   public static final NodeTls OFF =
       new NodeTls(
           TlsMode.OFF, TlsFiles.trustingRuntime(), Optional.empty(), List.of(PEER_NAME), false);
@@ -36,43 +36,44 @@ public record NodeTls(
     peerNames = List.copyOf(peerNames);
     if (mode != TlsMode.OFF && (files.certificate().isEmpty() || files.authority().isEmpty())) {
       throw new IllegalArgumentException(
-          "tls: a node needs a certificate, its key and an authority; missing: "
+          "tls: a node needs a certificate, its key and a certificate authority; missing: "
               + (files.certificate().isEmpty() ? "certificate" : "authority"));
     }
     if (peerNames.isEmpty()) {
       throw new IllegalArgumentException(
-          "tls: peerNames is empty, permitted: names of which each peer's certificate has one");
+          "tls: peerNames is empty, permitted: one or more names; each peer's certificate"
+              + " must contain one of them");
     }
   }
 
-  /// TLS only, for clients and peers, whose certificates come from one authority.
+  /// Requires TLS for clients and peers, with one CA for both.
   ///
-  /// @param files with a certificate, its key and an authority
+  /// @param files must include a certificate, its key and a CA
   public static NodeTls required(TlsFiles files) {
     return OFF.withFiles(files).withMode(TlsMode.REQUIRE);
   }
 
-  /// The same with other files.
+  /// Returns a copy with different files.
   public NodeTls withFiles(TlsFiles other) {
     return new NodeTls(mode, other, peerAuthority, peerNames, clientCertificates);
   }
 
-  /// The same in another mode.
+  /// Returns a copy with a different mode.
   public NodeTls withMode(TlsMode other) {
     return new NodeTls(other, files, peerAuthority, peerNames, clientCertificates);
   }
 
-  /// The same with an authority for peers alone.
+  /// Returns a copy with a separate CA for peers.
   public NodeTls withPeerAuthority(Path authority) {
     return new NodeTls(mode, files, Optional.of(authority), peerNames, clientCertificates);
   }
 
-  /// The same with other names of peers.
+  /// Returns a copy with different permitted peer names.
   public NodeTls withPeerNames(List<String> names) {
     return new NodeTls(mode, files, peerAuthority, names, clientCertificates);
   }
 
-  /// The same, and every client must show a certificate.
+  /// Returns a copy that requires every client to present a certificate (mutual TLS).
   public NodeTls withClientCertificates() {
     return new NodeTls(mode, files, peerAuthority, peerNames, true);
   }

@@ -14,8 +14,8 @@ import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// Takes a certificate for a peer's if it comes from the peers' authority and has one of the
-/// permitted names.
+/// A trust manager that accepts a peer's certificate if it was issued by the peer CA and contains
+/// one of the permitted names.
 ///
 /// Host names are not compared: nodes know each other by addresses that change, and any accepted
 /// node may take part in the cluster anyway.

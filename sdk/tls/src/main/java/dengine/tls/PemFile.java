@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The blocks of a PEM file, as people have them: with text around them, any line ends, and in any
+/// A parsed PEM file. The parser tolerates text around the blocks, any line endings, and any
 /// encoding that an editor may have chosen.
 ///
 /// @param blocks in the order of the file
@@ -56,7 +56,7 @@ record PemFile(Path file, List<Block> blocks) {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(LARGEST + 1);
       if (bytes.length > LARGEST) {
-        throw new TlsFileException(file, "larger than 1 MiB, which no certificate or key is");
+        throw new TlsFileException(file, "larger than 1 MiB, which is too large for a certificate or key");
       }
       return bytes;
     } catch (NoSuchFileException e) {
@@ -108,7 +108,7 @@ record PemFile(Path file, List<Block> blocks) {
       }
     }
     if (found.isEmpty()) {
-      throw new TlsFileException(file, "no certificate in it" + contents());
+      throw new TlsFileException(file, "no certificate found" + contents());
     }
     return found;
   }
@@ -119,7 +119,7 @@ record PemFile(Path file, List<Block> blocks) {
           CertificateFactory.getInstance("X.509")
               .generateCertificate(new ByteArrayInputStream(block.content()));
     } catch (CertificateException | IllegalArgumentException e) {
-      throw new TlsFileException(file, "a damaged certificate (" + e.getMessage() + ")", e);
+      throw new TlsFileException(file, "the certificate is corrupt (" + e.getMessage() + ")", e);
     }
   }
 
@@ -128,8 +128,8 @@ record PemFile(Path file, List<Block> blocks) {
     Set<String> labels = new LinkedHashSet<>();
     blocks.forEach(block -> labels.add(block.label));
     return labels.isEmpty()
-        ? "; expected is a PEM file, with a line -----BEGIN ...-----"
-        : "; it has: " + String.join(", ", labels);
+        ? "; expected a PEM file with a -----BEGIN ...----- line"
+        : "; the file contains: " + String.join(", ", labels);
   }
 
   /// The first line of a file with a password.

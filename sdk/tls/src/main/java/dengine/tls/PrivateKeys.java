@@ -19,9 +19,9 @@ import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
-/// Reads private keys. The JDK takes PKCS#8 only, but `openssl`, `cfssl` and most companies'
-/// authorities also write the older forms: PKCS#1 for RSA (RFC 8017, A.1.2) and SEC 1 for elliptic
-/// curves (RFC 5915), which PKCS#8 (RFC 5208) wraps.
+/// Reads private keys. The JDK only supports PKCS#8, but `openssl`, `cfssl` and most corporate CAs
+/// also write the older formats: PKCS#1 for RSA (RFC 8017, A.1.2) and SEC 1 for elliptic curves
+/// (RFC 5915), which PKCS#8 (RFC 5208) wraps.
 final class PrivateKeys {
 
   private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
@@ -59,12 +59,12 @@ final class PrivateKeys {
     PemFile pem = PemFile.read(file);
     PemFile.Block block = pem.privateKey();
     if (block == null) {
-      throw new TlsFileException(file, "no private key in it" + pem.contents());
+      throw new TlsFileException(file, "no private key found" + pem.contents());
     }
     if (block.text().contains("Proc-Type:")) {
       throw new TlsFileException(
           file,
-          "encrypted in a form that is no longer safe; convert it: openssl pkcs8 -topk8 -in "
+          "the key uses insecure legacy encryption; convert it: openssl pkcs8 -topk8 -in "
               + file
               + " -out NEW");
     }
@@ -78,21 +78,20 @@ final class PrivateKeys {
         default ->
             throw new TlsFileException(
                 file,
-                "a key of the kind "
+                "a key of type "
                     + block.label()
-                    + " cannot be read; PKCS#8 can, see openssl"
-                    + " pkcs8 -topk8");
+                    + " cannot be read; convert it to PKCS#8 with openssl pkcs8 -topk8");
       };
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw e instanceof TlsFileException clear
           ? clear
-          : new TlsFileException(file, "a damaged private key (" + e.getMessage() + ")", e);
+          : new TlsFileException(file, "the private key is corrupt (" + e.getMessage() + ")", e);
     }
   }
 
   private static PrivateKey decode(byte[] pkcs8) throws GeneralSecurityException {
     PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(pkcs8);
-    InvalidKeySpecException last = new InvalidKeySpecException("no algorithm takes it");
+    InvalidKeySpecException last = new InvalidKeySpecException("unsupported key algorithm");
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
@@ -106,7 +105,7 @@ final class PrivateKeys {
   private static PrivateKey decrypt(Path file, byte[] content, Optional<Path> password)
       throws GeneralSecurityException {
     if (password.isEmpty()) {
-      throw new TlsFileException(file, "the key is encrypted; give a file with its password");
+      throw new TlsFileException(file, "the key is encrypted; specify a file that contains its password");
     }
     EncryptedPrivateKeyInfo encrypted;
     try {
@@ -114,9 +113,9 @@ final class PrivateKeys {
     } catch (IOException e) {
       throw new TlsFileException(
           file,
-          "encrypted in a way that Java does not read ("
+          "Java does not support this key's encryption ("
               + e.getMessage()
-              + "); without -scrypt, openssl pkcs8 -topk8 writes one that it does",
+              + "); convert the key with openssl pkcs8 -topk8, without -scrypt",
           e);
     }
     AlgorithmParameters parameters = encrypted.getAlgParameters();
@@ -131,7 +130,7 @@ final class PrivateKeys {
       keys = SecretKeyFactory.getInstance(algorithm);
     } catch (NoSuchAlgorithmException e) {
       throw new TlsFileException(
-          file, "encrypted by " + algorithm + ", which this Java does not know", e);
+          file, "the key is encrypted with " + algorithm + ", which this JVM does not support", e);
     }
     try {
       Cipher cipher = Cipher.getInstance(algorithm);
@@ -144,7 +143,7 @@ final class PrivateKeys {
       if (PemFile.password(password.get()).length == 0) {
         throw PemFile.emptyPassword(password.get());
       }
-      throw new TlsFileException(file, "the password in " + password.get() + " is not its own", e);
+      throw new TlsFileException(file, "the password in " + password.get() + " does not decrypt this key", e);
     }
   }
 
@@ -179,7 +178,7 @@ final class PrivateKeys {
       int content = contentOf(key, at);
       int end = content + lengthOf(key, at);
       if (end > key.length) {
-        throw new IllegalArgumentException("it ends too early");
+        throw new IllegalArgumentException("it is truncated");
       }
       int tag = octet(key, at);
       if (tag == PARAMETERS) {
@@ -192,7 +191,7 @@ final class PrivateKeys {
       at = end;
     }
     if (curve.length == 0) {
-      throw new IllegalArgumentException("it names no curve");
+      throw new IllegalArgumentException("it does not specify a curve");
     }
     ByteArrayOutputStream algorithm = new ByteArrayOutputStream();
     algorithm.writeBytes(ELLIPTIC_CURVE);
@@ -215,14 +214,14 @@ final class PrivateKeys {
       length = length << 8 | octet(der, i);
     }
     if (length < 0 || length > der.length) {
-      throw new IllegalArgumentException("it ends too early");
+      throw new IllegalArgumentException("it is truncated");
     }
     return length;
   }
 
   private static int octet(byte[] der, int at) {
     if (at >= der.length) {
-      throw new IllegalArgumentException("it ends too early");
+      throw new IllegalArgumentException("it is truncated");
     }
     return der[at] & 0xFF;
   }

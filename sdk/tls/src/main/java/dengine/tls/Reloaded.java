@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What was made of some files, made again when they change. If the new files cannot be used, the
-/// old result stays, and the log says why.
+/// A value that is loaded from files and reloaded when they change. If the new files are unusable,
+/// the old value is kept and the reason is logged.
 ///
-/// Contents are compared, not times: tools that renew certificates exchange a link, or keep the
-/// time of the original. One thread looks; any may use the result.
+/// It compares contents rather than timestamps, because certificate renewal tools may swap a link
+/// or preserve the timestamp. One thread checks for changes; any thread may read the value.
 final class Reloaded<T> implements AutoCloseable {
 
   private static final System.Logger LOGGER = System.getLogger(Reloaded.class.getName());
@@ -92,7 +92,8 @@ final class Reloaded<T> implements AutoCloseable {
     if (again && rejection == null) {
       LOGGER.log(
           System.Logger.Level.ERROR,
-          "event=certificates-refused reason=\"{0}\" detail=\"the earlier ones stay in use\"",
+          "event=certificates-refused reason=\"{0}\" detail=\"the previous certificates"
+              + " stay in use\"",
           why.replace('"', '\''));
     }
     rejection = again ? why : null;

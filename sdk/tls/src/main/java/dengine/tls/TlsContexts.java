@@ -9,8 +9,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Makes Netty's contexts, by OpenSSL if Netty's binding to it is there, else by the JDK. TLS 1.3,
-/// and 1.2 for those who do not know it.
+/// Creates Netty TLS contexts, using OpenSSL if Netty's binding is available and the JDK otherwise.
+/// They use TLS 1.3, with TLS 1.2 as a fallback.
 final class TlsContexts {
 
   private static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
@@ -38,7 +38,7 @@ final class TlsContexts {
     try {
       return builder.protocols(PROTOCOLS).build();
     } catch (SSLException e) {
-      throw new IllegalStateException("this Java cannot speak TLS (" + e.getMessage() + ")", e);
+      throw new IllegalStateException("this JVM cannot set up TLS (" + e.getMessage() + ")", e);
     }
   }
 

@@ -5,11 +5,11 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 
-/// Decides by the first byte of a connection what it speaks, so that one port can take both. TLS
-/// begins with a record of the type *handshake* (RFC 8446, 5.1), and neither version of HTTP with
-/// that byte.
+/// Detects TLS or plaintext from a connection's first byte, so that one port can accept both. TLS
+/// starts with a *handshake* record (RFC 8446, 5.1), and neither HTTP version starts with that
+/// byte.
 ///
-/// The subclass puts the handlers that go on behind this one, which then leaves.
+/// The subclass adds its handlers after this one, which then removes itself.
 public abstract class TlsDetector extends ByteToMessageDecoder {
 
   private static final int HANDSHAKE = 22;
@@ -17,10 +17,10 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
   /// For subclasses.
   protected TlsDetector() {}
 
-  /// The connection speaks TLS.
+  /// Called if the connection uses TLS.
   protected abstract void tls(ChannelHandlerContext context);
 
-  /// The connection is in the clear.
+  /// Called if the connection uses plaintext.
   protected abstract void plain(ChannelHandlerContext context);
 
   @Override

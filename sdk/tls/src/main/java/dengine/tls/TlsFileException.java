@@ -2,8 +2,8 @@ package dengine.tls;
 
 import java.nio.file.Path;
 
-/// A file with a certificate or key cannot be used. The message says which one, why, and what to
-/// do.
+/// Thrown when a certificate or key file is unusable. The message names the file, the problem and
+/// the fix.
 public final class TlsFileException extends IllegalArgumentException {
 
   private static final long serialVersionUID = 1L;

@@ -5,16 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The paths of PEM files: whom to trust, and what to show. They are read again when they change.
+/// The paths of the PEM files for TLS: the trusted certificate authorities (CAs), and this
+/// process's certificate and key. The files are reloaded when they change.
 ///
 /// ```java
 /// TlsFiles files = TlsFiles.trusting(Path.of("ca.crt"))
 ///     .withIdentity(Path.of("app.crt"), Path.of("app.key"));
 /// ```
 ///
-/// @param authority certificates of the authorities that are trusted; empty for those of the Java
-///     runtime
-/// @param certificate this program's certificate and any intermediate certificates, in any order
+/// @param authority the trusted CA certificates; empty to use the JVM's trust store
+/// @param certificate this process's certificate and any intermediate certificates, in any order
 /// @param key its private key
 /// @param keyPassword a file whose first line is the password of an encrypted key
 public record TlsFiles(
@@ -26,39 +26,39 @@ public record TlsFiles(
   public TlsFiles {
     if (certificate.isPresent() != key.isPresent()) {
       throw new IllegalArgumentException(
-          "a certificate and its key belong together; "
+          "a certificate and its key must be set together; "
               + (key.isPresent() ? "the certificate" : "the key")
               + " is missing");
     }
     if (keyPassword.isPresent() && key.isEmpty()) {
-      throw new IllegalArgumentException("a password without a key");
+      throw new IllegalArgumentException("a key password is set, but the key is missing");
     }
   }
 
-  /// Trusts the authorities that the Java runtime trusts, and shows nothing.
+  /// Trusts the CAs in the JVM's trust store, and presents no certificate.
   public static TlsFiles trustingRuntime() {
     return new TlsFiles(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
-  /// Trusts the authorities in a file, and shows nothing.
+  /// Trusts the CAs in a file, and presents no certificate.
   public static TlsFiles trusting(Path authority) {
     return new TlsFiles(
         Optional.of(authority), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
-  /// The same, and shows a certificate.
+  /// Returns a copy that presents this certificate.
   public TlsFiles withIdentity(Path ownCertificate, Path ownKey) {
     return new TlsFiles(authority, Optional.of(ownCertificate), Optional.of(ownKey), keyPassword);
   }
 
-  /// The same with an encrypted key.
+  /// Returns a copy with the password for an encrypted key.
   ///
-  /// @param file its first line is the password
+  /// @param file a file whose first line is the password
   public TlsFiles withKeyPassword(Path file) {
     return new TlsFiles(authority, certificate, key, Optional.of(file));
   }
 
-  /// The password in a file: its first line, without the line end.
+  /// Reads a password from the first line of a file, without the line ending.
   ///
   /// @throws TlsFileException if the file cannot be read, or the line is empty
   public static char[] firstLine(Path passwordFile) {

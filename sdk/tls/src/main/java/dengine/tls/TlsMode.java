@@ -1,28 +1,28 @@
 package dengine.tls;
 
-/// What a node speaks. A cluster that runs in the clear gets TLS without an interruption when all
-/// its nodes take one step after the other: [#ACCEPT], [#PREFER], [#REQUIRE]; and back the same
-/// way.
+/// Whether a node uses TLS, plaintext or both. To enable TLS on a plaintext cluster without
+/// downtime, move all nodes to [#ACCEPT], then to [#PREFER], then to [#REQUIRE]. Reverse the steps
+/// to disable it.
 public enum TlsMode {
 
-  /// In the clear only.
+  /// Plaintext only.
   OFF,
 
-  /// Takes both; connects to peers in the clear.
+  /// Accepts TLS and plaintext; connects to peers in plaintext.
   ACCEPT,
 
-  /// Takes both; connects to peers by TLS, and to one that does not speak it yet in the clear.
+  /// Accepts TLS and plaintext; connects to peers with TLS, or in plaintext if they lack it.
   PREFER,
 
   /// TLS only.
   REQUIRE;
 
-  /// Whether connections in the clear are taken.
+  /// Whether the node accepts plaintext connections.
   public boolean acceptsPlain() {
     return this != REQUIRE;
   }
 
-  /// Whether the node connects to its peers by TLS.
+  /// Whether the node connects to its peers with TLS.
   public boolean connectsByTls() {
     return this == PREFER || this == REQUIRE;
   }

@@ -14,26 +14,26 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/// Why a client could not connect by TLS, as far as its user can do something about it. Libraries
-/// say it in the words of their inner parts.
+/// The causes of a failed TLS connection that a user can fix. They replace the libraries' messages,
+/// which describe internal details.
 public enum TlsProblem {
-  /// The client connects in the clear, and the server does not permit that.
-  TLS_ONLY("takes TLS only, and this client connects in the clear"),
+  /// The client connects in plaintext, but the server requires TLS.
+  TLS_ONLY("requires TLS, but this client connects in plaintext"),
 
-  /// The client connects by TLS, and the server does not speak it.
-  NO_TLS("does not speak TLS, and this client does"),
+  /// The client connects with TLS, but the server does not use it.
+  NO_TLS("does not use TLS, but this client does"),
 
-  /// The server's certificate is not signed by an authority that the client knows.
-  UNTRUSTED("has a certificate of an authority that this client does not trust"),
+  /// The server's certificate is not signed by a CA that the client trusts.
+  UNTRUSTED("has a certificate from a CA that this client does not trust"),
 
-  /// The server's certificate is for other names than the one that was dialled.
-  OTHER_NAME("has a certificate that is not for this name or address"),
+  /// The server's certificate does not match the name that the client connected to.
+  OTHER_NAME("has a certificate that does not match this host name or address"),
 
-  /// The time of the server's certificate is over, or has not begun.
-  NOT_VALID_NOW("has a certificate that is not valid at this time"),
+  /// The server's certificate has expired or is not yet valid.
+  NOT_VALID_NOW("has a certificate that has expired or is not yet valid"),
 
-  /// The server does not take the client's certificate, or wants one.
-  REFUSED("does not accept this client's certificate, or wants one");
+  /// The server rejects the client's certificate, or requires one.
+  REFUSED("rejects this client's certificate, or requires one");
 
   private static final int DEEPEST = 20;
 
@@ -43,10 +43,10 @@ public enum TlsProblem {
     this.text = text;
   }
 
-  /// The problem of a connection that failed.
+  /// Classifies a connection failure.
   ///
-  /// @param description what gRPC says of it
-  /// @param cause what gRPC names as its cause
+  /// @param description the description in the gRPC status
+  /// @param cause the cause in the gRPC status
   public static Optional<TlsProblem> of(@Nullable String description, @Nullable Throwable cause) {
     if (description != null && description.contains("this port takes TLS only")) {
       return Optional.of(TLS_ONLY);
@@ -91,7 +91,7 @@ public enum TlsProblem {
         && (message.contains("certificate") || message.contains("unknown_ca"));
   }
 
-  /// What is wrong with the server, as the rest of a sentence that begins with it.
+  /// Describes the problem as the rest of a sentence whose subject is the server.
   @Override
   public String toString() {
     return text;

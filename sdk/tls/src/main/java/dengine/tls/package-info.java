@@ -1,5 +1,5 @@
-/// Certificates and keys from PEM files: what nodes and clients show each other, and whom they
-/// trust. Files that change are read again.
+/// TLS support for nodes and clients. It loads certificates, keys and trusted CAs from PEM files,
+/// and reloads them when they change.
 @NullMarked
 package dengine.tls;
 

@@ -152,7 +152,7 @@ final class NodeCertificatesTest {
         ClientTls client = new ClientTls(TlsFiles.trusting(file("ca.crt")))) {
       SSLSession session = handshake(client.context(), node.forServices());
 
-      assertThat(node.refusalOfPeer(session)).hasValue("it shows no certificate");
+      assertThat(node.refusalOfPeer(session)).hasValue("it presented no certificate");
     }
   }
 
@@ -217,10 +217,10 @@ final class NodeCertificatesTest {
 
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> open(files.withIdentity(file("node.key"), file("node.crt"))))
-        .withMessageContaining("no private key in it; it has: CERTIFICATE");
+        .withMessageContaining("no private key found; the file contains: CERTIFICATE");
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> open(files.withIdentity(file("node.crt"), other.key().orElseThrow())))
-        .withMessageContaining("does not belong to the key in " + file("other.key"));
+        .withMessageContaining("does not match the key in " + file("other.key"));
   }
 
   /// Both sides of a handshake without a network.

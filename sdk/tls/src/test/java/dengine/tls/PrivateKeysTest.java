@@ -104,7 +104,7 @@ final class PrivateKeysTest {
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> PrivateKeys.read(file, Optional.of(password)))
         .withMessageContaining(password.toString())
-        .withMessageContaining("is not its own");
+        .withMessageContaining("does not decrypt this key");
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> PrivateKeys.read(file, Optional.empty()))
         .withMessageContaining("the key is encrypted");
@@ -130,10 +130,10 @@ final class PrivateKeysTest {
   void fileWithoutAKeySaysWhatItHas() {
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> read("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"))
-        .withMessageContaining("no private key in it; it has: CERTIFICATE");
+        .withMessageContaining("no private key found; the file contains: CERTIFICATE");
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> read("hello"))
-        .withMessageContaining("expected is a PEM file");
+        .withMessageContaining("expected a PEM file with");
     assertThatExceptionOfType(TlsFileException.class)
         .isThrownBy(() -> PrivateKeys.read(directory.resolve("none"), Optional.empty()))
         .withMessageContaining("no such file");

@@ -1,6 +1,6 @@
 package dengine.api.expiry;
 
-/// When a written key expires.
+/// The expiry policy of a written key.
 ///
 /// The log and the client protocol carry an expiry as one signed 64-bit number. Only this type
 /// knows the encoding:

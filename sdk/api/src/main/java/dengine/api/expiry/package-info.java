@@ -1,4 +1,4 @@
-/// When a key expires, as the engine and its clients represent it. Internal: it may change in any
+/// The representation of key expiry in the engine and its clients. Internal: it may change in any
 /// release. Applications use `dengine.api.TimeToLive`.
 @NullMarked
 package dengine.api.expiry;

@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/// The system clock and platform threads, which exist only while there is work. Virtual threads
-/// and the common pool are shared with the application, which can occupy them all.
+/// A scheduler that uses the system clock and platform threads, which exist only while there is
+/// work. Virtual threads and the common pool are shared with the application, which can occupy them
+/// all.
 final class PlatformScheduler implements Scheduler {
 
   /// A renewal may run an embedded engine's event loop. The second thread reports losses meanwhile.

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The locks, leases and caches that are open on one client, and the threads that serve them. The
-/// client closes its scope before it disconnects. Thread-safe.
+/// Tracks the locks, leases and caches that are open on one client, and the threads that serve
+/// them. The client closes its scope before it disconnects. Thread-safe.
 public final class RecipeScope {
 
   /// The longest wait for each step of a cleanup. The cluster expires whatever is left.

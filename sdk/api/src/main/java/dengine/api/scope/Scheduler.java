@@ -3,7 +3,7 @@ package dengine.api.scope;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
-/// The clock and the threads of one client's recipes. A simulation replaces them.
+/// Provides the clock and the threads for one client's recipes. A simulation replaces them.
 public interface Scheduler {
 
   /// Nanoseconds since an arbitrary point.
@@ -21,7 +21,7 @@ public interface Scheduler {
   /// Rejects a blocking call on a thread that must not block.
   default void requireMayBlock() {
     if (!mayBlock()) {
-      throw new IllegalStateException("a blocking call in a callback would wait for itself");
+      throw new IllegalStateException("a blocking call in a callback would deadlock");
     }
   }
 

@@ -201,7 +201,7 @@ public final class BufferedWatch implements Watch {
 
   private static IllegalStateException takenAlready() {
     return new IllegalStateException(
-        "the events of this watch are already received in another way");
+        "the events of this watch are already being consumed in another way");
   }
 
   @Override

@@ -9,10 +9,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The bounded buffer of a watch. The last event always has room.
+/// The bounded event buffer of a watch. It always has capacity for the final event.
 ///
-/// A lock, because an application may wait for events on any number of threads. It is held to add
-/// or take one event.
+/// It uses a lock, because an application may wait for events on any number of threads. The lock is
+/// only held to add or remove one event.
 final class EventBuffer {
 
   /// Estimated overhead of one event.

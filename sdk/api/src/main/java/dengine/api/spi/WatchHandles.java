@@ -14,11 +14,11 @@ import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The application's references to its watches. A watch is closed when its handle was garbage
-/// collected and it has neither listener nor subscriber. Otherwise an application that forgets to
-/// close its watches would reach the limit, and get no new ones.
+/// Detects and closes leaked watches. A watch is closed when its handle was garbage collected and
+/// it has neither listener nor subscriber. Otherwise an application that forgets to close its
+/// watches would reach the limit, and get no new ones.
 ///
-/// Any thread.
+/// Thread-safe.
 public final class WatchHandles {
 
   private static final System.Logger LOG = System.getLogger(WatchHandles.class.getName());
