@@ -1,7 +1,7 @@
-/// The client of a standalone cluster, over gRPC.
+/// The gRPC client for a standalone cluster.
 ///
-/// gRPC's jars have no descriptors, so what these need of jars that have one is required here:
-/// Java would not look for it.
+/// gRPC's jars have no module descriptors, so their modular dependencies are required here.
+/// Otherwise, Java would not resolve them.
 module dengine.client {
   requires static io.opentelemetry.api;
   requires static io.opentelemetry.context;

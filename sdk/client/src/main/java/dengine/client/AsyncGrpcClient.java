@@ -45,7 +45,7 @@ import java.util.function.Function;
 /// @param standby shared as well
 /// @param spans shared as well
 /// @param deadline of each call
-/// @param leastRevision reads are at least as new; 0 for any
+/// @param leastRevision the minimum revision for reads; 0 for no minimum
 record AsyncGrpcClient(
     CallDispatcher dispatcher,
     RemoteWatches watches,
@@ -166,11 +166,11 @@ record AsyncGrpcClient(
   private <T> T checked(T answer, long revision) {
     if (revision < leastRevision) {
       throw new ClusterUnavailableException(
-          "the server answered as of revision "
+          "the server responded at revision "
               + revision
-              + ", asked was at least "
+              + ", but the read requires at least revision "
               + leastRevision
-              + ": it runs an earlier release");
+              + ": the server runs an earlier release");
     }
     return answer;
   }

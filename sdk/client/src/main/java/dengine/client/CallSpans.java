@@ -4,8 +4,8 @@ import dengine.client.connection.ClientCommand;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Makes a span of each call in the traces of an application that has OpenTelemetry, and tells the
-/// server of it. Does nothing in others.
+/// Records a tracing span for each call and propagates it to the server. Does nothing if the
+/// application does not use OpenTelemetry.
 interface CallSpans {
 
   /// Records nothing.

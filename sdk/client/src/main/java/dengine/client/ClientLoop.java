@@ -5,8 +5,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
-/// The environment of a client: the one thread that owns its state, a clock, a random source and
-/// connections. The usual one is real; a simulation replaces it.
+/// A client's event loop and environment: the thread that owns its state, a clock, a random source
+/// and connections. A simulation replaces the default implementation.
 public interface ClientLoop {
 
   /// Whether this is the loop's thread.
@@ -37,6 +37,6 @@ public interface ClientLoop {
   /// @param failed called with the reason if there is none, on any thread
   void dial(String address, int attempt, Consumer<ManagedChannel> dialled, Consumer<String> failed);
 
-  /// Ends the loop after the steps that were submitted before; refuses later ones.
+  /// Stops the loop after the steps already submitted, and rejects later ones.
   void close();
 }

@@ -45,7 +45,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The client of a standalone cluster.
+/// The gRPC client for a standalone cluster.
 ///
 /// ```java
 /// try (GrpcClient client = GrpcClient.connect("10.0.0.1:9081,10.0.0.2:9081,10.0.0.3:9081")) {
@@ -53,14 +53,14 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// It keeps one session stream to each server, finds the leader and follows it when it changes, and
-/// retries, all within each call's deadline. Writes have numbers, by which the cluster applies each
-/// once however often it is sent. Where a write can have none, the caller gets an
-/// [OutcomeUnknownException] and decides. `EVENTUAL` reads stay with one server while it lives, so
-/// they do not go back in time until then.
+/// The client keeps one session stream to each server. It finds the leader, follows leader changes
+/// and retries, all within each call's deadline. Writes are deduplicated, so each is applied once
+/// however often it is retried. If a write cannot be deduplicated and its response is lost, the
+/// caller gets an [OutcomeUnknownException] and decides whether to retry. `EVENTUAL` reads stay on
+/// one server, so they do not go back in time unless that server fails.
 ///
 /// Create one per application and share it. Do not make blocking calls in callbacks of [#async]'s
-/// futures: these run on the thread that receives the answers.
+/// futures: these run on the thread that receives the responses.
 public final class GrpcClient implements Client {
 
   private final AsyncGrpcClient async;
@@ -102,20 +102,20 @@ public final class GrpcClient implements Client {
     return new GrpcClient(async.atLeast(revision), servers);
   }
 
-  /// Administration of the cluster, with this client's deadline for each call.
+  /// Returns the cluster administration API, with this client's deadline for each call.
   public Admin admin() {
     return new GrpcAdmin(servers, async.deadline());
   }
 
-  /// The states of the cluster, as one of its nodes sees them. It follows one node as long as that
-  /// answers and knows a leader, and then another one, so it goes on reporting the leader.
+  /// Reports the cluster's state as one of its nodes sees it. It follows one node while that node
+  /// responds and knows a leader, and then fails over to another, so it keeps reporting the leader.
   /// [dengine.api.NodeState#nodeId] is the node that a state is from; terms never decrease. While
-  /// no server answers, the phase is [dengine.api.NodeState.Phase#UNREACHABLE].
+  /// no server responds, the phase is [dengine.api.NodeState.Phase#UNREACHABLE].
   public Lifecycle lifecycle() {
     return GrpcLifecycle.ofAny(servers, async.deadline());
   }
 
-  /// The states of the node at this address only.
+  /// Reports the state of the node at this address, without failover.
   ///
   /// @param address `host:port`
   public Lifecycle lifecycleAt(String address) {
@@ -229,9 +229,10 @@ public final class GrpcClient implements Client {
 
   /// Releases the locks, leaderships and registrations of [dengine.recipes], and then closes all
   /// connections. Calls in flight fail with [dengine.api.ClosedException], and watches end; the
-  /// outcome of writes in flight is unknown. If there are none, it ends its session in the cluster.
-  /// Waits at most 250 ms for that, and about a second each for `onLost` tasks, the releases and
-  /// each server's connection, even if the thread is interrupted. Throws no exception.
+  /// outcome of writes in flight is unknown. If no writes are in flight, the client ends its
+  /// session in the cluster. Waits at most 250 ms for that, and about a second each for `onLost`
+  /// tasks, the releases and each server's connection, even if the thread is interrupted. Never
+  /// throws.
   @Override
   public void close() {
     async.recipes().close();
@@ -251,7 +252,7 @@ public final class GrpcClient implements Client {
   private void refuseInCallback() {
     if (async.dispatcher().isOwnThread()) {
       throw new IllegalStateException(
-          "a blocking call in a callback would wait for itself; use async() there");
+          "a blocking call in a callback would deadlock; use async() there");
     }
   }
 
@@ -266,16 +267,16 @@ public final class GrpcClient implements Client {
         failure.setStackTrace(new Throwable().getStackTrace());
         throw failure;
       }
-      throw new IllegalStateException("a call failed in a way it must not", e.getCause());
+      throw new IllegalStateException("a call failed with an unexpected exception", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw write
-          ? new OutcomeUnknownException("interrupted while waiting for the write's answer", e)
-          : new ClusterUnavailableException("interrupted while waiting for the answer", e);
+          ? new OutcomeUnknownException("interrupted while waiting for the response to the write", e)
+          : new ClusterUnavailableException("interrupted while waiting for the response", e);
     }
   }
 
-  /// Settings of a client.
+  /// Configures and creates a client.
   public static final class Builder {
 
     private final List<String> endpoints;
@@ -309,14 +310,14 @@ public final class GrpcClient implements Client {
               });
     }
 
-    /// Longest time of a call, retries included; 5 s unless set.
+    /// Sets the timeout for each call, including retries. The default is 5 seconds.
     public Builder deadline(Duration longest) {
       deadline = ClientOptions.positive("deadline", longest);
       return this;
     }
 
-    /// Most calls in progress in this client, and most bytes of their commands; beyond them calls
-    /// fail with [dengine.api.RateLimitedException]. 100,000 calls and 256 MiB unless set.
+    /// Limits the number and total size of this client's calls in flight. Further calls fail with
+    /// [dengine.api.RateLimitedException]. The defaults are 100,000 calls and 256 MiB.
     public Builder maxInFlight(int calls, long bytes) {
       if (calls < 1 || bytes < 1) {
         throw new IllegalArgumentException(
@@ -327,17 +328,26 @@ public final class GrpcClient implements Client {
       return this;
     }
 
-    /// Sends each write at most once. If its answer is lost, it ends with an
-    /// [OutcomeUnknownException]. Then this client begins no session in the cluster.
-    public Builder withoutNumbers() {
+    /// Turns off write deduplication, so the client opens no session in the cluster. Each write is
+    /// sent at most once, and fails with [OutcomeUnknownException] if its response is lost.
+    public Builder withoutDeduplication() {
       numbered = false;
       return this;
     }
 
-    /// Sends linearizable reads to all servers in turn. Each asks the leader how far it must be,
-    /// and answers itself: that takes a round trip more, and spares the leader the lookups and the
-    /// answers. A server that cannot answer within half a second is left out for five seconds, and
-    /// the leader answers instead.
+    /// Turns off write deduplication.
+    ///
+    /// @deprecated renamed to [#withoutDeduplication]
+    @Deprecated(since = "0.3.0")
+    @SuppressWarnings("InlineMeSuggester") // keeps Error Prone's annotations out of the API
+    public Builder withoutNumbers() {
+      return withoutDeduplication();
+    }
+
+    /// Enables follower reads: linearizable reads go to all servers in turn. Each server gets the
+    /// read index from the leader and then serves the read itself. This adds a round trip but takes
+    /// load off the leader. A server that cannot respond within half a second is skipped for five
+    /// seconds, and the leader serves the read instead.
     public Builder spreadReads() {
       spread = true;
       return this;
@@ -350,7 +360,7 @@ public final class GrpcClient implements Client {
       return this;
     }
 
-    /// Connects by TLS, with certificates from these files; in the clear unless called.
+    /// Enables TLS with the certificates in these files. The default is plaintext.
     ///
     /// ```java
     /// GrpcClient.builder("db.example.com:9081").tls(TlsFiles.trusting(Path.of("ca.crt")))
@@ -360,14 +370,14 @@ public final class GrpcClient implements Client {
       return this;
     }
 
-    /// The name for which servers must have a certificate; the host of each server's address unless
-    /// called. For servers that are reached by addresses their certificates do not have.
+    /// Sets the name that server certificates must match. The default is the host of each server's
+    /// address. Use it to reach servers at addresses that their certificates do not list.
     public Builder serverName(String name) {
       serverName = name;
       return this;
     }
 
-    /// Signs in with a password. Without TLS, it can be read on the way.
+    /// Authenticates with a password. Without TLS, the password is sent in plaintext.
     public Builder user(String name, char[] secret) {
       user = name;
       char[] own = secret.clone();
@@ -375,7 +385,7 @@ public final class GrpcClient implements Client {
       return this;
     }
 
-    /// Signs in with the password in a file's first line, which is read again when it is needed.
+    /// Authenticates with the password on a file's first line. The file is reread when needed.
     public Builder user(String name, Path passwordFile) {
       user = name;
       password = () -> TlsFiles.firstLine(passwordFile);
@@ -388,8 +398,8 @@ public final class GrpcClient implements Client {
       return this;
     }
 
-    /// The environment of the client; its own thread and real connections unless called. For
-    /// simulations.
+    /// Replaces the client's event loop, for simulations. By default, the client has its own thread
+    /// and real connections.
     public Builder loop(ClientLoop runsOn) {
       loop = runsOn;
       return this;
@@ -414,7 +424,7 @@ public final class GrpcClient implements Client {
 
     /// Creates the client, which connects in the background.
     ///
-    /// @throws dengine.tls.TlsFileException if a file for TLS cannot be used
+    /// @throws dengine.tls.TlsFileException if a TLS file cannot be used
     public GrpcClient connect() {
       ClientOptions options =
           new ClientOptions(deadline, unary, numbered, spread, maxInFlight, maxInFlightBytes);

@@ -1,4 +1,4 @@
-/// The client of a standalone cluster, over gRPC.
+/// The gRPC client for a standalone cluster.
 @NullMarked
 package dengine.client;
 

@@ -247,7 +247,7 @@ final class GrpcClientTest {
             () ->
                 assertThat(expired(() -> impatient.put("k", "v")))
                     .isInstanceOf(ClusterUnavailableException.class)
-                    .hasMessageContaining("does not lead"));
+                    .hasMessageContaining("is not the leader"));
     assertThat(cluster.revision).isZero();
   }
 

@@ -181,7 +181,7 @@ final class SentAgainTest {
   void aClientWithoutNumbersSendsAGrantOnce() {
     unknown.set(1);
 
-    try (GrpcClient once = clientOf(cluster.endpoints()).withoutNumbers().connect()) {
+    try (GrpcClient once = clientOf(cluster.endpoints()).withoutDeduplication().connect()) {
       assertThatThrownBy(() -> once.leases().grant(MINUTE))
           .isInstanceOf(OutcomeUnknownException.class);
     }

@@ -41,7 +41,7 @@ final class UnreachableTest {
                       .isInstanceOf(ClusterUnavailableException.class)
                       .hasMessageContaining("no node could be reached within 100 ms")
                       .hasMessageContaining("127.0.0.1:" + peersOnly.getPort())
-                      .hasMessageContaining("serves no clients: it is an embedded engine"));
+                      .hasMessageContaining("does not serve clients: it is an embedded engine"));
     } finally {
       peersOnly.shutdownNow();
     }
@@ -60,7 +60,7 @@ final class UnreachableTest {
                   assertThatThrownBy(() -> client.put("k", "v"))
                       .isInstanceOf(ClusterUnavailableException.class)
                       .hasMessageContaining(
-                          address + ": answers, but not in gRPC: it may be the address for HTTP"));
+                          address + ": responds, but not with gRPC: this may be the HTTP address"));
     } finally {
       http.stop(0);
     }

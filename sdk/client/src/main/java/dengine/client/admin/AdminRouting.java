@@ -34,9 +34,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
-/// Routes admin calls to the right server, and retries refused ones within a deadline. Each attempt
-/// opens its own connection: there are few, and a long call must not share one that is closed when
-/// reads and writes find it too slow.
+/// Routes admin calls to the right server, and retries rejected ones within a deadline. Each
+/// attempt opens its own connection: there are few, and a long call must not share one that is
+/// closed when reads and writes find it too slow.
 ///
 /// Blocks; any thread except the loop's.
 public final class AdminRouting {
@@ -45,7 +45,7 @@ public final class AdminRouting {
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final Backoff RETRY = new Backoff(10, 320);
-  private static final long LEAST_ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long MIN_RESPONSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final LeaderRouting routing;
   private final ClientLoop loop;
@@ -148,8 +148,8 @@ public final class AdminRouting {
           address
               + " belongs to cluster "
               + Long.toHexString(clusterId)
-              + ", the servers that answered before it to another: give the addresses of one"
-              + " cluster only");
+              + ", but the servers that responded earlier belong to another: specify the"
+                  + " addresses of one cluster only");
     }
   }
 
@@ -217,7 +217,7 @@ public final class AdminRouting {
   void requireOtherThread() {
     if (loop.runsHere()) {
       throw new IllegalStateException(
-          "a blocking call in a callback would wait for itself; make it on another thread");
+          "a blocking call in a callback would deadlock; make it on another thread");
     }
   }
 
@@ -259,7 +259,7 @@ public final class AdminRouting {
     /// Whether the leader was looked for.
     private boolean searched;
 
-    private DEngineException last = new ClusterUnavailableException("no server was asked in time");
+    private DEngineException last = new ClusterUnavailableException("no server was contacted before the deadline");
 
     Attempts(Duration timeout) {
       requireOtherThread();
@@ -359,7 +359,7 @@ public final class AdminRouting {
     /// Whether the answer to another attempt might come too late. After a refusal it is certain
     /// that the change was not made; a late retry would turn that into an unknown outcome.
     boolean isTooLateToRetry() {
-      long least = Math.min(LEAST_ANSWER_NANOS, timeout.toNanos() / 4);
+      long least = Math.min(MIN_RESPONSE_NANOS, timeout.toNanos() / 4);
       return failures > 0 && end - loop.nanoTime() < least;
     }
 
@@ -383,9 +383,9 @@ public final class AdminRouting {
       return last instanceof RateLimitedException refusal
           ? refusal
           : new ClusterUnavailableException(
-              "no server did it within "
+              "no server completed the request within "
                   + timeout.toMillis()
-                  + " ms; the last said: "
+                  + " ms; last error: "
                   + last.getMessage(),
               last);
     }

@@ -35,8 +35,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
-/// Administration over gRPC. Calls go to the leader; those that any node can answer go to another
-/// one if the leader is not found.
+/// Implements the admin API over gRPC. Calls go to the leader; those that any node can serve go to
+/// another one if the leader is not found.
 public record GrpcAdmin(AdminRouting servers, Duration deadline) implements Admin {
 
   @Override

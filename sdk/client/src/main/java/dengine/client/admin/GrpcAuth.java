@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Users and roles over gRPC. The leader answers.
+/// Implements user and role management over gRPC. Calls go to the leader.
 record GrpcAuth(AdminRouting servers, Duration deadline) implements Auth {
 
   /// The stub for another service of the same server, with the same deadline.

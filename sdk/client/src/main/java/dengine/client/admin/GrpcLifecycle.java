@@ -29,7 +29,7 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The states of a node of the cluster, over gRPC.
+/// Reports the state of a remote node over gRPC.
 public record GrpcLifecycle(
     AdminRouting servers,
     Duration deadline,

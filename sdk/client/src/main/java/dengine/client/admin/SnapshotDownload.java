@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// Downloads a snapshot from a server. gRPC requests one piece at a time, so memory holds no more
+/// Downloads a snapshot from a server. gRPC requests one chunk at a time, so memory holds no more
 /// than the next one. Used by one thread.
 final class SnapshotDownload {
 
@@ -44,7 +44,7 @@ final class SnapshotDownload {
     try {
       this.digest = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
+      throw new IllegalStateException("this JVM does not support SHA-256", e);
     }
   }
 
@@ -83,14 +83,14 @@ final class SnapshotDownload {
     try {
       SaveSnapshotResponse message = call.read(stall.toNanos(), TimeUnit.NANOSECONDS);
       if (message == null) {
-        throw brokenOff("the server ended early", null);
+        throw brokenOff("the server closed the stream early", null);
       }
       return message;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new SnapshotFailedException("interrupted after " + bytes + " bytes", e);
     } catch (TimeoutException e) {
-      throw brokenOff("nothing came for " + stall.toMillis() + " ms", null);
+      throw brokenOff("no data was received for " + stall.toMillis() + " ms", null);
     } catch (StatusException e) {
       throw failure(e.getStatus().asRuntimeException(e.getTrailers()));
     }
@@ -107,7 +107,7 @@ final class SnapshotDownload {
   }
 
   private SnapshotFailedException brokenOff(String why, @Nullable Throwable cause) {
-    String message = "the snapshot broke off after " + bytes + " bytes: " + why;
+    String message = "the snapshot download failed after " + bytes + " bytes: " + why;
     return cause == null
         ? new SnapshotFailedException(message)
         : new SnapshotFailedException(message, cause);
@@ -118,7 +118,7 @@ final class SnapshotDownload {
       throw new SnapshotFailedException(
           "the "
               + bytes
-              + " bytes that arrived are not those that were sent: their SHA-256 differs");
+              + " bytes received are corrupt: their SHA-256 differs from the server's");
     }
   }
 }

@@ -1,4 +1,4 @@
-/// Operators' calls and the states of nodes over gRPC. Internal to the client.
+/// Admin calls and node state reporting over gRPC. Internal to the client.
 @NullMarked
 package dengine.client.admin;
 

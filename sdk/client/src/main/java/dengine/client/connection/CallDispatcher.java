@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Sends calls to servers: routes them to the leader, retries refused ones, and ends those whose
+/// Sends calls to servers: routes them to the leader, retries rejected ones, and ends those whose
 /// deadline passes.
 ///
 /// Everything except [#submit] and [#close] runs on one event loop, which owns all state.
@@ -117,9 +117,9 @@ public final class CallDispatcher {
     return new RateLimitedException(
         "this client has "
             + calls
-            + " calls of "
+            + " calls with a total of "
             + bytes
-            + " bytes in progress, permitted: "
+            + " bytes in flight, permitted: "
             + options.maxInFlight()
             + " calls, "
             + options.maxInFlightBytes()
@@ -272,7 +272,7 @@ public final class CallDispatcher {
     try {
       value = call.command.reader().apply(reply);
     } catch (IllegalArgumentException e) {
-      String why = "the server's answer makes no sense: " + e.getMessage();
+      String why = "invalid response from the server: " + e.getMessage();
       fail(
           call,
           call.command.isWrite()
@@ -406,7 +406,7 @@ public final class CallDispatcher {
     List<PendingCall<?>> moving = new ArrayList<>();
     for (PendingCall<?> call : movable) {
       if (call.sent && numbers.begins(call.command)) {
-        fail(call, PendingCall.broken("the server is silent")); // another session is begun
+        fail(call, PendingCall.broken("the server is not responding")); // another session is begun
       } else {
         call.sentBefore |= call.sent && call.command.isWrite();
         moving.add(call);
@@ -486,7 +486,8 @@ public final class CallDispatcher {
     call.result.completeExceptionally(
         call.sentBefore && failure instanceof RejectedException
             ? new OutcomeUnknownException(
-                "the write was sent before, and then refused: " + failure.getMessage(), failure)
+                "an earlier attempt of the write may have taken effect, and the retry was"
+                    + " rejected: " + failure.getMessage(), failure)
             : failure);
   }
 
@@ -522,11 +523,11 @@ public final class CallDispatcher {
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
       System.getLogger(CallDispatcher.class.getName())
-          .log(System.Logger.Level.WARNING, "closing the client did not go well", e);
+          .log(System.Logger.Level.WARNING, "the client did not close cleanly", e);
     } catch (TimeoutException e) {
       // On a busy machine. The thread is a daemon and ends later.
       System.getLogger(CallDispatcher.class.getName())
-          .log(System.Logger.Level.DEBUG, "closing the client took longer than it should", e);
+          .log(System.Logger.Level.DEBUG, "timed out while closing the client", e);
     }
     loop.close();
   }

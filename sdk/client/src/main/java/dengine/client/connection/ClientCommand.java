@@ -35,15 +35,15 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A command of the session protocol, and how to read its reply. Apart from when and where it is
-/// sent: see [PendingCall].
+/// A session protocol command and the decoder for its reply. [PendingCall] tracks when and where it
+/// is sent.
 ///
-/// @param kind which nodes may answer it, and whether it may be sent again
+/// @param kind which nodes may serve it, and whether it may be retried
 /// @param message the command on the wire, without its id and timeout
 /// @param reader makes the result from the server's reply; throws [IllegalArgumentException] if the
 ///     reply does not belong to this command
-/// @param doneBefore of a write without a number that may be sent again: its result, if the refusal
-///     of a later attempt shows that an earlier one took effect; null for all other commands
+/// @param doneBefore for a retryable write that is not deduplicated, returns its result if the
+///     rejection of a retry shows that an earlier attempt took effect; null for all other commands
 public record ClientCommand<T>(
     Kind kind,
     Command message,

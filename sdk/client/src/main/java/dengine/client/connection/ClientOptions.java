@@ -4,13 +4,13 @@ import java.time.Duration;
 
 /// Limits and timeouts of a client; `GrpcClient.Builder` sets them.
 ///
-/// @param deadline longest time of a call, retries included
+/// @param deadline the timeout for each call, including retries
 /// @param unary whether commands travel as unary calls of the original's service instead of the
 ///     session stream; slower, for comparison
-/// @param numbered whether writes have numbers, so that they can be sent again
+/// @param numbered whether writes are deduplicated, so that they can be retried
 /// @param spread whether linearizable reads go to all servers in turn
-/// @param maxInFlight most calls in progress in this client
-/// @param maxInFlightBytes most bytes of their commands; a single call may always start
+/// @param maxInFlight the maximum number of calls in flight
+/// @param maxInFlightBytes the maximum total size of those calls; a single call may always start
 public record ClientOptions(
     Duration deadline,
     boolean unary,

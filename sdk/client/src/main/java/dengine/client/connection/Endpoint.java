@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One server: its session, which is reopened whenever it breaks, and the calls sent to it.
+/// The connection to one server. It reopens a broken session and tracks the calls sent on it.
 ///
 /// Owned by the client's event loop.
 final class Endpoint {

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The known servers, and which one gets a call: the leader, or for reads that any node may answer
-/// one preferred server. Staying with that one keeps such reads from going back in time.
+/// Tracks the known servers and chooses one for each call. Calls go to the leader, except reads
+/// that any node may serve. Those stay on one preferred server, so they do not go back in time.
 ///
 /// Owned by the client's event loop, except [#query].
 public final class LeaderRouting {
@@ -210,8 +210,9 @@ public final class LeaderRouting {
     if (replaced) {
       LOGGER.log(
           System.Logger.Level.WARNING,
-          "event=cluster-replaced detail=\"the servers have the data of another cluster now, as"
-              + " after the restore of a backup; the client goes on with it\"");
+          "event=cluster-replaced detail=\"the servers now belong to a different cluster,"
+              + " for example because a backup was restored; the client continues with the new"
+              + " cluster\"");
     }
     return replaced;
   }

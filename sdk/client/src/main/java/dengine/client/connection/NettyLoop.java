@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The usual [ClientLoop]: one Netty event loop, which also does the network I/O.
+/// The default [ClientLoop]: one Netty event loop, which also does the network I/O.
 public final class NettyLoop implements ClientLoop {
 
   private static final long CLOSE_MILLIS = 1000;

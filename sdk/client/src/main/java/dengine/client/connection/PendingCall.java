@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Created by the caller's thread, then owned by the client's event loop.
 final class PendingCall<T> {
 
-  private static final int MOST_UNKNOWN = 8;
+  private static final int MAX_UNKNOWN = 8;
 
   final ClientCommand<T> command;
   final CompletableFuture<T> result = new CompletableFuture<>();
@@ -104,7 +104,7 @@ final class PendingCall<T> {
 
   /// Whether another unknown outcome may mean that the cluster no longer knows what it has read.
   boolean mayHaveLostReads() {
-    return unknownOutcomes >= MOST_UNKNOWN
+    return unknownOutcomes >= MAX_UNKNOWN
         && !TransactionCommand.readsNothing(command.message().getTransaction());
   }
 
@@ -129,8 +129,8 @@ final class PendingCall<T> {
     String within = " within " + timeout.toMillis() + " ms";
     if (sent || sentBefore) {
       return command.isWrite()
-          ? new OutcomeUnknownException("the write was sent and not answered" + within)
-          : new ClusterUnavailableException("the read was not answered" + within);
+          ? new OutcomeUnknownException("the write was sent, but no response arrived" + within)
+          : new ClusterUnavailableException("the read got no response" + within);
     }
     RejectedException refusal = lastRefusal;
     if (refusal instanceof RateLimitedException) {
@@ -138,7 +138,7 @@ final class PendingCall<T> {
     }
     if (refusal == null && heldBack) {
       return new ClusterUnavailableException(
-          "the write was not sent: no majority of the nodes began this client's session"
+          "the write was not sent: no majority of the nodes confirmed this client's session"
               + within
               + (connectionErrors.isEmpty() ? "" : " (" + connectionErrors + ")"));
     }
@@ -147,10 +147,10 @@ final class PendingCall<T> {
             "no node could be reached"
                 + within
                 + (connectionErrors.isEmpty()
-                    ? ": still connecting, something may be overloaded"
+                    ? ": still connecting; the client or server may be overloaded"
                     : " (" + connectionErrors + ")"))
         : new ClusterUnavailableException(
-            "no node took the call" + within + "; the last said: " + refusal.getMessage(), refusal);
+            "no node accepted the call" + within + "; last error: " + refusal.getMessage(), refusal);
   }
 
   /// The error for a write whose deadline passes while it waits for a number.
@@ -159,8 +159,8 @@ final class PendingCall<T> {
         "the write was not sent within "
             + timeout.toMillis()
             + " ms: at most "
-            + WriteNumbers.MOST
-            + " may follow this client's oldest write without an answer");
+            + WriteNumbers.MAX_UNACKNOWLEDGED
+            + " writes may follow this client's oldest unacknowledged write");
   }
 
   /// The error for a write that was sent before the connection broke.

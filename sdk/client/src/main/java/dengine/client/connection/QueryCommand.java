@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
-/// Reads of ranges, and requests about leases, on the wire.
+/// Encodes range queries and lease requests, and decodes their replies.
 public final class QueryCommand {
 
   private QueryCommand() {}

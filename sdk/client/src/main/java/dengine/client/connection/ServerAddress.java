@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /// Checks and resolves `host:port`. Names are looked up at every attempt, because a node may return
 /// at another address, and on a separate thread, because a lookup can take many seconds. gRPC's own
-/// resolver would log a warning with a stack trace for every attempt.
+/// resolver would log a warning with a stack trace permanentlyy attempt.
 public final class ServerAddress {
 
   private ServerAddress() {}
@@ -31,7 +31,7 @@ public final class ServerAddress {
     int scheme = text.indexOf("://");
     if (scheme >= 0) {
       return Optional.of(
-          "leave out \"" + text.substring(0, scheme + 3) + "\", write host:port alone");
+          "leave out \"" + text.substring(0, scheme + 3) + "\" and write only host:port");
     }
     int colon = text.lastIndexOf(':');
     if (colon < 0) {
@@ -40,7 +40,7 @@ public final class ServerAddress {
     String host = text.substring(0, colon);
     boolean bracketed = host.startsWith("[") && host.endsWith("]");
     if (host.isEmpty() || host.chars().anyMatch(c -> Character.isWhitespace(c) || c == '/')) {
-      return Optional.of("\"" + host + "\" is no host name, write host:port");
+      return Optional.of("\"" + host + "\" is not a valid host name, write host:port");
     }
     if (!bracketed && host.indexOf(':') >= 0) {
       return Optional.of("an IPv6 address needs brackets, write [address]:port");
@@ -49,7 +49,7 @@ public final class ServerAddress {
       int port = Integer.parseInt(text.substring(colon + 1));
       return port >= 1 && port <= 0xffff
           ? Optional.empty()
-          : Optional.of("permitted are ports from 1 to 65535");
+          : Optional.of("the port must be from 1 to 65535");
     } catch (NumberFormatException e) {
       return Optional.of("the port is not a number, write host:port");
     }

@@ -173,7 +173,7 @@ final class SessionStream {
         ping();
       }
     } else if (now - askedAt > SILENCE.toNanos()) {
-      owner.lost(this, "no sign of life for " + SILENCE.toMillis() + " ms");
+      owner.lost(this, "no keepalive response for " + SILENCE.toMillis() + " ms");
     } else if (now - askedAt > SUSPICION.toNanos()) {
       owner.silent(this);
     }
@@ -287,12 +287,12 @@ final class SessionStream {
 
   private static String reason(Status status) {
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-      return "serves no clients: it is an embedded engine, or not a d-engine";
+      return "does not serve clients: it is an embedded engine, or not a d-engine server";
     }
     Throwable cause = status.getCause();
     String root = cause == null ? "" : String.valueOf(cause.getMessage());
     if (root.startsWith("First received frame was not SETTINGS")) {
-      return "answers, but not in gRPC: it may be the address for HTTP";
+      return "responds, but not with gRPC: this may be the HTTP address";
     }
     return tlsProblem(status)
         .map(TlsProblem::toString)

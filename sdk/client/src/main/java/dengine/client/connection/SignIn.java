@@ -28,11 +28,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Signs the client's user in when it connects, adds the token to its calls, and renews it in time.
-/// While the servers refuse the user, calls fail at once with their reason.
+/// Authenticates the client's user on connection, adds the token to each call, and renews it before
+/// it expires. While the servers reject the user, calls fail immediately with the servers' reason.
 ///
-/// One token serves all servers. But each decides by the rules that it knows, and one that is cut
-/// off from the others may know old ones: what it refuses concerns calls to it alone.
+/// One token is valid for all servers. However, a partitioned server may have stale access rules,
+/// so a rejection only affects calls to the server that sent it.
 ///
 /// Its state changes on the client's event loop, but any thread may make a call.
 final class SignIn {
@@ -155,7 +155,7 @@ final class SignIn {
                 .setPassword(new String(password.call()))
                 .build();
       } catch (Exception unreadable) {
-        refusal = "no password for user " + user + ": " + unreadable.getMessage();
+        refusal = "cannot read the password for user " + user + ": " + unreadable.getMessage();
         pausedUntil = System.nanoTime() + SHORT_PAUSE_NANOS;
         done.run();
         return;
@@ -205,7 +205,7 @@ final class SignIn {
         failure = problem.get().toString(); // says nothing about the user
         return;
       }
-      failure = "sign-in of user " + user + " failed: " + status.getDescription();
+      failure = "authentication of user " + user + " failed: " + status.getDescription();
       switch (status.getCode()) {
         case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> {} // another server may answer
         case RESOURCE_EXHAUSTED -> pausedUntil = System.nanoTime() + SHORT_PAUSE_NANOS;
@@ -278,7 +278,7 @@ final class SignIn {
         renew(channel);
         // Streams are opened again, and the user signs in before that.
         super.onClose(
-            stream ? Status.UNAVAILABLE.withDescription("the user has to sign in again") : status,
+            stream ? Status.UNAVAILABLE.withDescription("the user must authenticate again") : status,
             stream ? new Metadata() : trailers);
       }
     }

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// A transaction on the wire.
+/// Encodes a transaction and decodes its reply.
 public final class TransactionCommand {
 
   private TransactionCommand() {}
@@ -143,7 +143,7 @@ public final class TransactionCommand {
         result.getSucceeded() ? transaction.operations() : transaction.alternatives()) {
       if (operation instanceof Operation.Get) {
         if (found.size() == result.getFoundCount()) {
-          throw new IllegalArgumentException("fewer answers than reads");
+          throw new IllegalArgumentException("fewer results than reads");
         }
         GetResult one = result.getFound(found.size());
         found.add(
@@ -152,7 +152,7 @@ public final class TransactionCommand {
                 : Optional.empty());
       } else if (operation instanceof Operation.Nested inner) {
         if (nested.size() == result.getNestedCount()) {
-          throw new IllegalArgumentException("fewer answers than nested transactions");
+          throw new IllegalArgumentException("fewer results than nested transactions");
         }
         nested.add(result(inner.transaction(), result.getNested(nested.size())));
       }

@@ -99,7 +99,7 @@ public final class WireErrors {
               status.getCode() == Status.Code.UNAUTHENTICATED);
       case UNIMPLEMENTED ->
           new ClusterUnavailableException(
-              "the server does not offer this, it may be an embedded engine: " + message);
+              "the server does not support this call; it may be an embedded engine: " + message);
       default ->
           change
               ? new OutcomeUnknownException(message, ended)

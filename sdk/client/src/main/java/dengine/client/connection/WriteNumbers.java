@@ -17,11 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Numbers this client's writes, so that one whose answer was lost can be sent again and takes
-/// effect once. The cluster remembers the answers by a lease, the session, which each write renews.
+/// Assigns sequence numbers to writes for deduplication, so that a write whose response was lost
+/// can be retried safely. The cluster caches responses under a lease, the session, which each write
+/// renews.
 ///
-/// Writes wait for the session, and for a number. They go without numbers for a while if the
-/// cluster refuses a session. Owned by the client's event loop.
+/// Writes wait for the session, and for a number. They are sent without deduplication for a while
+/// if the cluster rejects a session. Owned by the client's event loop.
 final class WriteNumbers {
 
   /// Longer than any client waits for an answer.
@@ -29,16 +30,16 @@ final class WriteNumbers {
 
   /// Most numbers from the oldest write without an answer to the newest: fewer than the cluster
   /// remembers.
-  static final int MOST = 4000;
+  static final int MAX_UNACKNOWLEDGED = 4000;
 
   /// After a cluster has refused a session, such as one with members of an earlier release.
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /// Attempts to begin a session whose answers may be lost before it counts as refused.
-  private static final int MOST_ATTEMPTS = 5;
+  private static final int MAX_ATTEMPTS = 5;
 
   /// They take about a third of a second.
-  private static final int MOST_UNAVAILABLE = 12;
+  private static final int MAX_UNAVAILABLE = 12;
 
   private final ClientLoop loop;
   private final Function<ClientCommand<List<LeaseStatus>>, CompletableFuture<List<LeaseStatus>>>
@@ -80,7 +81,7 @@ final class WriteNumbers {
   /// Whether this answer ends an attempt to begin a session. A cluster is unavailable for a moment
   /// while its leader changes, and for good while it has members that know no leases.
   boolean givesUp(DEngineException failure) {
-    if (failure instanceof ClusterUnavailableException && ++unavailable < MOST_UNAVAILABLE) {
+    if (failure instanceof ClusterUnavailableException && ++unavailable < MAX_UNAVAILABLE) {
       return false;
     }
     refused = failure instanceof RejectedException;
@@ -122,7 +123,7 @@ final class WriteNumbers {
   /// Whether the next write need not wait for the answer to the oldest one.
   boolean hasRoom() {
     forgetAnswered();
-    return last - answered < MOST;
+    return last - answered < MAX_UNACKNOWLEDGED;
   }
 
   private static boolean needsNumber(PendingCall<?> call) {
@@ -154,7 +155,7 @@ final class WriteNumbers {
       attempts = 0;
       unavailable = 0;
       open.clear();
-    } else if (refused || !unanswered || ++attempts >= MOST_ATTEMPTS) {
+    } else if (refused || !unanswered || ++attempts >= MAX_ATTEMPTS) {
       notBefore = loop.nanoTime() + PAUSE_NANOS;
       attempts = 0;
     }
@@ -198,6 +199,6 @@ final class WriteNumbers {
     }
     call.session = 0;
     call.number = 0;
-    return call.sentBefore ? PendingCall.broken("its session has ended meanwhile") : null;
+    return call.sentBefore ? PendingCall.broken("the client's session has ended since then") : null;
   }
 }

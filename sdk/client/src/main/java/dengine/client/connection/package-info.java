@@ -1,5 +1,5 @@
 /// Connections to the servers of a cluster: finds the leader, sends calls over session streams, and
-/// retries what was refused. Internal to the client.
+/// retries what was rejected. Internal to the client.
 @NullMarked
 package dengine.client.connection;
 

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 
 /// Decides when a watch cannot resume: remembers which servers have compacted the history that it
-/// needs, and which do not answer.
+/// needs, and which do not respond.
 final class CompactedServers {
 
   /// A server that did not answer so often is ignored: otherwise the application would never learn

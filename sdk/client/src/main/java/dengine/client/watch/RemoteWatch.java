@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 /// any more, the watch ends and says so.
 ///
 /// When the application takes events too slowly and the buffer is full, the stream is closed, and
-/// opened again from the cursor once there is room. So a slow watch does not delay others on the
-/// same connection.
+/// opened again from the cursor once there is capacity. So a slow watch does not delay others on
+/// the same connection.
 ///
 /// Owned by the client's event loop, except the buffer.
 final class RemoteWatch implements BufferedWatch.Source {
@@ -88,7 +88,7 @@ final class RemoteWatch implements BufferedWatch.Source {
   private final Set<String> deniedBy = new HashSet<>();
 
   private boolean over;
-  private DEngineException last = new ClusterUnavailableException("no server was asked in time");
+  private DEngineException last = new ClusterUnavailableException("no server was contacted before the deadline");
 
   RemoteWatch(
       RemoteWatches owner,
@@ -123,9 +123,9 @@ final class RemoteWatch implements BufferedWatch.Source {
           last instanceof RateLimitedException
               ? last
               : new ClusterUnavailableException(
-                  "no server began the watch within "
+                  "no server started the watch within "
                       + deadline.toMillis()
-                      + " ms; the last said: "
+                      + " ms; last error: "
                       + last.getMessage(),
                   last));
     }
@@ -213,8 +213,8 @@ final class RemoteWatch implements BufferedWatch.Source {
       cancel(
           Reason.COMPACTED,
           0,
-          "the cluster was replaced, as after the restore of a backup, and its revisions are"
-              + " others: read the present state and watch from there");
+          "the cluster was replaced, for example by restoring a backup, so earlier"
+              + " revisions no longer apply: read the current state and watch from there");
       return;
     }
     clusterId = first.getClusterId();

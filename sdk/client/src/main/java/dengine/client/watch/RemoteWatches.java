@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// The watches of one client, and the channels they share.
+/// Manages the watches of one client, and the channels they share.
 ///
 /// Owned by the client's event loop, except [#watch] and [#close].
 public final class RemoteWatches {

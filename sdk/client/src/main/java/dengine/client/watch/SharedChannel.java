@@ -20,7 +20,7 @@ final class SharedChannel {
 
   /// Most watches on one channel. HTTP/2 bounds the streams of a connection; those beyond the
   /// server's limit would wait without an error.
-  private static final int MOST_USERS = 1000;
+  private static final int MAX_USERS = 1000;
 
   final String address;
   private final List<Waiter> waiting = new ArrayList<>();
@@ -33,7 +33,7 @@ final class SharedChannel {
   }
 
   boolean hasRoom() {
-    return users < MOST_USERS;
+    return users < MAX_USERS;
   }
 
   /// Adds a watch.

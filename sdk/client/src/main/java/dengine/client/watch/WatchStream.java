@@ -42,7 +42,7 @@ final class WatchStream implements StreamObserver<WatchKeysResponse> {
         loop.schedule(
             () -> {
               watch.onBeginTimeout();
-              fail("it did not begin the watch within " + timeoutNanos / 1_000_000 + " ms");
+              fail("the server did not start the watch within " + timeoutNanos / 1_000_000 + " ms");
             },
             timeoutNanos);
     SharedChannel taken =
