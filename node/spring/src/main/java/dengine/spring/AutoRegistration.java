@@ -16,9 +16,10 @@ import org.springframework.cloud.client.serviceregistry.AutoServiceRegistration;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.env.Environment;
 
-/// Registers the application while its web server runs. In the default phase, it starts after the
-/// web server and stops before the graceful shutdown. It reads the port from `local.server.port`,
-/// because the web server's event has different packages in Spring Boot 3.5 and 4.
+/// Registers the application for service discovery while its web server runs. In the default phase,
+/// it starts after the web server and stops before the graceful shutdown. It reads the port from
+/// `local.server.port`, because the web server's event has different packages in Spring Boot 3.5
+/// and 4.
 final class AutoRegistration implements AutoServiceRegistration, SmartLifecycle {
 
   private static final System.Logger LOG = System.getLogger(AutoRegistration.class.getName());

@@ -7,8 +7,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
-/// One thread for work that must not delay or fail the application's startup while the cluster is
-/// unavailable. It is never interrupted, because tasks may run application code.
+/// A single-threaded executor for work that must not delay or fail the application's startup while
+/// the cluster is unavailable. It is never interrupted, because tasks may run application code.
 final class BackgroundTasks {
 
   private static final System.Logger LOG = System.getLogger(BackgroundTasks.class.getName());

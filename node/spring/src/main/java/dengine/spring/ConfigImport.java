@@ -156,7 +156,7 @@ final class ConfigImport extends ConfigDataResource {
       String prefix = location.getNonPrefixedValue(SCHEME);
       if (prefix.isBlank()) {
         throw DEngineProperties.invalid(
-            PROPERTY, location, "the key prefix is missing, as in dengine:/config/");
+            PROPERTY, location, "the key prefix is missing; for example, use dengine:/config/");
       }
       if (prefix.startsWith("//")) {
         throw DEngineProperties.invalid(

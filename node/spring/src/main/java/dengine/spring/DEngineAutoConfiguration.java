@@ -10,7 +10,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 
-/// What every application with the starter has.
+/// The base auto-configuration, which applies to every application that uses the starter.
 @AutoConfiguration
 @EnableConfigurationProperties(DEngineProperties.class)
 final class DEngineAutoConfiguration {

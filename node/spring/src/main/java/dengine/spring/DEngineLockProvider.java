@@ -21,17 +21,17 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.Utils;
 
-/// The locks of ShedLock in the cluster. Each is a key that expires after `lockAtMostFor`, in the
-/// cluster's own time: the clocks of the machines may differ.
+/// A ShedLock lock provider backed by the cluster. Each lock is a key that expires after
+/// `lockAtMostFor`. Expiry uses cluster time, so the machines' clocks may differ.
 ///
-/// Only compare-and-swap changes a lock, and each holder has a value of its own. So a holder whose
-/// lock has expired neither releases nor extends that of the next one.
+/// A lock is only changed by compare-and-swap, and each holder writes a unique value. A holder
+/// whose lock has expired therefore cannot release or extend the next holder's lock.
 ///
 /// An interrupt does not abort a call, because that could leave a lock taken until it expires. The
 /// thread keeps its interrupt status, and the client's deadline bounds each request.
 ///
-/// Where the client refuses what only a leader can do, as an embedded engine's own does, [#lock]
-/// returns none.
+/// [#lock] returns empty if the client rejects the write because its node is not the leader, as an
+/// embedded engine's own client does.
 public final class DEngineLockProvider implements ExtensibleLockProvider {
 
   private static final System.Logger LOG = System.getLogger(DEngineLockProvider.class.getName());
@@ -46,8 +46,8 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
   private final Scheduler scheduler;
   private final String prefix;
 
-  /// @param client any client of the cluster; it is not closed
-  /// @param prefix first part of each lock's key; its name follows
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param prefix prepended to each lock's name to form its key
   public DEngineLockProvider(Client client, String prefix) {
     this.client = RecipeScope.requests(client);
     this.scheduler = RecipeScope.of(client).scheduler();

@@ -11,10 +11,10 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 
-/// The locks of Spring Integration in the cluster, each a [DistributedLock]: one thread of one
-/// application holds it at a time.
+/// A Spring Integration lock registry backed by [DistributedLock]. Each lock is held by at most one
+/// thread of one application at a time.
 ///
-/// They behave like a [ThreadLock], which can be lost.
+/// The locks behave like a [ThreadLock], so they can be lost.
 ///
 /// Locks are renewed while they are held, however long that is.
 public final class DEngineLockRegistry implements ExpirableLockRegistry {
@@ -27,8 +27,8 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
   /// memory here.
   private final ConcurrentMap<String, LocalLock> inUse = new ConcurrentHashMap<>();
 
-  /// @param client any client of the cluster; it is not closed
-  /// @param prefix first part of each lock's name in [DistributedLock#of]; the key follows
+  /// @param client any client of the cluster; the caller remains responsible for closing it
+  /// @param prefix prepended to each lock's key to form the name for [DistributedLock#of]
   /// @param timeToLive how long others wait when an application that holds a lock has died, at
   ///     least 500 ms
   public DEngineLockRegistry(Client client, String prefix, Duration timeToLive) {
@@ -39,9 +39,9 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
     var unused = distributed("any");
   }
 
-  /// The lock of this key.
+  /// Returns the lock for a key.
   ///
-  /// @param key a string of up to 1024 bytes, less those of the prefix
+  /// @param key a string of up to 1024 bytes, including the prefix
   @Override
   public Lock obtain(Object key) {
     if (key instanceof String name) {
@@ -164,7 +164,7 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
 
     @Override
     public Condition newCondition() {
-      throw new UnsupportedOperationException("a lock in the cluster has no conditions");
+      throw new UnsupportedOperationException("distributed locks do not support conditions");
     }
 
     @Override

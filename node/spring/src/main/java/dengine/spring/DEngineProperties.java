@@ -15,23 +15,23 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
-/// What an application configures. An unknown name below `dengine.` is an error, because a misspelt
-/// one would otherwise have no effect.
+/// The `dengine.*` configuration properties. An unknown property under `dengine.` is an error,
+/// because a misspelled one would otherwise be silently ignored.
 ///
-/// An empty value is none: by it a profile takes back what another one configured.
+/// An empty value counts as unset, so one profile can clear what another has configured.
 ///
-/// @param endpoints host:port of one or more servers. Gives the application a GrpcClient.
-/// @param user Name by which the client signs in at the servers.
-/// @param password Password of the user.
-/// @param passwordFile File whose first line is the password of the user.
-/// @param serverName Name for which servers must have a certificate. By default the host of each
-///     endpoint.
-/// @param deadline Longest time of a call, retries included. By default 5 seconds.
-/// @param tls Files for TLS. Without any, connections are in the clear.
-/// @param embedded The engine inside the application.
-/// @param leaderOnly The election for LeaderOnly methods, without an embedded node.
-/// @param shedlock The locks of ShedLock.
-/// @param integration The locks of Spring Integration.
+/// @param endpoints Addresses of one or more servers, as host:port. Creates a GrpcClient bean.
+/// @param user User name with which the client authenticates to the servers.
+/// @param password Password for dengine.user.
+/// @param passwordFile File whose first line is the password for dengine.user.
+/// @param serverName Host name that the servers' TLS certificates must match. Defaults to the host
+///     of each endpoint.
+/// @param deadline Timeout for each call, including retries. Defaults to 5 seconds.
+/// @param tls TLS certificate and key files. If none is set, connections use plaintext.
+/// @param embedded Settings for a node embedded in the application.
+/// @param leaderOnly Leader election for LeaderOnly methods when there is no embedded node.
+/// @param shedlock Settings for ShedLock locks.
+/// @param integration Settings for Spring Integration locks.
 /// @param config The properties that spring.config.import reads from the cluster.
 /// @param discovery Service discovery and registration with Spring Cloud.
 @ConfigurationProperties(prefix = "dengine", ignoreUnknownFields = false)
@@ -58,12 +58,12 @@ record DEngineProperties(
     serverName = present(serverName);
   }
 
-  /// Certificates and keys, as PEM files that are read again when they change.
+  /// Certificates and keys, as PEM files that are reloaded when they change.
   ///
-  /// @param authority Certificates of the authorities that are trusted. By default those that the
-  ///     Java runtime trusts.
-  /// @param certificate Certificate of this application.
-  /// @param key Private key of the certificate.
+  /// @param authority PEM file with the trusted certificate authority (CA) certificates. Defaults
+  ///     to the JVM's trust store.
+  /// @param certificate PEM file with this application's TLS certificate.
+  /// @param key PEM file with the private key for dengine.tls.certificate.
   /// @param keyPasswordFile File whose first line is the password of an encrypted key.
   record Tls(
       @Nullable String authority,
@@ -97,7 +97,7 @@ record DEngineProperties(
           new TlsFiles(path(authority), path(certificate), path(key), path(keyPasswordFile)));
     }
 
-    /// The error for a file that cannot be used, with its property.
+    /// Creates the error for an unusable file, naming its property.
     RuntimeException unusable(TlsFileException cause) {
       String message = String.valueOf(cause.getMessage());
       for (Map.Entry<String, String> file : byProperty().entrySet()) {
@@ -130,22 +130,23 @@ record DEngineProperties(
     }
   }
 
-  /// A node in the JVM of the application.
+  /// A node embedded in the application's JVM.
   ///
-  /// @param directory Directory of the node's data. Gives the application an EmbeddedEngine, or a
-  ///     Replica if it has a SimpleStateMachine bean. Needs io.dengine:dengine and Java 21.
+  /// @param directory Data directory of the embedded node. Creates an EmbeddedEngine bean, or a
+  ///     Replica bean if the application has a SimpleStateMachine bean. Needs io.dengine:dengine
+  ///     and Java 21.
   /// @param temporary For tests. Whether the node runs alone, without a port, in a new directory
   ///     that is deleted when the context closes. Overrides directory, node-id, members, address
   ///     and join.
-  /// @param nodeId Id of this node, at least 1. By default 1 where it is the only member.
-  /// @param members Founding members of the cluster, this node included, each as id=host:port. By
-  ///     default this node alone.
-  /// @param address host:port where other members reach a node that joins, or one that founds a
-  ///     cluster alone.
+  /// @param nodeId Id of the embedded node, at least 1. Defaults to 1 in a single-node cluster.
+  /// @param members Initial members of the cluster, including this node, each as id=host:port.
+  ///     Defaults to a single-node cluster.
+  /// @param address The host:port at which other members reach this node. Set it when the node
+  ///     joins an existing cluster or bootstraps a single-node cluster.
   /// @param join host:port of one or more members of an existing cluster that this node joins.
-  /// @param clusterId Id of the cluster. By default found out or derived from the members.
-  /// @param memory Memory budget from which the engine derives its limits, at least 64MB. By
-  ///     default the whole heap.
+  /// @param clusterId Id of the cluster. By default, it is discovered or derived from the members.
+  /// @param memory Memory budget from which the engine derives its limits, at least 64MB. Defaults
+  ///     to the whole heap.
   /// @param autoUpgrade Whether the cluster version rises automatically once all members support a
   ///     higher one. False on any member keeps a rollback possible until Admin.upgrade() is called.
   /// @param autoRepair Whether this node rebuilds its state from a healthy member when the state is
@@ -174,7 +175,7 @@ record DEngineProperties(
       join = temporary ? List.of() : present(join);
     }
 
-    /// The property that asks for the node.
+    /// The property that enables the embedded node.
     String property() {
       return temporary ? "dengine.embedded.temporary" : "dengine.embedded.directory";
     }
@@ -183,7 +184,7 @@ record DEngineProperties(
   /// The election among the instances of an application that uses remote servers.
   ///
   /// @param election Name of the election that chooses the instance that runs LeaderOnly methods.
-  ///     By default spring.application.name.
+  ///     Defaults to spring.application.name.
   /// @param timeToLive How long the other instances wait when the elected one has died, at least
   ///     500 ms.
   record LeaderOnly(@Nullable String election, @DefaultValue("10s") Duration timeToLive) {
@@ -193,16 +194,16 @@ record DEngineProperties(
     }
   }
 
-  /// Where ShedLock's locks are.
+  /// Settings for ShedLock locks.
   ///
-  /// @param prefix First part of each lock's key. Applications that share a cluster and not their
-  ///     locks need different ones.
+  /// @param prefix Key prefix for ShedLock locks. Applications that share a cluster but must not
+  ///     share locks need different prefixes.
   record Shedlock(@DefaultValue("/shedlock/") String prefix) {}
 
   /// The registry of locks for Spring Integration.
   ///
-  /// @param prefix First part of each lock's name. Applications that share a cluster and not their
-  ///     locks need different ones.
+  /// @param prefix Name prefix for Spring Integration locks. Applications that share a cluster but
+  ///     must not share locks need different prefixes.
   /// @param timeToLive How long others wait for a lock whose holder has died, at least 500 ms.
   record Integration(
       @DefaultValue("integration:") String prefix, @DefaultValue("10s") Duration timeToLive) {}
@@ -215,13 +216,13 @@ record DEngineProperties(
   /// How this instance appears in the service registry.
   ///
   /// @param enabled Whether Spring Cloud uses d-engine for discovery and registration.
-  /// @param serviceName Name of the service. By default spring.application.name.
-  /// @param instanceId Id that is unique within the service. By default host:port.
-  /// @param host Host at which callers reach this instance. By default server.address, or else the
+  /// @param serviceName Service name to register. Defaults to spring.application.name.
+  /// @param instanceId Id that is unique within the service. Defaults to host:port.
+  /// @param host Host at which callers reach this instance. Defaults to server.address, or else the
   ///     first non-loopback address.
-  /// @param port Port at which callers reach this instance. By default the web server's.
-  /// @param secure Whether callers use HTTPS. By default true if server.ssl is configured.
-  /// @param metadata Names and values that callers see with this instance.
+  /// @param port Port at which callers reach this instance. Defaults to the web server's.
+  /// @param secure Whether callers use HTTPS. Defaults to true if server.ssl is configured.
+  /// @param metadata Key-value pairs that are published with this service instance.
   /// @param timeToLive How long a crashed instance stays registered, at least 500 ms.
   record Discovery(
       @DefaultValue("false") boolean enabled,
@@ -240,13 +241,13 @@ record DEngineProperties(
     }
   }
 
-  /// Rejects remote servers next to an engine: each component would have to choose a client.
+  /// Rejects endpoints combined with an embedded node: each component would have to pick a client.
   void requireNoEndpoints() {
     if (!endpoints.isEmpty()) {
       throw invalid(
           "dengine.endpoints",
           String.join(",", endpoints),
-          embedded.property() + " is set as well; leave one of the two empty");
+          embedded.property() + " is also set; leave one of the two empty");
     }
   }
 

@@ -13,7 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 
-/// An engine in the application. Loaded only where its classes are, which need Java 21.
+/// Auto-configures an embedded engine if its classes, which require Java 21, are present.
 @AutoConfiguration(after = GrpcClientAutoConfiguration.class)
 @ConditionalOnClass(name = "dengine.embedded.EmbeddedEngine")
 final class EmbeddedEngineAutoConfiguration {

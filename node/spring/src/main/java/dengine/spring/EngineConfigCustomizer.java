@@ -2,8 +2,8 @@ package dengine.spring;
 
 import dengine.embedded.EngineConfig;
 
-/// Changes the configuration of the embedded engine before it starts. For everything that has no
-/// property. Several beans of this type are applied in their order.
+/// Customizes the embedded engine's configuration before it starts. Use it for settings that have
+/// no property. Multiple beans of this type are applied in order.
 ///
 /// ```java
 /// @Bean
@@ -14,8 +14,8 @@ import dengine.embedded.EngineConfig;
 @FunctionalInterface
 public interface EngineConfigCustomizer {
 
-  /// The configuration to start with.
+  /// Returns the configuration to start the engine with.
   ///
-  /// @param config as the properties and earlier customizers have it
+  /// @param config the result of applying the properties and earlier customizers
   EngineConfig customize(EngineConfig config);
 }

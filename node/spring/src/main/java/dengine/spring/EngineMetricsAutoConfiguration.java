@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 
-/// The meters of an engine or a replica, which Spring Boot binds to the application's registry.
+/// Auto-configures engine or replica metrics, which Spring Boot binds to the meter registry.
 @AutoConfiguration(after = EmbeddedEngineAutoConfiguration.class)
 @ConditionalOnClass(
     name = {"dengine.embedded.EmbeddedEngine", "io.micrometer.core.instrument.binder.MeterBinder"})

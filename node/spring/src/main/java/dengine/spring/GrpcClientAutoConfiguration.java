@@ -17,7 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 
-/// The client of a cluster of servers.
+/// Auto-configures a client for a remote cluster.
 @AutoConfiguration(after = DEngineAutoConfiguration.class)
 final class GrpcClientAutoConfiguration {
 
@@ -78,11 +78,11 @@ final class GrpcClientAutoConfiguration {
       }
     } else if (file != null) {
       if (password != null) {
-        throw invalid("dengine.password-file", file, "dengine.password is set as well");
+        throw invalid("dengine.password-file", file, "dengine.password is also set; set only one of them");
       }
       Path path = Path.of(file);
       if (!Files.isReadable(path)) {
-        throw invalid("dengine.password-file", file, "there is no such file that can be read");
+        throw invalid("dengine.password-file", file, "the file does not exist or is not readable");
       }
       builder.user(user, path);
     } else if (password != null) {

@@ -13,8 +13,8 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.origin.Origin;
 import org.springframework.core.env.Environment;
 
-/// Has the application say in a few lines which property it cannot start with. Spring Boot's own
-/// analyzer prints a stack trace instead where the property is missing, or is a list in YAML.
+/// A failure analyzer that reports which property prevented startup. Spring Boot's own analyzer
+/// prints a stack trace instead if the property is missing or is a YAML list.
 final class InvalidPropertyAnalyzer
     extends AbstractFailureAnalyzer<InvalidConfigurationPropertyValueException> {
 
@@ -43,7 +43,7 @@ final class InvalidPropertyAnalyzer
             .orElse(
                 isImport
                     ? "Check the import, the dengine.* properties and the servers."
-                    : "Correct the properties of d-engine."),
+                    : "Correct the dengine.* properties."),
         cause);
   }
 

@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/// The election for [LeaderOnly] in an application that has a client but no embedded node.
+/// Auto-configures the [LeaderOnly] election for applications with a client but no embedded node.
 @AutoConfiguration(after = EmbeddedEngineAutoConfiguration.class)
 @ConditionalOnSingleCandidate(Client.class)
 final class LeaderElectionAutoConfiguration {

@@ -20,8 +20,8 @@ import java.lang.annotation.Target;
 /// by `dengine.leader-only.election`, or else by `spring.application.name`. With neither, the
 /// application does not start.
 ///
-/// The method returns nothing, and neither it nor its class is final or private. Calls from within
-/// the same object always run, because they do not pass the check.
+/// The method must return `void`, and neither it nor its class may be final or private. Calls from
+/// within the same object always run, because they bypass the check.
 ///
 /// Leadership is checked when the call begins. If it changes during the call, another instance may
 /// begin as well, so use a lock for work that must never run concurrently.

@@ -1,7 +1,7 @@
 package dengine.spring;
 
-/// Whether this instance of the application runs its [LeaderOnly] methods. It must not refer to the
-/// embedded engine's classes, which an application may not have.
+/// Decides whether this instance of the application runs its [LeaderOnly] methods. It must not
+/// refer to the embedded engine's classes, which an application may not have.
 @FunctionalInterface
 interface LocalLeadership {
 

@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 
-/// The locks of ShedLock, where the application has it.
+/// Auto-configures a lock provider if ShedLock is on the classpath.
 @AutoConfiguration(after = EmbeddedEngineAutoConfiguration.class)
 @ConditionalOnClass(name = "net.javacrumbs.shedlock.core.LockProvider")
 @ConditionalOnSingleCandidate(Client.class)

@@ -9,7 +9,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.context.annotation.Bean;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/// The locks of Spring Integration, where the application has it.
+/// Auto-configures a lock registry if Spring Integration is on the classpath.
 @AutoConfiguration(after = EmbeddedEngineAutoConfiguration.class)
 @ConditionalOnClass(name = "org.springframework.integration.support.locks.LockRegistry")
 @ConditionalOnSingleCandidate(Client.class)

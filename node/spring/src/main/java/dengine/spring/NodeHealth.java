@@ -10,7 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The health of the node or the cluster, for either generation of Spring Boot.
+/// Reports the health of the node or the cluster, for both Spring Boot 3 and 4.
 ///
 /// It reports the last state that its watch delivered, because [Lifecycle#state] of a remote client
 /// blocks for the whole deadline while no server responds. It does not share the watch of

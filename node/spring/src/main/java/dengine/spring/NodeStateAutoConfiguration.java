@@ -10,7 +10,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 
-/// Events and health, of an engine as of a cluster of servers.
+/// Auto-configures state events and health checks for an embedded node or a remote cluster.
 @AutoConfiguration(after = EmbeddedEngineAutoConfiguration.class)
 @ConditionalOnSingleCandidate(Lifecycle.class)
 final class NodeStateAutoConfiguration {

@@ -4,8 +4,8 @@ import dengine.api.Leader;
 import dengine.api.NodeState;
 import java.util.Optional;
 
-/// An application event: another node leads, this node's role changed, or it began or ceased to
-/// serve. The first one comes when the application has started.
+/// An application event that is published when the leader changes, this node's role changes, or the
+/// node starts or stops serving. The first event is published once the application has started.
 ///
 /// ```java
 /// @EventListener
@@ -18,24 +18,25 @@ import java.util.Optional;
 /// With a remote client, the event describes the server that the client follows, and every instance
 /// of the application may see it become the leader. Use [LeaderOnly] to choose one instance.
 ///
-/// Listeners run one after another on a thread of their own, and may block. A slow one may miss
-/// states in between, but never the last. When the application ends, there are no more events.
+/// Listeners run one after another on a dedicated thread, and may block. A slow one may miss
+/// intermediate states, but never the last. No events are published once the application shuts
+/// down.
 ///
 /// @param before the state that the previous event reported; empty in the first one
-/// @param now the present state
+/// @param now the current state
 public record NodeStateChanged(Optional<NodeState> before, NodeState now) {
 
-  /// Whether the node leads now and did not before.
+  /// Whether the node has just become the leader.
   public boolean hasBecomeLeader() {
     return now.isLeader() && !before.map(NodeState::isLeader).orElse(false);
   }
 
-  /// Whether the node led before and does not now.
+  /// Whether the node has just lost leadership.
   public boolean hasLostLeadership() {
     return !now.isLeader() && before.map(NodeState::isLeader).orElse(false);
   }
 
-  /// Whether the two states differ in what this event is about. They always have other numbers.
+  /// Whether two states differ in a way that this event reports. Their numbers always differ.
   static boolean differ(NodeState before, NodeState now) {
     return before.phase() != now.phase()
         || before.nodeId() != now.nodeId()

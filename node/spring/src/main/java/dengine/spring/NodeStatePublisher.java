@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 
-/// Publishes the node's states as application events while the application runs: from when all
-/// beans are there, until the first one is closed.
+/// Publishes the node's states as application events. It starts once all beans have been created
+/// and stops before the first one is closed.
 final class NodeStatePublisher implements SmartLifecycle {
 
   private final Lifecycle node;

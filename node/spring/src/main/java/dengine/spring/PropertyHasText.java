@@ -10,8 +10,8 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.StringUtils;
 
-/// Whether a property has a value that is not empty. `@ConditionalOnProperty` accepts an empty one,
-/// by which a profile switches off what another one configured, and does not find lists of YAML.
+/// A condition that matches if a property has a non-empty value. `@ConditionalOnProperty` does not
+/// detect YAML lists, and it matches the empty value that a profile uses to clear a property.
 abstract class PropertyHasText extends SpringBootCondition {
 
   private final String property;

@@ -14,7 +14,7 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.event.InstanceRegisteredEvent;
 import org.springframework.context.ApplicationListener;
 
-/// Spring Cloud's view of a [ServiceRegistry]. Any thread may call it.
+/// Spring Cloud's view of a [ServiceRegistry]. Thread-safe.
 final class RegistryDiscoveryClient
     implements DiscoveryClient, ApplicationListener<InstanceRegisteredEvent<?>> {
 

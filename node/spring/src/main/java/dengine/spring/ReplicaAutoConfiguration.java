@@ -18,8 +18,8 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/// A replica of the application's own state machine. It is configured before the remote client, so
-/// that an application with both gets the health and the events of its replica.
+/// Auto-configures a replica of the application's own state machine. It is configured before the
+/// remote client, so that an application with both gets the health and the events of its replica.
 @AutoConfiguration(
     after = DEngineAutoConfiguration.class,
     before = GrpcClientAutoConfiguration.class)

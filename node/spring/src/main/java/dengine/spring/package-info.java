@@ -1,5 +1,5 @@
-/// A client or an embedded engine as beans of a Spring Boot application, configured by the
-/// properties `dengine.*`.
+/// The Spring Boot starter. It provides a client or an embedded engine as beans, configured by the
+/// `dengine.*` properties.
 @NullMarked
 package dengine.spring;
 
