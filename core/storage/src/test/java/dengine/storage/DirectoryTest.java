@@ -208,7 +208,7 @@ class DirectoryTest {
 
     assertThatThrownBy(() -> open(directory(), SMALL))
         .isInstanceOf(StorageException.ForeignFormat.class)
-        .hasMessageContaining("format 1, this version reads 2");
+        .hasMessageContaining("format 1, but this version reads 2");
   }
 
   @Test

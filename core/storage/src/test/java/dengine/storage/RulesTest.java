@@ -303,7 +303,7 @@ class RulesTest {
 
     assertThat(first)
         .isInstanceOf(StorageException.DiskFull.class)
-        .hasMessageContaining("free space there and start the node again");
+        .hasMessageContaining("free up space there and restart the node");
     assertThat(failureOf(() -> log.append(List.of(vote(3, 1, 1))))).isSameAs(first);
     log.close();
     try (FileStorageEngine engine =
@@ -366,7 +366,7 @@ class RulesTest {
 
     assertThat(RecoveryOutcome.of(disk.afterKill()).refusal().orElseThrow())
         .isInstanceOf(StorageException.ForeignFormat.class)
-        .hasMessageContaining("has format 3, this version reads 2");
+        .hasMessageContaining("has format 3, but this version reads 2");
   }
 
   @Test

@@ -168,7 +168,7 @@ class SnapshotDamageTest {
     try (SnapshotFile opened = SnapshotFile.open(disk, FILE)) {
       surprises.add("opened " + opened.snapshot());
     } catch (StorageException.ForeignFormat e) {
-      assertThat(e).hasMessageContaining("has format 3, this version reads 2");
+      assertThat(e).hasMessageContaining("has format 3, but this version reads 2");
     }
     nothingWasServedThatIsWrong();
   }

@@ -233,7 +233,7 @@ final class DevTest {
   /// Ignores the warnings that appear when the test machine pauses for seconds.
   private static boolean isWarning(String line) {
     return line.contains("level=WARN")
-        && !line.contains("no sign of life")
+        && !line.contains("no keepalive response")
         && !line.contains("event=no-leader");
   }
 

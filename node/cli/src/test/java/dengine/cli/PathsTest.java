@@ -90,7 +90,7 @@ final class PathsTest {
       assertThat(shell.run(command, "--config", folder.toString())).isEqualTo(78);
       assertThat(shell.err).hasLineCount(1).contains(folder + ": is a directory");
       assertThat(shell.run(command, "--config", binary.toString())).isEqualTo(78);
-      assertThat(shell.err).hasLineCount(1).contains(binary + ": is not a text in UTF-8");
+      assertThat(shell.err).hasLineCount(1).contains(binary + ": is not UTF-8 text");
     }
   }
 

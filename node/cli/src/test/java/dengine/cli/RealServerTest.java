@@ -203,7 +203,7 @@ final class RealServerTest {
     assertThat(code.get()).isEqualTo(1);
     assertThat(finished).doesNotExist();
     assertThat(shell.err)
-        .isEqualTo("dengine: lost the lock \"a job\": somebody removed it, or it has expired\n");
+        .isEqualTo("dengine: lost the lock \"a job\": its key was deleted or has expired\n");
   }
 
   private int participants() {
@@ -254,7 +254,7 @@ final class RealServerTest {
 
     assertThat(shell.run("transfer", "7")).isEqualTo(3);
     assertThat(shell.err)
-        .isEqualTo("dengine: rejected: node 7 is no member of the cluster; the voters are 1\n");
+        .isEqualTo("dengine: rejected: node 7 is not a member of the cluster; the voters are 1\n");
     assertThat(shell.run("transfer")).isEqualTo(3);
     assertThat(shell.err).contains("node 1 is the only voter");
   }
@@ -344,7 +344,7 @@ final class RealServerTest {
         code -> {
           assertThat(code).isEqualTo(5);
           assertThat(shell.err)
-              .contains(http + ": answers, but not in gRPC: it may be the address for HTTP");
+              .contains(http + ": responds, but not with gRPC: this may be the HTTP address");
         },
         "get",
         "k",
@@ -381,7 +381,7 @@ final class RealServerTest {
       shell.runUntil(
           code -> {
             assertThat(code).isEqualTo(5);
-            assertThat(shell.err).contains("serves no clients: it is an embedded engine");
+            assertThat(shell.err).contains("does not serve clients: it is an embedded engine");
           },
           "get",
           "k",

@@ -124,7 +124,7 @@ final class SecureServerTest {
     shell.runUntil(
         code -> {
           assertThat(code).isEqualTo(5);
-          assertThat(shell.err).contains("takes TLS only, and this client connects in the clear");
+          assertThat(shell.err).contains("requires TLS, but this client connects in plaintext");
         },
         "get",
         "k");
@@ -148,13 +148,13 @@ final class SecureServerTest {
   @CsvSource(
       quoteCharacter = '"',
       value = {
-        "'', takes TLS only, --tls-ca",
-        "--tls, an authority that this client does not trust, --tls-ca",
-        "--tls-ca other/ca.crt, an authority that this client does not trust, --tls-ca",
-        "--tls-ca tls/ca.crt, wants one, --cert",
-        "--tls-ca tls/ca.crt --cert other/eve.crt --key other/eve.key, does not accept, --cert",
+        "'', requires TLS, --tls-ca",
+        "--tls, a CA that this client does not trust, --tls-ca",
+        "--tls-ca other/ca.crt, a CA that this client does not trust, --tls-ca",
+        "--tls-ca tls/ca.crt, requires one, --cert",
+        "--tls-ca tls/ca.crt --cert other/eve.crt --key other/eve.key, rejects this client, --cert",
         "--tls-ca tls/ca.crt --cert tls/alice.crt --key tls/alice.key --tls-server-name x.example,"
-            + " not for this name, --tls-server-name"
+            + " does not match this host name, --tls-server-name"
       })
   @Tag("slow")
   void statusSaysWhyNobodyLetsTheUserInAndWhatToDo(String options, String why, String remedy) {
@@ -195,7 +195,7 @@ final class SecureServerTest {
           .isEqualTo(403);
       HttpResponse<String> plain = get(https, "http://" + address + "/readyz");
       assertThat(plain.statusCode()).isEqualTo(400);
-      assertThat(plain.body()).isEqualTo("this port takes HTTPS only\n");
+      assertThat(plain.body()).isEqualTo("this port accepts HTTPS only\n");
     }
   }
 

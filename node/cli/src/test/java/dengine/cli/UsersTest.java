@@ -113,7 +113,7 @@ final class UsersTest {
       refuses(() -> ada.get("/other"), "user ada may not read /other");
       refuses(
           () -> ada.get(Bytes.of("/other"), ReadPolicy.EVENTUAL), "user ada may not read /other");
-      refuses(() -> ada.scan(Scan.prefix("/")), "user ada may not read all keys that begin with");
+      refuses(() -> ada.scan(Scan.prefix("/")), "user ada may not read all keys that start with");
       refuses(() -> ada.watch("/other"), "user ada may not read /other");
       refuses(
           () -> ada.admin().createSnapshot(),
@@ -180,8 +180,8 @@ final class UsersTest {
     try (GrpcClient nobody = GrpcClient.builder(server.address()).deadline(LONG).connect();
         GrpcClient wrong = client("root", "battery staple".toCharArray());
         GrpcClient unknown = client("eve", SECRET)) {
-      refuses(() -> nobody.get("k"), "sign in first");
-      refuses(() -> nobody.admin().members(), "sign in first");
+      refuses(() -> nobody.get("k"), "authenticate first");
+      refuses(() -> nobody.admin().members(), "authenticate first");
       refuses(() -> wrong.get("k"), "wrong user or password");
       refuses(() -> wrong.admin().members(), "wrong user or password");
       refuses(() -> unknown.get("k"), "wrong user or password");
@@ -219,7 +219,7 @@ final class UsersTest {
     shell.connector = new GrpcConnector();
     shell.environment.put("DENGINE_ENDPOINTS", server.address());
     assertThat(shell.run("get", "k")).isEqualTo(3);
-    assertThat(shell.err).contains("rejected: sign in first");
+    assertThat(shell.err).contains("rejected: authenticate first");
 
     shell.environment.put("DENGINE_USER", "root");
     shell.environment.put("DENGINE_PASSWORD_FILE", password.toString());
@@ -273,7 +273,7 @@ final class UsersTest {
                       .satisfies(
                           e ->
                               assertThat(e.getMessage())
-                                  .containsAnyOf("starting", "sign in first")));
+                                  .containsAnyOf("starting", "authenticate first")));
     }
     // An operator has to see why there is no leader.
     assertThat(new GrpcConnector().status(List.of(server.address()), LONG))

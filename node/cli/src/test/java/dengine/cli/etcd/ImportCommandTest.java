@@ -333,7 +333,7 @@ final class ImportCommandTest {
 
     Files.writeString(snapshot, "many/1=1\n");
     assertThat(runImport(snapshot)).isEqualTo(74);
-    assertThat(shell.err).contains("does not begin as a file of etcd's store does");
+    assertThat(shell.err).contains("does not start with the header of an etcd database");
 
     assertThat(runImport(folder.resolve("none"))).isNotZero();
     assertThat(shell.err).contains("does not exist");

@@ -106,7 +106,7 @@ final class LeaseCommandTest {
     }
     for (String what : new String[] {"renew", "revoke", "status", "keep"}) {
       assertThat(shell.run("lease", what, "abc")).as(what).isEqualTo(1);
-      assertThat(shell.err).startsWith("dengine: there is no lease abc: it has ended");
+      assertThat(shell.err).startsWith("dengine: there is no lease abc: it has expired");
     }
     assertThat(shell.run("put", "k", "v", "--lease", "abc")).isEqualTo(3);
     assertThat(shell.err).startsWith("dengine: rejected: there is no lease abc");

@@ -100,7 +100,7 @@ final class RangeCommandsTest {
     assertThat(shell.run("get", "past/1", "--revision", revision)).isZero();
     String earlier = Long.toString(Long.parseLong(revision) - 1);
     assertThat(shell.run("get", "past/1", "--revision", earlier)).isEqualTo(3);
-    assertThat(shell.err).contains("older versions are gone");
+    assertThat(shell.err).contains("older revisions are no longer in the history");
     assertThat(shell.run("compact", "1000000")).isEqualTo(3);
 
     assertThat(shell.run("get", "past/1", "--revision", "1000000")).isEqualTo(3);

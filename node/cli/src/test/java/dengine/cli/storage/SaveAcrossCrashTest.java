@@ -62,7 +62,7 @@ final class SaveAcrossCrashTest {
       assertThat(save.get(120, TimeUnit.SECONDS)).as(() -> shell.err).isZero();
     }
 
-    assertThat(shell.err).contains("broke off after", "retrying (2 of 3)");
+    assertThat(shell.err).contains("download failed after", "retrying (2 of 3)");
     assertThat(Files.size(file)).isGreaterThan((long) VALUES * VALUE_BYTES);
     assertThat(shell.run("snapshot", "verify", file.toString())).isZero();
     assertThat(parts()).isEmpty();

@@ -55,7 +55,7 @@ final class SnapshotSaveTest {
     shell.admin.duringSave =
         () -> {
           if (left.getAndDecrement() > 0) {
-            throw new SnapshotFailedException("the snapshot broke off after some bytes: gone");
+            throw new SnapshotFailedException("the snapshot download failed after some bytes: gone");
           }
         };
   }
@@ -161,7 +161,7 @@ final class SnapshotSaveTest {
     assertThat(save()).isZero();
 
     assertThat(shell.admin.asked).containsExactly("snapshot", "save", "save", "save");
-    assertThat(shell.err).contains("broke off after", "retrying (3 of 3)");
+    assertThat(shell.err).contains("download failed after", "retrying (3 of 3)");
     assertThat(file).hasBinaryContent(shell.admin.file);
   }
 

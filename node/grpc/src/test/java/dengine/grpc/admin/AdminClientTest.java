@@ -216,7 +216,7 @@ final class AdminClientTest {
             () ->
                 assertThatThrownBy(() -> impatient.demote(3))
                     .isInstanceOf(ClusterUnavailableException.class)
-                    .hasMessageContaining("no server did it within 300 ms", "knows no leader"));
+                    .hasMessageContaining("no server completed the request within 300 ms", "no leader is currently known"));
   }
 
   @Test
@@ -371,7 +371,7 @@ final class AdminClientTest {
 
     assertThatThrownBy(() -> admin.saveSnapshot(out))
         .isInstanceOf(SnapshotFailedException.class)
-        .hasMessageContaining("broke off after " + leader.admin.file.length + " bytes");
+        .hasMessageContaining("download failed after " + leader.admin.file.length + " bytes");
     leader.admin.damage = new SnapshotFailedException("block 3 does not check");
     assertThatThrownBy(() -> admin.saveSnapshot(out))
         .isInstanceOf(SnapshotFailedException.class)
@@ -392,7 +392,7 @@ final class AdminClientTest {
     try {
       assertThatThrownBy(() -> impatient.saveSnapshot(new ByteArrayOutputStream()))
           .isInstanceOf(SnapshotFailedException.class)
-          .hasMessageContaining("nothing came for 3000 ms");
+          .hasMessageContaining("no data was received for 3000 ms");
     } finally {
       resume.release();
     }

@@ -99,7 +99,7 @@ final class JoinTest {
                                 NEWEST,
                                 Duration.ofMillis(300)))
                     .isInstanceOf(ClusterUnavailableException.class)
-                    .hasMessageContaining("does not lead"));
+                    .hasMessageContaining("is not the leader"));
     assertThat(leader.admin.asked).isEmpty();
   }
 

@@ -300,7 +300,7 @@ final class RecipesTest {
     on(1).put("/counters/c", "many");
     assertThatThrownBy(counter::get)
         .isInstanceOf(InvalidRequestException.class)
-        .hasMessageContaining("/counters/c is no whole number: many");
+        .hasMessageContaining("/counters/c is not an integer: many");
   }
 
   @Test
