@@ -104,7 +104,8 @@ public final class StateInput {
     }
     boolean hasSessions = leases.values().stream().anyMatch(one -> one.answers().length > 0);
     if (!hasHistory && hasSessions != (format == StateOutput.WITH_SESSIONS)) {
-      throw malformed(position(), "format version " + format + " is inconsistent with the stored leases");
+      throw malformed(
+          position(), "format version " + format + " is inconsistent with the stored leases");
     }
   }
 
@@ -127,7 +128,14 @@ public final class StateInput {
         || expiresAt < 0) {
       throw malformed(
           position(),
-          "invalid or out-of-order lease " + id + " with TTL " + ttl + " ms and deadline " + expiresAt + " after lease " + last);
+          "invalid or out-of-order lease "
+              + id
+              + " with TTL "
+              + ttl
+              + " ms and deadline "
+              + expiresAt
+              + " after lease "
+              + last);
     }
     from += StateOutput.LEASE_BYTES;
     LeaseTable.Stored stored =
@@ -145,7 +153,11 @@ public final class StateInput {
     require(Integer.BYTES, "the length of a deduplication cache");
     int length = (int) BigEndian.INT.get(buffer, from);
     if (length < 1 || length > LeaseTable.MOST_ANSWER_BYTES) {
-      throw malformed(position(), "a deduplication cache with an invalid length of " + Integer.toUnsignedString(length) + " bytes");
+      throw malformed(
+          position(),
+          "a deduplication cache with an invalid length of "
+              + Integer.toUnsignedString(length)
+              + " bytes");
     }
     from += Integer.BYTES;
     byte[] answers = new byte[length];

@@ -441,7 +441,8 @@ public record TransactionCommand(Transaction transaction) {
     if (command instanceof Command.Delete delete) {
       return new Operation.Delete(delete.key());
     }
-    throw new MalformedCommandException("an operation at byte " + at + " is not allowed in a transaction");
+    throw new MalformedCommandException(
+        "an operation at byte " + at + " is not allowed in a transaction");
   }
 
   private static Optional<Duration> timeToLive(Expiry expiry) {

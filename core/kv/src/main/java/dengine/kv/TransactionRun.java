@@ -75,7 +75,9 @@ final class TransactionRun {
       return new InvalidRequestException(
           "keys in the ranges that one transaction reads",
           "more than " + Limits.MOST_VISITED,
-          "0 to " + Limits.MOST_VISITED + ", regardless of the queries' limits; read them with a query outside the "
+          "0 to "
+              + Limits.MOST_VISITED
+              + ", regardless of the queries' limits; read them with a query outside the "
               + "transaction");
     }
     if (missing != null) {
@@ -87,7 +89,9 @@ final class TransactionRun {
               + REMOVAL_BYTES
               + " bytes plus its length)",
           "more than " + Limits.LARGEST_CHANGE,
-          "0 to " + Limits.LARGEST_CHANGE + "; split the transaction, for example by using longer prefixes");
+          "0 to "
+              + Limits.LARGEST_CHANGE
+              + "; split the transaction, for example by using longer prefixes");
     }
     TransactionResult result = apply(transaction);
     work.add(changed);

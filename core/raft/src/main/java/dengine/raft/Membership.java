@@ -69,7 +69,8 @@ public record Membership(
     }
     for (int id : demoted) {
       if (voters.contains(id) || !outgoing.contains(id)) {
-        throw new IllegalArgumentException("node " + id + " is demoted, but not leaving the voters");
+        throw new IllegalArgumentException(
+            "node " + id + " is demoted, but not leaving the voters");
       }
     }
     TreeSet<Integer> members = new TreeSet<>(voters);

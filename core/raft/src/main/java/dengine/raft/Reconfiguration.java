@@ -174,7 +174,8 @@ final class Reconfiguration {
       // The joint configuration could not be committed, and so not be left, before they come back.
       return Optional.of(
           new Refusal.WouldLoseQuorum(
-              "of the current voters %s, %s are not responding".formatted(present.voters(), silent)));
+              "of the current voters %s, %s are not responding"
+                  .formatted(present.voters(), silent)));
     }
     return there >= next.voters().size() / 2 + 1
         ? Optional.empty()

@@ -91,8 +91,12 @@ final class JointConsensusTest {
   @Test
   void anAdditionThatMakesNoSenseIsRefused() {
     refused(add(0, "", 0, 0), "node id 0, permitted: 1 or more");
-    refused(add(6, "", 0, 6), "node 6 cannot replace node 6, which is not another member of the cluster");
-    refused(add(6, "", 0, 9), "node 6 cannot replace node 9, which is not another member of the cluster");
+    refused(
+        add(6, "", 0, 6),
+        "node 6 cannot replace node 6, which is not another member of the cluster");
+    refused(
+        add(6, "", 0, 9),
+        "node 6 cannot replace node 9, which is not another member of the cluster");
     refused(add(6, "n3", 0, 0), "n3 is the address of node 3");
     refused(
         add(6, "x".repeat(1025), 0, 0), "the address of node 6 has 1025 bytes, permitted: 1024");

@@ -85,7 +85,8 @@ record AppliedPosition(
       return OptionalLong.empty();
     }
     if (stored.length != SUM_BYTES) {
-      throw RocksErrors.damaged(database.path, "the stored digest has an invalid length of " + stored.length + " bytes");
+      throw RocksErrors.damaged(
+          database.path, "the stored digest has an invalid length of " + stored.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(stored);
     return in.getLong() == revision ? OptionalLong.of(in.getLong()) : OptionalLong.empty();
@@ -125,7 +126,8 @@ record AppliedPosition(
     }
     boolean first = format == FIRST_FORMAT;
     if (stored.length != (first ? FIRST_BYTES : BYTES)) {
-      throw RocksErrors.damaged(where, "the stored applied index has an invalid length of " + stored.length + " bytes");
+      throw RocksErrors.damaged(
+          where, "the stored applied index has an invalid length of " + stored.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(stored, 1, stored.length - 1);
     long revision = in.getLong();

@@ -112,7 +112,7 @@ final class Database {
           new IOException(
               e.getMessage()
                   + "; the library is loaded from that directory: if it is mounted "
-                      + "noexec, set -Djava.io.tmpdir to another directory",
+                  + "noexec, set -Djava.io.tmpdir to another directory",
               e));
     }
   }

@@ -92,7 +92,11 @@ final class DeadlineIndex {
       if (entry.length != KEY_BYTES) {
         throw RocksErrors.damaged(
             database.path,
-            "a deadline index key has " + entry.length + " bytes, but should have " + KEY_BYTES + " bytes");
+            "a deadline index key has "
+                + entry.length
+                + " bytes, but should have "
+                + KEY_BYTES
+                + " bytes");
       }
       ByteBuffer due = ByteBuffer.wrap(entry, 1, KEY_BYTES - 1);
       return new ExpiringKey(new Due(due.getLong(), due.getLong()), Bytes.wrap(entries.value()));

@@ -134,7 +134,8 @@ final class RecordFormat {
   /// @param size length of header and value
   static void check(byte[] stored, int at, int size, Path where) {
     if (size < HEADER_BYTES) {
-      throw RocksErrors.damaged(where, "a record of " + size + " bytes, expected at least " + HEADER_BYTES);
+      throw RocksErrors.damaged(
+          where, "a record of " + size + " bytes, expected at least " + HEADER_BYTES);
     }
     if ((stored[at] & ~HAS_DEADLINE) != 0) {
       throw RocksErrors.damaged(where, "unknown flags " + (stored[at] & 0xff) + " of a record");

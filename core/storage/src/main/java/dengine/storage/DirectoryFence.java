@@ -66,7 +66,10 @@ final class DirectoryFence {
       }
     } catch (IOException e) {
       System.getLogger("dengine.storage")
-          .log(System.Logger.Level.WARNING, "could not write the note in the fenced directory: " + note, e);
+          .log(
+              System.Logger.Level.WARNING,
+              "could not write the note in the fenced directory: " + note,
+              e);
     }
   }
 

@@ -101,7 +101,8 @@ final class FileMetaStore implements MetaStore {
   public void found(Membership founders) {
     IdentityFile before = present();
     if (before.founders().isPresent()) {
-      throw new IllegalStateException("the cluster was already bootstrapped with " + before.founders().get());
+      throw new IllegalStateException(
+          "the cluster was already bootstrapped with " + before.founders().get());
     }
     replace(
         new IdentityFile(

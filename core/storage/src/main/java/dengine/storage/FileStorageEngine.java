@@ -64,7 +64,8 @@ public final class FileStorageEngine implements StorageEngine {
     FileStorageEngine engine = recover(directory, expected, options);
     engine
         .cut()
-        .ifPresent(cut -> LOGGER.log(System.Logger.Level.WARNING, "recovery truncated an {0}", cut));
+        .ifPresent(
+            cut -> LOGGER.log(System.Logger.Level.WARNING, "recovery truncated an {0}", cut));
     return engine;
   }
 
@@ -197,7 +198,8 @@ public final class FileStorageEngine implements StorageEngine {
       lock.close();
     } catch (IOException e) {
       // The operating system releases the lock when the process ends.
-      LOGGER.log(System.Logger.Level.WARNING, "could not release the lock on the data directory", e);
+      LOGGER.log(
+          System.Logger.Level.WARNING, "could not release the lock on the data directory", e);
     }
   }
 
@@ -251,7 +253,9 @@ public final class FileStorageEngine implements StorageEngine {
           && !SegmentFiles.isSpare(file)
           && (!logFiles.contains(file) || logFiles.size() > 1)) {
         throw new StorageException.ForeignFormat(
-            file, "unknown (there is no " + IdentityFile.NAME + " file in its directory)", "only its own format");
+            file,
+            "unknown (there is no " + IdentityFile.NAME + " file in its directory)",
+            "only its own format");
       }
     }
   }
@@ -298,7 +302,9 @@ public final class FileStorageEngine implements StorageEngine {
       }
     }
     throw new StorageException.ForeignFormat(
-        logFiles.getFirst(), "unknown (there is no " + IdentityFile.NAME + " file in its directory)", "only its own format");
+        logFiles.getFirst(),
+        "unknown (there is no " + IdentityFile.NAME + " file in its directory)",
+        "only its own format");
   }
 
   /// A node does not start beside a damaged newest snapshot: the disk lost bytes that were synced,
@@ -327,8 +333,7 @@ public final class FileStorageEngine implements StorageEngine {
   private static void warn(DamagedSnapshot older) {
     LOGGER.log(
         System.Logger.Level.WARNING,
-        "ignoring a corrupt snapshot that is older than the latest one: file={0} "
-            + "offset={1}",
+        "ignoring a corrupt snapshot that is older than the latest one: file={0} " + "offset={1}",
         older.damage().file(),
         String.valueOf(older.damage().offset()));
   }

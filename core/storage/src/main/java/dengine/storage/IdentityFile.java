@@ -58,7 +58,8 @@ record IdentityFile(
       throw new IllegalArgumentException("the incarnation must not be 0");
     }
     if (founders.isPresent() && restored.isPresent()) {
-      throw new IllegalArgumentException("an identity cannot have both initial members and restored members");
+      throw new IllegalArgumentException(
+          "an identity cannot have both initial members and restored members");
     }
   }
 

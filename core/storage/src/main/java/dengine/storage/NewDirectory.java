@@ -84,7 +84,11 @@ public final class NewDirectory {
     public Founding {
       if (incarnation == 0 || !members.isVoter(owner.nodeId()) || members.isJoint()) {
         throw new IllegalArgumentException(
-            owner + " with incarnation " + incarnation + " cannot bootstrap a cluster of " + members);
+            owner
+                + " with incarnation "
+                + incarnation
+                + " cannot bootstrap a cluster of "
+                + members);
       }
     }
   }

@@ -33,7 +33,7 @@ final class SnapshotCoverage {
           "the log begins after entry "
               + base.index()
               + " and no snapshot covers the entries up to it: the snapshot was deleted "
-                  + "or lost, so put it back");
+              + "or lost, so put it back");
     }
   }
 
@@ -82,7 +82,7 @@ final class SnapshotCoverage {
                     ? ""
                     : " and the snapshot at " + intact.getLast().point().position().index())
                 + ": move this file out of the directory and start again, nothing is "
-                    + "lost; then check the disk");
+                + "lost; then check the disk");
     refusal.initCause(damage);
     return refusal;
   }

@@ -50,8 +50,9 @@ final class BenchCommand extends ClusterCommand {
   @Option(
       names = {"-c", "--clients"},
       paramLabel = "N",
-      description = "Number of concurrent clients, 1 to 10000. Each sends one request at a time."
-          + " Default: 64.")
+      description =
+          "Number of concurrent clients, 1 to 10000. Each sends one request at a time."
+              + " Default: 64.")
   int clients = 64;
 
   @Option(
@@ -85,14 +86,17 @@ final class BenchCommand extends ClusterCommand {
     @Option(names = "--session", description = "Use the session stream. This is the default.")
     boolean session;
 
-    @Option(names = "--unary", description = "Make one gRPC call per request, like the original d-engine.")
+    @Option(
+        names = "--unary",
+        description = "Make one gRPC call per request, like the original d-engine.")
     boolean unary;
 
     @Option(
         names = "--embedded",
         paramLabel = "DIR",
-        description = "Benchmark an embedded node that stores its data in DIR, without using the"
-            + " network.")
+        description =
+            "Benchmark an embedded node that stores its data in DIR, without using the"
+                + " network.")
     @Nullable Path embedded;
   }
 

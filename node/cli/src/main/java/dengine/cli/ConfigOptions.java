@@ -47,8 +47,9 @@ final class ConfigOptions {
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description = "Override any setting, such as --set raft.persistence.strategy=MemFirst."
-          + " Repeatable.")
+      description =
+          "Override any setting, such as --set raft.persistence.strategy=MemFirst."
+              + " Repeatable.")
   Map<String, String> settings = new LinkedHashMap<>();
 
   ServerConfig load(Map<String, String> environment) {

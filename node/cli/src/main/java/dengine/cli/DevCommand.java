@@ -215,7 +215,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
                 "another 'dengine dev' is running (process "
                     + other.processId()
                     + "). Commands connect to this new one until it stops. To reach the"
-                        + " other one, set "
+                    + " other one, set "
                     + ConnectionOptions.VARIABLE
                     + "="
                     + String.join(",", other.endpoints())));
@@ -260,7 +260,8 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         .ifPresent(
             files ->
                 out.println(
-                    "  The browser shows a warning until you trust the CA certificate " + files.authority().orElseThrow()));
+                    "  The browser shows a warning until you trust the CA certificate "
+                        + files.authority().orElseThrow()));
     out.println();
     out.println("For other applications:");
     out.println(

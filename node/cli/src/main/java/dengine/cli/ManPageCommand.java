@@ -29,8 +29,10 @@ final class ManPageCommand extends CliCommand implements Callable<Integer> {
         .append(".SH SYNOPSIS\n.B dengine\n.I COMMAND\n.SH COMMANDS\n");
     root.subcommands().values().stream().distinct().forEach(command -> add(page, command));
     page.append(".SH FILES\n")
-        .append(text("The manual is in docs/ in the installation directory. Exit codes are listed in"
-            + " docs/commands.md."));
+        .append(
+            text(
+                "The manual is in docs/ in the installation directory. Exit codes are listed in"
+                    + " docs/commands.md."));
     context.out().print(page);
     return ExitCode.OK;
   }

@@ -36,8 +36,8 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
   @Option(
       names = STOP_WITH_PARENT,
       hidden = true,
-      description = "Stop when standard input is closed, which happens when the parent process"
-          + " exits.")
+      description =
+          "Stop when standard input is closed, which happens when the parent process" + " exits.")
   boolean stopWithParent;
 
   @Option(

@@ -180,7 +180,9 @@ record EmbeddedAdmin(
       return described(taken.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException e) {
       throw new OutcomeUnknownException(
-          "the snapshot did not finish within " + deadline.toMillis() + " ms; the node continues in the background",
+          "the snapshot did not finish within "
+              + deadline.toMillis()
+              + " ms; the node continues in the background",
           e);
     } catch (ExecutionException e) {
       throw snapshotFailure(e.getCause() == null ? e : e.getCause());

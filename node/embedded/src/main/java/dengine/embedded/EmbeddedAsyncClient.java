@@ -343,7 +343,8 @@ record EmbeddedAsyncClient(
             future.completeExceptionally(error);
           } else if (!type.isInstance(result)) {
             future.completeExceptionally(
-                new InvalidRequestException("this write number was already used for a different kind of write"));
+                new InvalidRequestException(
+                    "this write number was already used for a different kind of write"));
           } else {
             future.complete(type.cast(result));
           }

@@ -299,7 +299,10 @@ public final class EmbeddedClient implements Client, CallerAware {
     } catch (TimeoutException e) {
       closeOnceBegun(watch);
       throw new ClusterUnavailableException(
-          "cannot start the watch: the batch being applied did not finish within " + deadline.toMillis() + " ms", e);
+          "cannot start the watch: the batch being applied did not finish within "
+              + deadline.toMillis()
+              + " ms",
+          e);
     } catch (InterruptedException e) {
       closeOnceBegun(watch);
       Thread.currentThread().interrupt();

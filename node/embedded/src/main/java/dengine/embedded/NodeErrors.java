@@ -160,6 +160,6 @@ final class NodeErrors {
             + known.revision()
             + (known.succeeded() ? ", its conditions were true" : ", a condition was false")
             + ", but its read results are no longer cached, or exceed 1/16 of the"
-                + " memory budget (by default the heap)");
+            + " memory budget (by default the heap)");
   }
 }

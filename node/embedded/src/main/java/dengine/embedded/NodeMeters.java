@@ -78,7 +78,10 @@ final class NodeMeters {
         "index of the last entry applied to the state machine",
         NodeStatus::appliedIndex);
     status.gauge("dengine.raft.leader", "node id of the leader, 0 for none", NodeStatus::leader);
-    meters.gauge("dengine.raft.leading", "1 if this node is the leader, otherwise 0", n -> n.isLeader() ? 1 : 0);
+    meters.gauge(
+        "dengine.raft.leading",
+        "1 if this node is the leader, otherwise 0",
+        n -> n.isLeader() ? 1 : 0);
     meters.gauge(
         "dengine.node.serving",
         "1 if this node is a serving leader or knows of one, otherwise 0",
@@ -298,7 +301,8 @@ final class NodeMeters {
   /// What only files in the data directory have.
   private static void bindFiles(
       Meters<EmbeddedNode> meters, Path data, SnapshotOptions snapshots, StorageOptions layout) {
-    meters.gauge("dengine.log.bytes", BYTES, "size of the Raft log on disk", unused -> logBytes(data));
+    meters.gauge(
+        "dengine.log.bytes", BYTES, "size of the Raft log on disk", unused -> logBytes(data));
     if (snapshots.policy().maxBytes() != Long.MAX_VALUE) {
       double fixed = snapshots.retainedLogBytes() + 3.0 * layout.segmentBytes();
       meters.gauge(
@@ -352,9 +356,7 @@ final class NodeMeters {
         a -> a.lastMillis() / MILLIS_PER_SECOND);
     activity.counter("dengine.snapshot.taken", "snapshots taken", SnapshotActivity::taken);
     activity.counter(
-        "dengine.snapshot.failed",
-        "failed attempts to take a snapshot",
-        SnapshotActivity::failed);
+        "dengine.snapshot.failed", "failed attempts to take a snapshot", SnapshotActivity::failed);
   }
 
   private static double newest(NodeStatus now, ToDoubleFunction<NodeStatus.Kept> value) {

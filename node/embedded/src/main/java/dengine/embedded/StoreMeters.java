@@ -83,8 +83,6 @@ final class StoreMeters {
         "native watches canceled because they fell too far behind",
         WatchActivity::overflows);
     watches.counter(
-        "dengine.store.expired",
-        "keys removed because their TTL expired",
-        WatchActivity::expiries);
+        "dengine.store.expired", "keys removed because their TTL expired", WatchActivity::expiries);
   }
 }

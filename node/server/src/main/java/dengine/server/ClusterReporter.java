@@ -125,9 +125,9 @@ final class ClusterReporter implements AutoCloseable {
     return "the members known to this node are "
         + membership.members()
         + ": run 'dengine member list' on another member to check that this node still"
-            + " belongs to the cluster, and at which address. If all members have moved,"
-            + " set the new addresses in cluster.initial_cluster on each node and restart"
-            + " it";
+        + " belongs to the cluster, and at which address. If all members have moved,"
+        + " set the new addresses in cluster.initial_cluster on each node and restart"
+        + " it";
   }
 
   @Override

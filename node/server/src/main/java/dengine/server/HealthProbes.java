@@ -91,7 +91,8 @@ record HealthProbes(EmbeddedEngine engine) {
         engine.node().awaitReadable(CONFIRMATION);
       } catch (NodeException unconfirmed) {
         return HttpAnswer.no(
-            "a majority has not confirmed that this node is the leader: " + unconfirmed.getMessage());
+            "a majority has not confirmed that this node is the leader: "
+                + unconfirmed.getMessage());
       }
     }
     return unlessBehind(now);

@@ -40,8 +40,9 @@ record ServerMetrics(Tags node, ClientServices services) implements MeterBinder 
             s -> s.activity().writeNanos(),
             TimeUnit.NANOSECONDS)
         .tags(node)
-        .description("number of acknowledged writes, and their total time from arrival to"
-            + " acknowledgement")
+        .description(
+            "number of acknowledged writes, and their total time from arrival to"
+                + " acknowledgement")
         .register(registry);
   }
 

@@ -188,8 +188,7 @@ public final class StandaloneEngine implements AutoCloseable {
   private void startReporting(GrpcTransport transport) {
     reporter.start(background);
     backups.start();
-    background.start(
-        "dengine-fullness", new QuotaWarner(engine.nodeId(), engine.node()::capacity));
+    background.start("dengine-fullness", new QuotaWarner(engine.nodeId(), engine.node()::capacity));
     MemberMoves moves = new MemberMoves(engine, transport, config.members());
     if (moves.isNeeded()) {
       background.start("dengine-moves", moves);

@@ -100,10 +100,16 @@ final class EngineProperties {
 
   private static NodeTls protection(TlsFiles files) {
     if (files.authority().isEmpty()) {
-      throw invalid("dengine.tls.authority", "", "an embedded node needs a CA certificate to verify other members");
+      throw invalid(
+          "dengine.tls.authority",
+          "",
+          "an embedded node needs a CA certificate to verify other members");
     }
     if (files.certificate().isEmpty()) {
-      throw invalid("dengine.tls.certificate", "", "an embedded node needs a certificate to present to other members");
+      throw invalid(
+          "dengine.tls.certificate",
+          "",
+          "an embedded node needs a certificate to present to other members");
     }
     return NodeTls.required(files);
   }
@@ -162,7 +168,8 @@ final class EngineProperties {
       throw invalid(MEMBERS, text, "a joining node must set dengine.embedded.address instead");
     }
     if (address != null) {
-      throw invalid(ADDRESS, address, "dengine.embedded.members already contains the address of this node");
+      throw invalid(
+          ADDRESS, address, "dengine.embedded.members already contains the address of this node");
     }
     List<MemberAddress> members = new ArrayList<>();
     for (String member : embedded.members()) {
@@ -183,7 +190,9 @@ final class EngineProperties {
       throw invalid(
           MEMBERS,
           all,
-          "\"" + member + "\" is not a valid member; permitted: id=host:port, with an id of 1 or more");
+          "\""
+              + member
+              + "\" is not a valid member; permitted: id=host:port, with an id of 1 or more");
     }
   }
 

@@ -78,7 +78,8 @@ final class GrpcClientAutoConfiguration {
       }
     } else if (file != null) {
       if (password != null) {
-        throw invalid("dengine.password-file", file, "dengine.password is also set; set only one of them");
+        throw invalid(
+            "dengine.password-file", file, "dengine.password is also set; set only one of them");
       }
       Path path = Path.of(file);
       if (!Files.isReadable(path)) {

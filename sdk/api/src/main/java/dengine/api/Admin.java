@@ -91,10 +91,11 @@ public interface Admin {
 
   /// Transfers leadership to another voter.
   ///
-  /// @param to the voter's id, or 0 for the most caught-up one
+  /// @param to the voter's id, or 0 to choose one as [#transferLeadership()] does
   void transferLeadership(int to);
 
-  /// Transfers leadership to the voter whose log is the most caught-up.
+  /// Transfers leadership to a healthy voter, preferring the highest priority and then the most
+  /// up-to-date log.
   default void transferLeadership() {
     transferLeadership(0);
   }

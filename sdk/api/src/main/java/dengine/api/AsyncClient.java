@@ -73,7 +73,8 @@ public interface AsyncClient {
 
   /// See [Client#timeLeft(Bytes)].
   default CompletableFuture<Optional<Duration>> timeLeft(Bytes key) {
-    throw new UnsupportedOperationException("this client does not support reading a key's remaining TTL");
+    throw new UnsupportedOperationException(
+        "this client does not support reading a key's remaining TTL");
   }
 
   /// See [Client#timeLeft(String)].

@@ -110,7 +110,8 @@ public interface Client extends AutoCloseable {
   ///
   /// @return empty if the key is permanent, or does not exist
   default Optional<Duration> timeLeft(Bytes key) {
-    throw new UnsupportedOperationException("this client does not support reading a key's remaining TTL");
+    throw new UnsupportedOperationException(
+        "this client does not support reading a key's remaining TTL");
   }
 
   /// Returns a key's remaining TTL; see [#timeLeft(Bytes)].

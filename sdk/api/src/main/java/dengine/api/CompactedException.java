@@ -20,7 +20,7 @@ public final class CompactedException extends RejectedException {
             + ", permitted: >= "
             + oldest
             + "; earlier history has been compacted: read the current state and watch from"
-                + " the revision of that read");
+            + " the revision of that read");
   }
 
   /// Creates an exception from an error that another node reported.
@@ -43,8 +43,8 @@ public final class CompactedException extends RejectedException {
             + " with previous values, permitted: >= "
             + oldest
             + "; a node keeps previous values only while a watch asks for them, and has none"
-                + " for older changes: start from now (from revision 0), or watch without"
-                + " previous values");
+            + " for older changes: start from now (from revision 0), or watch without"
+            + " previous values");
   }
 
   /// The oldest revision that this node can read, or start this kind of watch from; 0 if the node

@@ -63,7 +63,8 @@ public sealed interface Condition {
   record OfRange(KeyRange keys, Condition each) implements Condition {
     public OfRange {
       if (each instanceof OfRange) {
-        throw new InvalidRequestException("a range condition cannot contain another range condition");
+        throw new InvalidRequestException(
+            "a range condition cannot contain another range condition");
       }
     }
 

@@ -30,7 +30,9 @@ public final class NotFoundException extends InvalidRequestException {
   /// Reports that a lease does not exist.
   public static NotFoundException lease(long id) {
     return new NotFoundException(
-        "there is no lease " + Long.toHexString(id) + ": it has expired, was revoked or was never granted",
+        "there is no lease "
+            + Long.toHexString(id)
+            + ": it has expired, was revoked or was never granted",
         true,
         false);
   }

@@ -28,7 +28,8 @@ public record Permission(Access access, KeyRange range) {
 
   public Permission {
     if (!range.contains(range.from())) {
-      throw new InvalidRequestException("range", range, "a range whose end is greater than its start");
+      throw new InvalidRequestException(
+          "range", range, "a range whose end is greater than its start");
     }
     if (range.isOneKey() && range.from().length() == 0) {
       throw new InvalidRequestException("key bytes", 0, "1 or more; a prefix may be empty");

@@ -71,7 +71,8 @@ public final class ThreadLock implements Lock {
       if (!Thread.interrupted()) {
         throw failure;
       }
-      InterruptedException interrupted = new InterruptedException("interrupted while waiting for a lock");
+      InterruptedException interrupted =
+          new InterruptedException("interrupted while waiting for a lock");
       interrupted.initCause(failure);
       throw interrupted;
     }
@@ -135,7 +136,8 @@ public final class ThreadLock implements Lock {
   }
 
   private static ConcurrentModificationException lost(Holding what) {
-    return new ConcurrentModificationException("the lock was lost, and another process may have held it: " + what);
+    return new ConcurrentModificationException(
+        "the lock was lost, and another process may have held it: " + what);
   }
 
   @Override

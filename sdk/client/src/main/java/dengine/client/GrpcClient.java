@@ -271,7 +271,8 @@ public final class GrpcClient implements Client {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw write
-          ? new OutcomeUnknownException("interrupted while waiting for the response to the write", e)
+          ? new OutcomeUnknownException(
+              "interrupted while waiting for the response to the write", e)
           : new ClusterUnavailableException("interrupted while waiting for the response", e);
     }
   }

@@ -166,7 +166,9 @@ public final class CertificateAuthority {
     if (Instant.now().isAfter(own.getNotAfter().toInstant())) {
       throw new TlsFileException(
           certificate,
-          "expired on " + own.getNotAfter().toInstant() + ", so the certificates that it signs would be rejected");
+          "expired on "
+              + own.getNotAfter().toInstant()
+              + ", so the certificates that it signs would be rejected");
     }
     return new CertificateAuthority(own, found.key());
   }

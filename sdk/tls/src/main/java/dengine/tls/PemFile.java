@@ -56,7 +56,8 @@ record PemFile(Path file, List<Block> blocks) {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(LARGEST + 1);
       if (bytes.length > LARGEST) {
-        throw new TlsFileException(file, "larger than 1 MiB, which is too large for a certificate or key");
+        throw new TlsFileException(
+            file, "larger than 1 MiB, which is too large for a certificate or key");
       }
       return bytes;
     } catch (NoSuchFileException e) {

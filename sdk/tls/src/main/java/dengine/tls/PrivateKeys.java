@@ -105,7 +105,8 @@ final class PrivateKeys {
   private static PrivateKey decrypt(Path file, byte[] content, Optional<Path> password)
       throws GeneralSecurityException {
     if (password.isEmpty()) {
-      throw new TlsFileException(file, "the key is encrypted; specify a file that contains its password");
+      throw new TlsFileException(
+          file, "the key is encrypted; specify a file that contains its password");
     }
     EncryptedPrivateKeyInfo encrypted;
     try {
@@ -143,7 +144,8 @@ final class PrivateKeys {
       if (PemFile.password(password.get()).length == 0) {
         throw PemFile.emptyPassword(password.get());
       }
-      throw new TlsFileException(file, "the password in " + password.get() + " does not decrypt this key", e);
+      throw new TlsFileException(
+          file, "the password in " + password.get() + " does not decrypt this key", e);
     }
   }
 

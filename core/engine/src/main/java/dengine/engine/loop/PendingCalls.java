@@ -161,7 +161,8 @@ final class PendingCalls {
     if (changesLost) {
       changesLost = false;
       failChanges(
-          new NodeException.OutcomeUnknown("lost"), "the node lost its leadership during the membership change");
+          new NodeException.OutcomeUnknown("lost"),
+          "the node lost its leadership during the membership change");
     }
     answerTransferred();
     sweep(now);

@@ -72,8 +72,7 @@ final class ThrottledOutputStream extends FilterOutputStream {
     return switch (paceSource.get()) {
       case THROTTLED -> true;
       case FULL_SPEED -> false;
-      case ABORTED ->
-          throw new IOException("the snapshot was cancelled: the node is closing");
+      case ABORTED -> throw new IOException("the snapshot was cancelled: the node is closing");
     };
   }
 }

@@ -255,14 +255,17 @@ public final class AccessRules {
     return knows(caller)
         ? new PermissionDeniedException("user " + caller + " may not " + what)
         : new PermissionDeniedException(
-            "authenticate first: a user with a password or certificate is required to " + what, true);
+            "authenticate first: a user with a password or certificate is required to " + what,
+            true);
   }
 
   /// Returns a copy with authentication enabled or disabled.
   public AccessRules withEnabled(boolean now) {
     if (now && !isGranted(Role.ADMIN)) {
       throw new InvalidRequestException(
-          "no user has the role " + Role.ADMIN + ": without one, nobody could manage users and roles");
+          "no user has the role "
+              + Role.ADMIN
+              + ": without one, nobody could manage users and roles");
     }
     return new AccessRules(now, tokenKey, accounts, roles);
   }
@@ -326,7 +329,8 @@ public final class AccessRules {
   public AccessRules withRole(Role role) {
     checkName("role", role.name());
     if (isBuiltIn(role.name())) {
-      throw new InvalidRequestException("the role " + role.name() + " is built in and cannot be changed");
+      throw new InvalidRequestException(
+          "the role " + role.name() + " is built in and cannot be changed");
     }
     if (role.name().equals(Role.BACKUP) && hasBuiltInBackupRole() && isGranted(Role.BACKUP)) {
       throw new InvalidRequestException(

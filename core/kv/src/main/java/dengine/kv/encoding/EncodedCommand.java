@@ -157,7 +157,9 @@ public final class EncodedCommand {
       }
       at = valueAt + valueLength;
     }
-    return at == bytes.length ? null : (bytes.length - at) + " unexpected trailing bytes, from byte " + at;
+    return at == bytes.length
+        ? null
+        : (bytes.length - at) + " unexpected trailing bytes, from byte " + at;
   }
 
   private String beyondTheEnd(String what, int claimed, int at) {

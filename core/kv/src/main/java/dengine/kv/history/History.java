@@ -110,7 +110,11 @@ public final class History {
     if (wanted < oldest) {
       throw new CompactedException(
           oldest,
-          "revision = " + wanted + ", permitted: >= " + oldest + "; older revisions are no longer in the history");
+          "revision = "
+              + wanted
+              + ", permitted: >= "
+              + oldest
+              + "; older revisions are no longer in the history");
     }
   }
 

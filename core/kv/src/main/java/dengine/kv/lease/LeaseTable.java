@@ -35,7 +35,8 @@ public final class LeaseTable {
   public static final int LEASE_BYTES = 240;
 
   /// The maximum size in bytes of [Stored#answers].
-  public static final int MOST_ANSWER_BYTES = (1 + DeduplicationCache.MAX_UNACKNOWLEDGED) * 2 * Long.BYTES;
+  public static final int MOST_ANSWER_BYTES =
+      (1 + DeduplicationCache.MAX_UNACKNOWLEDGED) * 2 * Long.BYTES;
 
   /// The memory overhead of each leased key, in bytes.
   private static final int KEY_BYTES = 96;
@@ -336,7 +337,11 @@ public final class LeaseTable {
     digest += answers.digest();
     if (!answers.isExpected(write.number())) {
       return new InvalidRequestException(
-          "write number", write.number(), "the " + DeduplicationCache.MAX_UNACKNOWLEDGED + " numbers after the last acknowledged one");
+          "write number",
+          write.number(),
+          "the "
+              + DeduplicationCache.MAX_UNACKNOWLEDGED
+              + " numbers after the last acknowledged one");
     }
     Object known = answers.find(write.number());
     if (known != null) {
@@ -357,15 +362,15 @@ public final class LeaseTable {
   /// The most bytes by which a write enlarges its session. Any thread.
   long growthOfSession(long id, long unanswered) {
     Lease session = leases.get(id);
-    return session == null ? 0 : Math.max(0, DeduplicationCache.bytesFor(unanswered) - session.answerBytes());
+    return session == null
+        ? 0
+        : Math.max(0, DeduplicationCache.bytesFor(unanswered) - session.answerBytes());
   }
 
   private Object grant(long id, long ttl, long time, Keys store) {
     if (live(id, time, store) != null) {
       return new InvalidRequestException(
-          "there is a lease "
-              + Long.toHexString(id)
-              + " already: renew it, or choose another id");
+          "there is a lease " + Long.toHexString(id) + " already: renew it, or choose another id");
     }
     Lease lease = new Lease(id, ttl, time + ttl);
     add(lease);

@@ -192,6 +192,9 @@ public final class BackgroundDeletion {
   }
 
   private static void warn(Path file, Throwable why) {
-    LOGGER.log(System.Logger.Level.WARNING, "could not delete a file, will retry at the next start: " + file, why);
+    LOGGER.log(
+        System.Logger.Level.WARNING,
+        "could not delete a file, will retry at the next start: " + file,
+        why);
   }
 }

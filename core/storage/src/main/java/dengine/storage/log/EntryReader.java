@@ -76,7 +76,9 @@ final class EntryReader {
               .orElseThrow(
                   () ->
                       new StorageException.Corrupt(
-                          span.segment().path(), offset, "entry " + index + " fails verification")));
+                          span.segment().path(),
+                          offset,
+                          "entry " + index + " fails verification")));
     }
     return end;
   }

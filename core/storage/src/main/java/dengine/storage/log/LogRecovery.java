@@ -199,7 +199,8 @@ final class LogRecovery {
         throw new StorageException.ForeignIdentity(directory, header.owner(), owner);
       }
       if (header.number() != expected) {
-        throw new StorageException.Corrupt(path, 0, "the header belongs to file number " + header.number());
+        throw new StorageException.Corrupt(
+            path, 0, "the header belongs to file number " + header.number());
       }
       // A file gets its full size before its name, so no crash leaves a shorter one.
       if (file.size() != header.capacity()) {

@@ -57,7 +57,8 @@ final class LogState {
   /// @throws IllegalArgumentException when the term would go back
   void hardState(HardState next) {
     if (next.term() < hardState.term()) {
-      throw new IllegalArgumentException("the term must not decrease from " + hardState + " to " + next);
+      throw new IllegalArgumentException(
+          "the term must not decrease from " + hardState + " to " + next);
     }
     hardState = next;
   }
@@ -111,7 +112,12 @@ final class LogState {
   void release(long number, long present) {
     if (number < released || number > present) {
       throw new IllegalArgumentException(
-          "cannot release the files before " + number + ": the log has files " + released + ".." + present);
+          "cannot release the files before "
+              + number
+              + ": the log has files "
+              + released
+              + ".."
+              + present);
     }
     released = number;
   }

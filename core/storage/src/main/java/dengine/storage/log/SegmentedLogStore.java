@@ -240,7 +240,10 @@ public final class SegmentedLogStore implements LogStore {
     long size = FrameWriter.sizeOf(change);
     if (size > StorageOptions.MAX_CHANGE_BYTES) {
       throw new IllegalArgumentException(
-          "a change of " + size + " bytes exceeds the maximum of " + StorageOptions.MAX_CHANGE_BYTES);
+          "a change of "
+              + size
+              + " bytes exceeds the maximum of "
+              + StorageOptions.MAX_CHANGE_BYTES);
     }
     return (int) size;
   }

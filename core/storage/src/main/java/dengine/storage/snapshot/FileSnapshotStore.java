@@ -83,7 +83,10 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       Position position = file.snapshot().point().position();
       if (!path.equals(path(position))) {
-        throw new StorageException.Corrupt(path, 0, "the file name does not match its contents, which are the snapshot at " + position);
+        throw new StorageException.Corrupt(
+            path,
+            0,
+            "the file name does not match its contents, which are the snapshot at " + position);
       }
       finished.put(position, file.snapshot());
     } catch (IllegalArgumentException e) {

@@ -167,7 +167,8 @@ public final class SnapshotInputStream extends InputStream {
     if (found.streamBytes != streamBytes
         || found.fileBytes != offset + FOOTER_BYTES
         || found.fileBytes != file.size()) {
-      throw corrupt("the snapshot ends here, with " + streamBytes + " bytes, but its footer says " + found);
+      throw corrupt(
+          "the snapshot ends here, with " + streamBytes + " bytes, but its footer says " + found);
     }
     if (!MessageDigest.isEqual(found.digest, digest.digest())) {
       throw corrupt("the digest of the whole snapshot does not match");

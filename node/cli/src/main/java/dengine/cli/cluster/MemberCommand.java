@@ -80,7 +80,9 @@ public final class MemberCommand {
         description = "The address at which the other members reach the node.")
     String address = "";
 
-    @Option(names = "--read-only", description = "Keep the node as a learner: it is never promoted.")
+    @Option(
+        names = "--read-only",
+        description = "Keep the node as a learner: it is never promoted.")
     boolean readOnly;
 
     @Override
@@ -90,7 +92,9 @@ public final class MemberCommand {
     }
   }
 
-  @Command(name = "promote", description = "Promote learners to voters in a single membership change.")
+  @Command(
+      name = "promote",
+      description = "Promote learners to voters in a single membership change.")
   static final class Promote extends Subcommand {
     @Parameters(arity = "1..*", paramLabel = "ID", description = "The learners' ids.")
     List<Integer> ids = List.of();

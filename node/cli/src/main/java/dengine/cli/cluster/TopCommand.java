@@ -18,8 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "top",
     description = {
-      "Show the state and load of every node, updated continuously. Quit with q or"
-          + " Ctrl-C.",
+      "Show the state and load of every node, updated continuously. Quit with q or" + " Ctrl-C.",
       "If the output is not a terminal, each update is appended to it. Exit code 5:"
           + " with --count, there was no leader at the last update."
     })

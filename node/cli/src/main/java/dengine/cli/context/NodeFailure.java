@@ -30,7 +30,8 @@ record NodeFailure(String reason, String remedy) {
               ? new NodeFailure(String.valueOf(rejected.getMessage()), "omit --user")
               : new NodeFailure("not a d-engine for Java server", "");
       case UNAUTHENTICATED ->
-          new NodeFailure("authentication is required", "authenticate with --user and --password-file");
+          new NodeFailure(
+              "authentication is required", "authenticate with --user and --password-file");
       case PERMISSION_DENIED ->
           new NodeFailure(
               String.valueOf(status.getDescription()),
@@ -44,7 +45,8 @@ record NodeFailure(String reason, String remedy) {
       case TLS_ONLY -> "pass the servers' CA certificate with --tls-ca, or use --tls";
       case NO_TLS -> "omit --tls, --tls-ca and --cert, and unset their environment variables";
       case UNTRUSTED -> "pass the certificate of the authority (CA) that signed it with --tls-ca";
-      case OTHER_NAME -> "connect to a host name listed in the certificate, or use --tls-server-name";
+      case OTHER_NAME ->
+          "connect to a host name listed in the certificate, or use --tls-server-name";
       case NOT_VALID_NOW -> "renew the server's certificate, and check the clocks";
       case REFUSED ->
           "use --cert and --key to present a certificate signed by a CA that the servers"

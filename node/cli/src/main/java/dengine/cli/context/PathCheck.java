@@ -43,8 +43,11 @@ public final class PathCheck {
       throw refusal(what, path, "does not exist: check the path");
     }
     if (!Files.isReadable(path)) {
-      throw refusal(what, path, "cannot be read: check its owner and permissions, and which user you are"
-          + " running as");
+      throw refusal(
+          what,
+          path,
+          "cannot be read: check its owner and permissions, and which user you are"
+              + " running as");
     }
   }
 

@@ -105,7 +105,7 @@ public final class DevFolder {
       if (isInUse(node.data().resolve("LOCK"))) {
         throw new IOException(
             ("node %d of %s is already running at %s; nothing was changed: stop it, or"
-                + " choose another directory")
+                    + " choose another directory")
                 .formatted(node.id(), path, node.address()));
       }
     }
@@ -126,14 +126,14 @@ public final class DevFolder {
               + " is the data directory of a single node (it has "
               + data.get()
               + "), not of a development cluster; nothing was changed. Choose another"
-                  + " directory, or"
+              + " directory, or"
               + AS_BEFORE);
     }
     if (names.contains("dengine.toml")) {
       throw new IOException(
           path
               + " is the directory of a single node (it has dengine.toml); nothing was"
-                  + " changed. Choose another directory, or"
+              + " changed. Choose another directory, or"
               + AS_BEFORE);
     }
   }

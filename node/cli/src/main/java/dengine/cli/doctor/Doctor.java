@@ -50,7 +50,8 @@ public final class Doctor {
     } else {
       findings.add(
           Finding.failure(
-              "folder", folder.toAbsolutePath() + " cannot be written: check the owner and permissions"));
+              "folder",
+              folder.toAbsolutePath() + " cannot be written: check the owner and permissions"));
     }
     findings.add(monotonicClock());
     findings.add(clockSource());
@@ -94,7 +95,8 @@ public final class Doctor {
             where);
     if (times.p99().compareTo(UNUSABLE_FSYNC) > 0) {
       return Finding.failure(
-          "fsync", measured + ": slower than an election timeout; use a faster disk or raise the timeout");
+          "fsync",
+          measured + ": slower than an election timeout; use a faster disk or raise the timeout");
     }
     if (times.p99().compareTo(SLOW_FSYNC) > 0) {
       return Finding.warning("fsync", measured + ": slow; raise election_timeout_min");
@@ -122,7 +124,8 @@ public final class Doctor {
       long now = System.nanoTime();
       if (now < previous) {
         return Finding.failure(
-            "clock", "the monotonic clock went backwards by " + (previous - now) + " ns: leases are unsafe");
+            "clock",
+            "the monotonic clock went backwards by " + (previous - now) + " ns: leases are unsafe");
       }
       smallest = now > previous ? Math.min(smallest, now - previous) : smallest;
       previous = now;
@@ -154,7 +157,10 @@ public final class Doctor {
         new ServerSocket(listen.port(), 1, InetAddress.getByName(listen.host()))) {
       return Finding.ok(
           "port",
-          listen.host() + ":" + socket.getLocalPort() + " is free: no node is running there (--listen)");
+          listen.host()
+              + ":"
+              + socket.getLocalPort()
+              + " is free: no node is running there (--listen)");
     } catch (IOException e) {
       return Finding.warning(
           "port",

@@ -9,7 +9,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "compact", description = "Compact the key history: discard the versions before a revision on all nodes.")
+@Command(
+    name = "compact",
+    description = "Compact the key history: discard the versions before a revision on all nodes.")
 public final class CompactCommand extends ClusterCommand {
 
   @Mixin OutputOption output = new OutputOption();

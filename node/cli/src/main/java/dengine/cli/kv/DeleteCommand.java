@@ -26,8 +26,8 @@ public final class DeleteCommand extends ClusterCommand {
 
   @Option(
       names = "--prefix",
-      description = "Atomically delete all keys with the prefix KEY, and print how many were"
-          + " deleted.")
+      description =
+          "Atomically delete all keys with the prefix KEY, and print how many were" + " deleted.")
   boolean prefix;
 
   @Override

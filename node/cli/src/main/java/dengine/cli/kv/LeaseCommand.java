@@ -47,7 +47,10 @@ public final class LeaseCommand extends CliCommand {
               paramLabel = "TTL",
               description = "The time to live after each renewal, such as 500ms, 10s or 48h.")
           String ttl,
-      @Option(names = "--id", paramLabel = ID, description = "The lease id. Default: a generated id.")
+      @Option(
+              names = "--id",
+              paramLabel = ID,
+              description = "The lease id. Default: a generated id.")
           @Nullable String id,
       @Mixin ConnectionOptions cluster,
       @Mixin OutputOption output) {

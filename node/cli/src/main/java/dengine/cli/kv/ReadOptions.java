@@ -16,15 +16,15 @@ final class ReadOptions {
   @Option(
       names = "--revision",
       paramLabel = "REVISION",
-      description =
-          "Read at this earlier revision, if it is still in the history.")
+      description = "Read at this earlier revision, if it is still in the history.")
   long revision;
 
   @Option(
       names = "--at-least",
       paramLabel = "REVISION",
-      description = "Wait until the responding node has applied this revision, such as one printed"
-          + " by 'put'.")
+      description =
+          "Wait until the responding node has applied this revision, such as one printed"
+              + " by 'put'.")
   long atLeast;
 
   /// Lets a read find a write whose revision is known, at whichever node.

@@ -104,8 +104,7 @@ public final class ScanCommand extends ClusterCommand {
     KeyRange left = new KeyRange(first, last.or(all::to));
     if (!left.isBeforeEnd(first)) {
       throw CommandException.usage(
-          "the range is empty: its end must come after "
-              + format.encoding.cell(first));
+          "the range is empty: its end must come after " + format.encoding.cell(first));
     }
     return left;
   }

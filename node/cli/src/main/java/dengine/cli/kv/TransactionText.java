@@ -139,7 +139,9 @@ final class TransactionText {
       case "lease" -> Condition.lease(key, how, text(given).matches("0+") ? 0 : lease(given));
       default ->
           throw wrong(
-              "unknown comparison target: " + found.group("what") + "; expected value, version, create, mod or lease");
+              "unknown comparison target: "
+                  + found.group("what")
+                  + "; expected value, version, create, mod or lease");
     };
   }
 
@@ -162,7 +164,9 @@ final class TransactionText {
       case "touch" -> touch(words);
       case "get" -> get(words);
       case "del", "delete" -> delete(words);
-      default -> throw wrong("unknown operation: " + words.getFirst() + "; expected put, touch, get or delete");
+      default ->
+          throw wrong(
+              "unknown operation: " + words.getFirst() + "; expected put, touch, get or delete");
     };
   }
 
@@ -199,7 +203,11 @@ final class TransactionText {
     if (words.size() != 2 && !(words.size() == 3 && text(words.getLast()).equals("--prefix"))) {
       String what = words.getFirst();
       throw wrong(
-          "expected " + what + " KEY or " + what + " KEY --prefix; quote a key that contains spaces");
+          "expected "
+              + what
+              + " KEY or "
+              + what
+              + " KEY --prefix; quote a key that contains spaces");
     }
     return bytes(words.get(1));
   }

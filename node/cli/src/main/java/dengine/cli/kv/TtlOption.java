@@ -27,8 +27,9 @@ final class TtlOption {
     @Option(
         names = LEASE,
         paramLabel = "ID",
-        description = "Attach the key to this lease, so that it is deleted with the lease. See"
-            + " 'dengine lease'.")
+        description =
+            "Attach the key to this lease, so that it is deleted with the lease. See"
+                + " 'dengine lease'.")
     @Nullable String lease;
   }
 

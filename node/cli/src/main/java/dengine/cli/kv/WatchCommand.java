@@ -70,8 +70,9 @@ public final class WatchCommand extends ClusterCommand {
 
   @Option(
       names = "--progress",
-      description = "Also print progress notifications: revisions up to which there were no further"
-          + " changes.")
+      description =
+          "Also print progress notifications: revisions up to which there were no further"
+              + " changes.")
   boolean progress;
 
   @Parameters(paramLabel = "KEY", description = "The key, or with --prefix the prefix.")

@@ -23,8 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "elect",
     description = {
-      "Campaign in a leader election, and run a program while this process is the"
-          + " leader.",
+      "Campaign in a leader election, and run a program while this process is the" + " leader.",
       "Options come before NAME. Waits until it is elected, and then behaves like"
           + " 'lock'. With --observe, prints each leader's VALUE until interrupted, and an"
           + " empty line when there is no leader."
@@ -34,7 +33,9 @@ public final class ElectCommand extends ClusterCommand {
   @Mixin HoldOptions hold = new HoldOptions();
   @Mixin ListOptions list = new ListOptions();
 
-  @Option(names = "--observe", description = "Print the current leader and every change of leader, without campaigning.")
+  @Option(
+      names = "--observe",
+      description = "Print the current leader and every change of leader, without campaigning.")
   boolean observe;
 
   @Parameters(
@@ -77,7 +78,8 @@ public final class ElectCommand extends ClusterCommand {
       throw CommandException.usage(said + " is not a VALUE; options come before the name");
     }
     if (said == null) {
-      throw CommandException.usage("VALUE is missing; use --observe to watch the election without campaigning");
+      throw CommandException.usage(
+          "VALUE is missing; use --observe to watch the election without campaigning");
     }
     HeldProgram held =
         new HeldProgram(context, "the leadership of \"" + name + '"', program, hold.grace());

@@ -18,8 +18,7 @@ final class HoldOptions {
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      description = "How long others wait if this process dies. Default:"
-          + " ${DEFAULT-VALUE}.")
+      description = "How long others wait if this process dies. Default:" + " ${DEFAULT-VALUE}.")
   String ttl = "10s";
 
   @Option(

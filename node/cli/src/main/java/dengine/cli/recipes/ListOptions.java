@@ -21,8 +21,9 @@ import picocli.CommandLine.Option;
 final class ListOptions {
   @Option(
       names = "--list",
-      description = "List holders and waiters with their host and process id. Without NAME, list"
-          + " them for all names.")
+      description =
+          "List holders and waiters with their host and process id. Without NAME, list"
+              + " them for all names.")
   boolean requested;
 
   @Option(

@@ -12,8 +12,7 @@ import picocli.CommandLine.Mixin;
     name = "auth",
     description = {
       "Enable or disable authentication.",
-      "First create a user with the admin role: 'user add root', 'user grant root"
-          + " admin'."
+      "First create a user with the admin role: 'user add root', 'user grant root" + " admin'."
     })
 public final class AuthCommand extends CliCommand {
 
@@ -29,7 +28,9 @@ public final class AuthCommand extends CliCommand {
     return cluster.changeAuth(context, Auth::enable, "authentication is enabled");
   }
 
-  @Command(name = "disable", description = "Disable authentication, giving every client full access.")
+  @Command(
+      name = "disable",
+      description = "Disable authentication, giving every client full access.")
   int disable(@Mixin ConnectionOptions cluster) {
     return cluster.changeAuth(
         context, Auth::disable, "authentication is disabled; every client has full access");

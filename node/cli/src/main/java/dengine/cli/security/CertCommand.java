@@ -24,8 +24,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Create TLS certificates: first a certificate authority (CA), then a"
           + " certificate for each node and client.",
-      "This is sufficient for a small installation. You can also use your"
-          + " organization's CA."
+      "This is sufficient for a small installation. You can also use your" + " organization's CA."
     })
 public final class CertCommand extends CliCommand {
 
@@ -38,8 +37,9 @@ public final class CertCommand extends CliCommand {
 
   @Command(
       name = "ca",
-      description = "Create a certificate authority: ca.crt, which all nodes and clients need, and"
-          + " ca.key, which must stay secret.")
+      description =
+          "Create a certificate authority: ca.crt, which all nodes and clients need, and"
+              + " ca.key, which must stay secret.")
   int ca(
       @Option(
               names = "--name",
@@ -63,7 +63,9 @@ public final class CertCommand extends CliCommand {
 
   @Command(name = "node", description = "Create a node certificate: NAME.crt and NAME.key.")
   int node(
-      @Parameters(paramLabel = "NAME", description = "The node's name, also used for the file names.")
+      @Parameters(
+              paramLabel = "NAME",
+              description = "The node's name, also used for the file names.")
           String name,
       @Option(
               names = "--host",
@@ -94,9 +96,7 @@ public final class CertCommand extends CliCommand {
     return ExitCode.OK;
   }
 
-  @Command(
-      name = "client",
-      description = "Create a client certificate: NAME.crt and NAME.key.")
+  @Command(name = "client", description = "Create a client certificate: NAME.crt and NAME.key.")
   int client(
       @Parameters(paramLabel = "NAME", description = "The user name, also used for the file names.")
           String name,
@@ -118,15 +118,18 @@ public final class CertCommand extends CliCommand {
     @Option(
         names = {"-d", "--dir"},
         paramLabel = "DIR",
-        description = "The directory that contains ca.crt and ca.key and receives the new files."
-            + " Default: the current directory.")
+        description =
+            "The directory that contains ca.crt and ca.key and receives the new files."
+                + " Default: the current directory.")
     Path folder = Path.of(".");
   }
 
   private static void check(String name) {
     if (!NAME.matcher(name).matches() || name.equals("ca")) {
       throw CommandException.usage(
-          "name \"" + name + "\": must be 1 to 64 letters, digits or . _ - + @, and must not be ca");
+          "name \""
+              + name
+              + "\": must be 1 to 64 letters, digits or . _ - + @, and must not be ca");
     }
   }
 
@@ -150,7 +153,8 @@ public final class CertCommand extends CliCommand {
     try {
       return CertificateAuthority.read(folder.resolve("ca.crt"), folder.resolve("ca.key"));
     } catch (TlsFileException e) {
-      throw CommandException.usage(e.getMessage() + "; create a certificate authority with 'dengine cert ca'");
+      throw CommandException.usage(
+          e.getMessage() + "; create a certificate authority with 'dengine cert ca'");
     }
   }
 

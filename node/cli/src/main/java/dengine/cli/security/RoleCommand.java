@@ -65,7 +65,10 @@ public final class RoleCommand extends CliCommand {
           @Nullable List<String> read,
       @Option(names = "--write", paramLabel = "KEY", description = "Allow writing KEY; repeatable.")
           @Nullable List<String> write,
-      @Option(names = "--read-write", paramLabel = "KEY", description = "Allow reading and writing KEY; repeatable.")
+      @Option(
+              names = "--read-write",
+              paramLabel = "KEY",
+              description = "Allow reading and writing KEY; repeatable.")
           @Nullable List<String> both,
       @Option(
               names = "--range",

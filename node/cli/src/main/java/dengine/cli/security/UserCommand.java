@@ -56,8 +56,9 @@ public final class UserCommand extends CliCommand {
 
   @Command(
       name = "password",
-      description = "Change a user's password. Requires the admin role. The user must authenticate"
-          + " again.")
+      description =
+          "Change a user's password. Requires the admin role. The user must authenticate"
+              + " again.")
   int password(
       @Parameters(paramLabel = "NAME", description = "The user.") String name,
       @Mixin NewPassword password,
@@ -71,7 +72,9 @@ public final class UserCommand extends CliCommand {
             + (secret.isPresent() ? " has a new password" : " no longer has a password"));
   }
 
-  @Command(name = "remove", description = "Remove a user. The user's open connections lose all access.")
+  @Command(
+      name = "remove",
+      description = "Remove a user. The user's open connections lose all access.")
   int remove(
       @Parameters(paramLabel = "NAME", description = "The user.") String name,
       @Mixin ConnectionOptions cluster) {
@@ -80,8 +83,8 @@ public final class UserCommand extends CliCommand {
 
   @Command(
       name = "grant",
-      description = "Grant a role to a user: admin, monitor, backup, or one created with 'role"
-          + " put'.")
+      description =
+          "Grant a role to a user: admin, monitor, backup, or one created with 'role" + " put'.")
   int grant(
       @Parameters(index = "0", paramLabel = "NAME", description = "The user.") String name,
       @Parameters(index = "1", paramLabel = "ROLE", description = "The role.") String role,
@@ -112,7 +115,9 @@ public final class UserCommand extends CliCommand {
                 + " (-). Default: prompt for it.")
     @Nullable Path file;
 
-    @Option(names = "--no-password", description = "The user authenticates only with a client certificate.")
+    @Option(
+        names = "--no-password",
+        description = "The user authenticates only with a client certificate.")
     boolean none;
 
     private static char[] ask(String prompt) {

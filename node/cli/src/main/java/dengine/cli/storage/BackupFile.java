@@ -79,8 +79,8 @@ public final class BackupFile implements AutoCloseable {
             + ", or is not a backup ("
             + damage.what()
             + "): it cannot be restored. Use another copy or an earlier backup. If the"
-                + " cluster is running, 'dengine snapshot save' creates a new one. For an etcd"
-                + " snapshot, use 'dengine import'");
+            + " cluster is running, 'dengine snapshot save' creates a new one. For an etcd"
+            + " snapshot, use 'dengine import'");
   }
 
   /// Reports temporary files of other saves to the same name: killed ones, or ones that still run.
@@ -96,7 +96,7 @@ public final class BackupFile implements AutoCloseable {
             "warning: "
                 + part
                 + " was left by a save that was killed: delete it, unless that save is"
-                    + " still running");
+                + " still running");
       }
     } catch (IOException e) {
       // Creating the backup will fail too, with a message.
@@ -155,7 +155,7 @@ public final class BackupFile implements AutoCloseable {
               + " ("
               + e.what()
               + ") and nothing was saved: retry the command. If it happens again, stop the"
-                  + " node that sent it and check its files with 'dengine log verify'");
+              + " node that sent it and check its files with 'dengine log verify'");
     }
     publish();
   }
@@ -177,10 +177,11 @@ public final class BackupFile implements AutoCloseable {
       throw new UncheckedIOException(
           file
               + " was created in the meantime and was not overwritten; nothing was saved:"
-                  + " choose another name",
+              + " choose another name",
           e);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot rename the temporary file to " + file + ": " + PathCheck.reason(e), e);
+      throw new UncheckedIOException(
+          "cannot rename the temporary file to " + file + ": " + PathCheck.reason(e), e);
     }
   }
 

@@ -43,8 +43,7 @@ import picocli.CommandLine.Parameters;
 public final class SnapshotCommand {
 
   private static final String ANY_NODE =
-      "Accept a snapshot from any node, even if it is not the leader. It may be"
-          + " stale.";
+      "Accept a snapshot from any node, even if it is not the leader. It may be" + " stale.";
 
   @Command(
       name = "create",
@@ -121,7 +120,8 @@ public final class SnapshotCommand {
 
     private Snapshot save(Path target) {
       if (Files.exists(target)) {
-        throw CommandException.usage(target + " already exists; nothing was done: choose another name");
+        throw CommandException.usage(
+            target + " already exists; nothing was done: choose another name");
       }
       BackupFile.warnOfAbandoned(target, context);
       try (BackupFile backup = BackupFile.create(target)) {

@@ -116,11 +116,10 @@ final class SnapshotSaver {
                 + attempt
                 + (attempt == 1 ? " attempt was" : " attempts were")
                 + " made and nothing was saved. When 'dengine status' shows a leader, retry"
-                    + " the command"
+                + " the command"
                 + (existing ? "" : "; --existing saves the snapshot that was already taken"));
       }
-      err.println(
-          "dengine: " + why + "; retrying (" + (attempt + 1) + " of " + MAX_ATTEMPTS + ")");
+      err.println("dengine: " + why + "; retrying (" + (attempt + 1) + " of " + MAX_ATTEMPTS + ")");
       search = timeout.isPresent() ? LONGEST : SEARCH_AGAIN;
     }
   }
@@ -158,7 +157,7 @@ final class SnapshotSaver {
           "a majority could not confirm the current state of the cluster ("
               + e.getMessage()
               + "); --any-node accepts the snapshot of a node without a majority, which may"
-                  + " be stale",
+              + " be stale",
           e);
     }
   }
@@ -186,7 +185,7 @@ final class SnapshotSaver {
               + ", which is not the leader ("
               + (leader == 0 ? "there is no leader" : "node " + leader + " is, as far as it knows")
               + "): the snapshot may be stale. Find the leader's address with 'dengine"
-                  + " status' and use that, or rerun with --any-node");
+              + " status' and use that, or rerun with --any-node");
     }
   }
 

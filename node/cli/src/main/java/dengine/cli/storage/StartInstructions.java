@@ -68,7 +68,8 @@ final class StartInstructions {
       if (config != null) {
         throw e;
       }
-      context.report("warning: ignoring the configuration file set in the environment: " + e.getMessage());
+      context.report(
+          "warning: ignoring the configuration file set in the environment: " + e.getMessage());
     }
     if (!listens) {
       require("--listen", LISTEN, address);
@@ -115,7 +116,7 @@ final class StartInstructions {
     }
     context.report(
         ("warning: the node will listen on %s; add --listen unless %s is routed to that"
-            + " address")
+                + " address")
             .formatted(listen, member));
     return true;
   }

@@ -125,7 +125,8 @@ final class StatusCommandTest {
     shell.reports.add(node(3, NodeReport.Standing.REMOVED));
     assertThat(shell.run("status", "-e", "h:3", "-t", "1ms")).isEqualTo(5);
     assertThat(shell.out).contains("3     h:3      removed from the cluster ");
-    assertThat(shell.err).contains("none of them is still a member: connect to a current member of the cluster");
+    assertThat(shell.err)
+        .contains("none of them is still a member: connect to a current member of the cluster");
     shell.run("status", "-e", "h:3", "-t", "1ms", "-o", "json");
     assertThat(shell.out).contains("\"role\":\"learner\",\"standing\":\"removed\"");
 

@@ -55,7 +55,8 @@ final class SnapshotSaveTest {
     shell.admin.duringSave =
         () -> {
           if (left.getAndDecrement() > 0) {
-            throw new SnapshotFailedException("the snapshot download failed after some bytes: gone");
+            throw new SnapshotFailedException(
+                "the snapshot download failed after some bytes: gone");
           }
         };
   }

@@ -43,7 +43,8 @@ final class Environment {
     if (Settings.named(key).isEmpty()) {
       problems.add(UnknownKeys.message(origin, key));
     } else if (before != null) {
-      problems.add(origin + ": " + key + ": set by " + before.origin() + " too; remove one of them");
+      problems.add(
+          origin + ": " + key + ": set by " + before.origin() + " too; remove one of them");
     } else {
       values.put(key, new RawValue(value, origin));
     }

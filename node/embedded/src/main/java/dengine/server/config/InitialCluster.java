@@ -151,7 +151,7 @@ final class InitialCluster {
                   + "role = "
                   + role
                   + ": permitted values are \"voter\", \"learner\", and the original's"
-                      + " 1 to 3 (voter) and 4 (learner)");
+                  + " 1 to 3 (voter) and 4 (learner)");
     };
   }
 

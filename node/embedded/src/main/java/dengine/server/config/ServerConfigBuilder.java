@@ -359,7 +359,7 @@ public final class ServerConfigBuilder {
                     + " = "
                     + Settings.ELECTION_TIMEOUT_MAX.type().toml(max)
                     + " has no effect: election timing depends only on"
-                        + " election_timeout_min; remove the setting, or set it to "
+                    + " election_timeout_min; remove the setting, or set it to "
                     + Settings.ELECTION_TIMEOUT_MAX.type().toml(twice))
         .map(List::of)
         .orElse(List.of());

@@ -41,7 +41,11 @@ final class Settings {
   private static final List<Setting<?>> DECLARED = new ArrayList<>();
 
   static final Setting<Integer> NODE_ID =
-      setting("cluster.node_id", wholeNumber(1, Integer.MAX_VALUE), 1, "this node's id, unique within the cluster");
+      setting(
+          "cluster.node_id",
+          wholeNumber(1, Integer.MAX_VALUE),
+          1,
+          "this node's id, unique within the cluster");
   static final Setting<Long> CLUSTER_ID =
       optional(
           "cluster.cluster_id",

@@ -34,14 +34,11 @@ final class ValueTypes {
   /// A directory; a relative path starts at the working directory of the server.
   static final ValueType<Path> FOLDER =
       new ValueType<>(
-          "a path that exists or can be created",
-          ValueTypes::parsePath,
-          ValueType::quoted);
+          "a path that exists or can be created", ValueTypes::parsePath, ValueType::quoted);
 
   /// A file that is read; a relative path starts at the working directory of the server.
   static final ValueType<Path> EXISTING_FILE =
-      new ValueType<>(
-          "the path of a readable file", ValueTypes::parseFile, ValueType::quoted);
+      new ValueType<>("the path of a readable file", ValueTypes::parseFile, ValueType::quoted);
 
   /// An id of 64 bits in hexadecimal, not 0.
   static final ValueType<Long> HEX_ID =

@@ -182,7 +182,9 @@ public final class AdminCalls implements AutoCloseable {
   /// @return a thread to be started, or null if the caller was refused
   private <R> @Nullable Thread prepare(StreamObserver<R> caller, Semaphore permits, Runnable work) {
     if (!permits.tryAcquire()) {
-      var tooMany = new RateLimitedException("too many admin calls are in flight; try again later", RETRY_AFTER);
+      var tooMany =
+          new RateLimitedException(
+              "too many admin calls are in flight; try again later", RETRY_AFTER);
       caller.onError(WireError.of(tooMany).asDetailedStatus());
       return null;
     }

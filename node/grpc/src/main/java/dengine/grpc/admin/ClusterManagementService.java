@@ -61,7 +61,7 @@ public record ClusterManagementService(
         Status.UNIMPLEMENTED
             .withDescription(
                 "UpdateClusterConf is not supported because it bypasses the log; use"
-                + " dengine.v1.Admin")
+                    + " dengine.v1.Admin")
             .asRuntimeException());
   }
 

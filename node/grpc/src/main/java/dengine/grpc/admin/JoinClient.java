@@ -293,7 +293,10 @@ public final class JoinClient {
     long wait = most / 2 + ThreadLocalRandom.current().nextLong(most / 2 + 1);
     if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait) - deadline > 0) {
       throw new ClusterUnavailableException(
-          "no member of the cluster accepted the join request; tried " + seeds + "; " + lastFailure);
+          "no member of the cluster accepted the join request; tried "
+              + seeds
+              + "; "
+              + lastFailure);
     }
     try {
       Thread.sleep(wait);

@@ -61,7 +61,8 @@ final class StateFeed<S> implements AutoCloseable {
       caller.onError(
           WireError.of(
                   new RateLimitedException(
-                      "too many watchers: " + most + " callers are already watching " + what, RETRY_AFTER))
+                      "too many watchers: " + most + " callers are already watching " + what,
+                      RETRY_AFTER))
               .asDetailedStatus());
       return;
     }

@@ -191,8 +191,8 @@ final class PeerConnection implements Connection {
                 LOGGER.log(
                     System.Logger.Level.INFO,
                     "event=peer-by-grpc address={0} detail=\"falling back to gRPC, which is"
-                + " slower than the framed protocol; the peer runs an earlier release or is"
-                + " behind an HTTP/2 proxy\"",
+                        + " slower than the framed protocol; the peer runs an earlier release or is"
+                        + " behind an HTTP/2 proxy\"",
                     address);
               }
               checkAlive(); // the first echo says that the peer runs this release

@@ -104,7 +104,7 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
           "everyone who can reach "
               + listen
               + " can read and write everything, because the node accepts plaintext"
-                + " connections; see security.tls");
+              + " connections; see security.tls");
     }
     if (certificates != null) {
       warnings.addAll(certificates.warnings());

@@ -175,7 +175,7 @@ final class InboundPacer {
   /// Why a request was refused, and what to do.
   String refusal(long bytes) {
     return ("not enough memory for a request of %d bytes: incoming requests share %d"
-                + " bytes of direct memory; make fewer large calls at a time, and try again")
+            + " bytes of direct memory; make fewer large calls at a time, and try again")
         .formatted(bytes, memory.mostArriving());
   }
 
@@ -257,7 +257,7 @@ final class InboundPacer {
     LOGGER.log(
         System.Logger.Level.WARNING,
         "event=slow-client client={0} detail=\"closing the connection, because"
-                + " the client did not {1} while other clients needed the memory\"",
+            + " the client did not {1} while other clients needed the memory\"",
         connection.address(),
         duty);
     connection.disconnect();

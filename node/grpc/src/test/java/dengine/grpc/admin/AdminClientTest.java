@@ -216,7 +216,9 @@ final class AdminClientTest {
             () ->
                 assertThatThrownBy(() -> impatient.demote(3))
                     .isInstanceOf(ClusterUnavailableException.class)
-                    .hasMessageContaining("no server completed the request within 300 ms", "no leader is currently known"));
+                    .hasMessageContainingAll(
+                        "no server completed the request within 300 ms",
+                        "no leader is currently known"));
   }
 
   @Test

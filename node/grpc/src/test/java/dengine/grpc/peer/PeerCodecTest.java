@@ -157,7 +157,8 @@ final class PeerCodecTest {
     }
     Message introduce = new Message.Introduce(0, 7, new TreeMap<>(), false, "h:1");
 
-    refused(encode(List.of(new Message.Introduce(0, 7, many, false, "h:1"))), "1025 initial members");
+    refused(
+        encode(List.of(new Message.Introduce(0, 7, many, false, "h:1"))), "1025 initial members");
     refused(encode(List.of(introduce, introduce)), "more than one message with members");
   }
 

@@ -152,7 +152,7 @@ public final class HttpEndpoints implements AutoCloseable {
               + " ("
               + e.getMessage()
               + "); choose another monitoring.http_address, or stop the process that"
-                  + " uses this one",
+              + " uses this one",
           e);
     }
   }

@@ -149,7 +149,7 @@ public final class AdminRouting {
               + " belongs to cluster "
               + Long.toHexString(clusterId)
               + ", but the servers that responded earlier belong to another: specify the"
-                  + " addresses of one cluster only");
+              + " addresses of one cluster only");
     }
   }
 
@@ -259,7 +259,8 @@ public final class AdminRouting {
     /// Whether the leader was looked for.
     private boolean searched;
 
-    private DEngineException last = new ClusterUnavailableException("no server was contacted before the deadline");
+    private DEngineException last =
+        new ClusterUnavailableException("no server was contacted before the deadline");
 
     Attempts(Duration timeout) {
       requireOtherThread();

@@ -116,9 +116,7 @@ final class SnapshotDownload {
   private void requireSame(ByteString sent) {
     if (!Arrays.equals(sent.toByteArray(), digest.digest())) {
       throw new SnapshotFailedException(
-          "the "
-              + bytes
-              + " bytes received are corrupt: their SHA-256 differs from the server's");
+          "the " + bytes + " bytes received are corrupt: their SHA-256 differs from the server's");
     }
   }
 }

@@ -487,7 +487,9 @@ public final class CallDispatcher {
         call.sentBefore && failure instanceof RejectedException
             ? new OutcomeUnknownException(
                 "an earlier attempt of the write may have taken effect, and the retry was"
-                    + " rejected: " + failure.getMessage(), failure)
+                    + " rejected: "
+                    + failure.getMessage(),
+                failure)
             : failure);
   }
 

@@ -150,7 +150,8 @@ final class PendingCall<T> {
                     ? ": still connecting; the client or server may be overloaded"
                     : " (" + connectionErrors + ")"))
         : new ClusterUnavailableException(
-            "no node accepted the call" + within + "; last error: " + refusal.getMessage(), refusal);
+            "no node accepted the call" + within + "; last error: " + refusal.getMessage(),
+            refusal);
   }
 
   /// The error for a write whose deadline passes while it waits for a number.

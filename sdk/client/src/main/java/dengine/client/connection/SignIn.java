@@ -278,7 +278,9 @@ final class SignIn {
         renew(channel);
         // Streams are opened again, and the user signs in before that.
         super.onClose(
-            stream ? Status.UNAVAILABLE.withDescription("the user must authenticate again") : status,
+            stream
+                ? Status.UNAVAILABLE.withDescription("the user must authenticate again")
+                : status,
             stream ? new Metadata() : trailers);
       }
     }

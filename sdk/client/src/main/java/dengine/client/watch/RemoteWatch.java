@@ -88,7 +88,8 @@ final class RemoteWatch implements BufferedWatch.Source {
   private final Set<String> deniedBy = new HashSet<>();
 
   private boolean over;
-  private DEngineException last = new ClusterUnavailableException("no server was contacted before the deadline");
+  private DEngineException last =
+      new ClusterUnavailableException("no server was contacted before the deadline");
 
   RemoteWatch(
       RemoteWatches owner,

@@ -111,16 +111,17 @@ public final class EtcdCommand implements Callable<Integer> {
               : binary + " does not start: install etcd, and name its server by --etcd");
       return 64;
     }
-    for (String store : stores) {
-      run(store, nodes, kind -> kind.compareTo(Work.DATA) < 0);
-      run(store, nodes, kind -> kind == Work.DATA);
-    }
-    run("rocksdb", 1, kind -> kind == Work.GROWTH);
+    // First, because it needs a hosts file, which Java ignores once it has parsed any address.
     if (work.contains(Work.TLS)) {
       Report report = new Report("testing/bench/run etcd");
       ServerThroughput.security(options, report);
       report.finish(null);
     }
+    for (String store : stores) {
+      run(store, nodes, kind -> kind.compareTo(Work.DATA) < 0);
+      run(store, nodes, kind -> kind == Work.DATA);
+    }
+    run("rocksdb", 1, kind -> kind == Work.GROWTH && stores.contains("rocksdb"));
     return 0;
   }
 

@@ -43,7 +43,8 @@ final class ApplyRules<M extends StateMachine> {
         digests.add(List.of(subject.digest(machine)));
       }
       RuleAssertions.holds(
-          digests.size() >= 3, LENGTH + " entries produced only " + digests.size() + " distinct digests");
+          digests.size() >= 3,
+          LENGTH + " entries produced only " + digests.size() + " distinct digests");
     }
   }
 
@@ -90,7 +91,9 @@ final class ApplyRules<M extends StateMachine> {
         Object seen = reader.submit(() -> subject.digest(one)).get();
         commandLog.applyEach(other, index, end);
         RuleAssertions.same(
-            subject.digest(other), seen, "the state seen by another thread right after entry " + end);
+            subject.digest(other),
+            seen,
+            "the state seen by another thread right after entry " + end);
         index = end;
       }
     } finally {

@@ -122,7 +122,8 @@ final class CrashRules {
           }
           engine.meta().found(founders);
           try (StorageEngine after = place.afterPowerCut(random).open(NODE)) {
-            RuleAssertions.same(Optional.of(founders), after.meta().founders(), "the initial membership");
+            RuleAssertions.same(
+                Optional.of(founders), after.meta().founders(), "the initial membership");
           }
         }
       }
@@ -143,7 +144,9 @@ final class CrashRules {
             RuleAssertions.same(
                 List.of(snapshot), after.snapshots().list(), "the list of snapshots");
             RuleAssertions.same(
-                state, SnapshotFileRules.state(after.snapshots(), snapshot), "the snapshot's content");
+                state,
+                SnapshotFileRules.state(after.snapshots(), snapshot),
+                "the snapshot's content");
           }
         }
       }

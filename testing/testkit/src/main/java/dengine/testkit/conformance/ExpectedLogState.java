@@ -81,15 +81,18 @@ record ExpectedLogState(HardState hardState, Position base, long baseTime, List<
     long begin = found.log().base().index();
     if (begin < base.index() || begin > Math.max(base.index(), compacted) || begin > lastIndex()) {
       return Optional.of(
-          "the log starts after index %d; permitted: %d to %d".formatted(begin, base.index(), compacted));
+          "the log starts after index %d; permitted: %d to %d"
+              .formatted(begin, base.index(), compacted));
     }
     Position at = begin == base.index() ? base : entry(begin).position();
     ExpectedLogState expected = from(at);
     if (!found.hardState().equals(hardState)) {
-      return Optional.of("the hard state is %s, expected %s".formatted(found.hardState(), hardState));
+      return Optional.of(
+          "the hard state is %s, expected %s".formatted(found.hardState(), hardState));
     }
     if (!expected.agrees(found.log())) {
-      return Optional.of("the recovered log is %s, expected %s".formatted(found.log(), expected.recovered()));
+      return Optional.of(
+          "the recovered log is %s, expected %s".formatted(found.log(), expected.recovered()));
     }
     List<Entry> memberships =
         expected.entries.stream().filter(it -> it.kind() == Entry.Kind.MEMBERSHIP).toList();

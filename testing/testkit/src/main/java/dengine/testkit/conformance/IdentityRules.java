@@ -69,10 +69,12 @@ final class IdentityRules {
       try (StorageEngine engine = place.open(NODE)) {
         engine.meta().establish(NODE, INCARNATION);
         engine.meta().found(founders);
-        RuleAssertions.same(Optional.of(founders), engine.meta().founders(), "the initial membership");
+        RuleAssertions.same(
+            Optional.of(founders), engine.meta().founders(), "the initial membership");
       }
       try (StorageEngine engine = place.open(NODE)) {
-        RuleAssertions.same(Optional.of(founders), engine.meta().founders(), "the initial membership");
+        RuleAssertions.same(
+            Optional.of(founders), engine.meta().founders(), "the initial membership");
         RuleAssertions.same(Optional.of(NODE), engine.meta().identity(), "the identity");
         RuleAssertions.same(INCARNATION, engine.meta().incarnation(), "the incarnation");
       }

@@ -60,11 +60,11 @@ final class LogRules {
       Entry empty = new Entry(2, 1, 9, Entry.Kind.COMMAND, new byte[0]);
       Entry noop = new Entry(3, 2, 11, Entry.Kind.NOOP, new byte[0]);
       story.log().append(List.of(start(1, List.of(entry, empty))));
-      RuleAssertions.same(
-          List.of(entry, empty), all(story.log(), 1, 2), "the log before a sync");
+      RuleAssertions.same(List.of(entry, empty), all(story.log(), 1, 2), "the log before a sync");
       story.log().append(List.of(start(2, List.of(noop))));
       story.log().force();
-      RuleAssertions.same(List.of(entry, empty, noop), all(story.log(), 1, 3), "the log after appends");
+      RuleAssertions.same(
+          List.of(entry, empty, noop), all(story.log(), 1, 3), "the log after appends");
     }
   }
 
@@ -98,7 +98,8 @@ final class LogRules {
       RuleAssertions.refused("a read past the end of the log", () -> all(story.log(), 2, 2));
       RuleAssertions.refused("a read of an index before the first", () -> all(story.log(), 0, 1));
       story.reset();
-      RuleAssertions.refused("a read of an entry replaced by a snapshot", () -> all(story.log(), 1, 1));
+      RuleAssertions.refused(
+          "a read of an entry replaced by a snapshot", () -> all(story.log(), 1, 1));
     }
   }
 

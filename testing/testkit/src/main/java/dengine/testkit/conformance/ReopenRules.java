@@ -160,8 +160,7 @@ final class ReopenRules<M extends StateMachine> {
           "the recovered state at appliedIndex " + survived);
       Map<Long, Object> results = commandLog.applyEach(machine, survived, LENGTH);
       CommandLog.sameResults(commandLog.applyEach(reference, survived, LENGTH), results);
-      RuleAssertions.same(
-          subject.digest(reference), subject.digest(machine), "the final state");
+      RuleAssertions.same(subject.digest(reference), subject.digest(machine), "the final state");
     }
   }
 }

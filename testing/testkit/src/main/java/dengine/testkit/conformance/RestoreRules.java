@@ -56,7 +56,8 @@ final class RestoreRules<M extends StateMachine> {
       RuleAssertions.same(subject.digest(source), subject.digest(copy), "the restored state");
       Map<Long, Object> results = commandLog.applyEach(source, TAKEN, LENGTH);
       CommandLog.sameResults(results, commandLog.applyEach(copy, TAKEN, LENGTH));
-      RuleAssertions.same(subject.digest(source), subject.digest(copy), "the state after further commands");
+      RuleAssertions.same(
+          subject.digest(source), subject.digest(copy), "the state after further commands");
     }
   }
 

@@ -49,16 +49,14 @@ final class SnapshotFileRules {
         try (StorageEngine engine = open(place)) {
           snapshot = StorageScenario.finish(engine.snapshots(), point, state);
           RuleAssertions.same(point, snapshot.point(), "the snapshot point");
-          RuleAssertions.same(
-              state, state(engine.snapshots(), snapshot), "the snapshot's content");
+          RuleAssertions.same(state, state(engine.snapshots(), snapshot), "the snapshot's content");
         }
         try (StorageEngine engine = place.open(NODE)) {
           RuleAssertions.same(
               List.of(snapshot), engine.snapshots().list(), "the list of snapshots");
           RuleAssertions.same(
               Optional.of(snapshot), engine.snapshots().latest(), "the latest snapshot");
-          RuleAssertions.same(
-              state, state(engine.snapshots(), snapshot), "the snapshot's content");
+          RuleAssertions.same(state, state(engine.snapshots(), snapshot), "the snapshot's content");
         }
       }
     }
@@ -112,11 +110,15 @@ final class SnapshotFileRules {
             5, engine.snapshots().list().size(), "the number of snapshots after retaining up to 9");
         engine.snapshots().retain(2);
         RuleAssertions.same(
-            List.of(point(4), point(5)), points(engine.snapshots()), "the list of retained snapshots");
+            List.of(point(4), point(5)),
+            points(engine.snapshots()),
+            "the list of retained snapshots");
       }
       try (StorageEngine engine = place.open(NODE)) {
         RuleAssertions.same(
-            List.of(point(4), point(5)), points(engine.snapshots()), "the list of retained snapshots");
+            List.of(point(4), point(5)),
+            points(engine.snapshots()),
+            "the list of retained snapshots");
       }
     }
   }
@@ -132,8 +134,7 @@ final class SnapshotFileRules {
         StorageScenario.finish(engine.snapshots(), point(6), bytes(10));
         engine.snapshots().retain(1);
         byte[] rest = stream.readAllBytes();
-        RuleAssertions.same(
-            state.length, first.length + rest.length, "the number of bytes read");
+        RuleAssertions.same(state.length, first.length + rest.length, "the number of bytes read");
         RuleAssertions.same(state[state.length - 1], rest[rest.length - 1], "the last byte read");
       }
     }

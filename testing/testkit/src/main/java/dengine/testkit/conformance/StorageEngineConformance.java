@@ -44,7 +44,8 @@ public final class StorageEngineConformance {
         checks.addAll(some);
       } else {
         some.forEach(
-            check -> leftOut.add(new LeftOut(check.rule(), "the subject does not support " + ability)));
+            check ->
+                leftOut.add(new LeftOut(check.rule(), "the subject does not support " + ability)));
       }
     }
     return new Conformance(checks, leftOut);

@@ -59,7 +59,8 @@ final class TransferRules {
           RuleAssertions.holds(
               piece.length > 0, "no data was read at offset " + offset + " of " + snapshot);
           receiving.write(offset, piece);
-          RuleAssertions.same(offset + piece.length, receiving.received(), "the received byte count");
+          RuleAssertions.same(
+              offset + piece.length, receiving.received(), "the received byte count");
         }
       }
     }
@@ -89,15 +90,17 @@ final class TransferRules {
             snapshot.point(), arrived.point(), "the point of the received snapshot");
         RuleAssertions.same(
             snapshot.bytes(), arrived.bytes(), "the length of the received snapshot");
-        RuleAssertions.same(snapshot.fingerprint(), arrived.fingerprint(), "the snapshot's fingerprint");
+        RuleAssertions.same(
+            snapshot.fingerprint(), arrived.fingerprint(), "the snapshot's fingerprint");
       }
     }
     try (StorageEngine engine = nodes.start()) {
       Snapshot found = engine.snapshots().latest().orElseThrow();
+      RuleAssertions.same(snapshot.point(), found.point(), "the point of the stored snapshot");
       RuleAssertions.same(
-          snapshot.point(), found.point(), "the point of the stored snapshot");
-      RuleAssertions.same(
-          bytes(STATE), SnapshotFileRules.state(engine.snapshots(), found), "the snapshot's content");
+          bytes(STATE),
+          SnapshotFileRules.state(engine.snapshots(), found),
+          "the snapshot's content");
       try (SnapshotStore.Reading here = engine.snapshots().open(found.point().position());
           SnapshotStore.Reading there = nodes.from.open(snapshot.point().position())) {
         int length = (int) snapshot.bytes();
@@ -110,7 +113,8 @@ final class TransferRules {
     try (StorageEngine engine = nodes.start();
         Receiving receiving = engine.snapshots().receive(nodes.snapshot)) {
       nodes.send(receiving, nodes.snapshot.bytes());
-      RuleAssertions.same(List.of(), engine.snapshots().list(), "the snapshot list during a transfer");
+      RuleAssertions.same(
+          List.of(), engine.snapshots().list(), "the snapshot list during a transfer");
     }
     try (StorageEngine engine = nodes.start()) {
       RuleAssertions.same(
@@ -135,7 +139,9 @@ final class TransferRules {
         nodes.send(receiving, nodes.snapshot.bytes());
         Snapshot arrived = receiving.finish();
         RuleAssertions.same(
-            bytes(STATE), SnapshotFileRules.state(engine.snapshots(), arrived), "the snapshot's content");
+            bytes(STATE),
+            SnapshotFileRules.state(engine.snapshots(), arrived),
+            "the snapshot's content");
       }
     }
   }
@@ -155,8 +161,7 @@ final class TransferRules {
         nodes.send(receiving, PIECE);
       }
       try (Receiving receiving = engine.snapshots().receive(other)) {
-        RuleAssertions.same(
-            0L, receiving.received(), "the resume offset for a different snapshot");
+        RuleAssertions.same(0L, receiving.received(), "the resume offset for a different snapshot");
       }
       try (Receiving receiving = engine.snapshots().receive(one)) {
         RuleAssertions.same(0L, receiving.received(), "the resume offset of a replaced transfer");
@@ -170,8 +175,7 @@ final class TransferRules {
       try (StorageEngine engine = nodes.start()) {
         try (Receiving receiving = engine.snapshots().receive(nodes.snapshot);
             SnapshotStore.Reading reading = nodes.from.open(nodes.snapshot.point().position())) {
-          RuleAssertions.same(
-              0L, receiving.received(), "the resume offset of a rejected transfer");
+          RuleAssertions.same(0L, receiving.received(), "the resume offset of a rejected transfer");
           byte[] all = reading.read(0, (int) length);
           all[(int) place] ^= 4;
           StorageException e =
@@ -195,7 +199,8 @@ final class TransferRules {
     Snapshot huge = new Snapshot(one.point(), 1L << 60, one.fingerprint(), one.createdMillis());
     try (StorageEngine engine = nodes.start()) {
       try (Receiving receiving = engine.snapshots().receive(huge)) {
-        throw new AssertionError("a snapshot of 2^60 bytes was accepted, at offset " + receiving.received());
+        throw new AssertionError(
+            "a snapshot of 2^60 bytes was accepted, at offset " + receiving.received());
       } catch (StorageException.DiskFull e) {
         // As it should be, and what fits is taken.
       }

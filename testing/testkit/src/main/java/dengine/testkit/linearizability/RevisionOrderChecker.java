@@ -128,7 +128,8 @@ public final class RevisionOrderChecker {
     Optional<Bytes> value = keyTimeline.at(revision).flatMap(KeyTimeline.Version::value);
     if (value.equals(swap.expected()) && keyTimeline.unseen().isEmpty()) {
       violations.add(
-          "the swap failed although key %s was as expected at revision %d".formatted(swap.key(), revision),
+          "the swap failed although key %s was as expected at revision %d"
+              .formatted(swap.key(), revision),
           operation);
     }
   }

@@ -129,7 +129,12 @@ final class AppliedCommands {
     require(
         index > floor,
         node,
-        "command " + serial + " is at index " + index + ", but was submitted after a response at index " + floor);
+        "command "
+            + serial
+            + " is at index "
+            + index
+            + ", but was submitted after a response at index "
+            + floor);
     return index;
   }
 
@@ -183,7 +188,8 @@ final class AppliedCommands {
       Object there = read.apply(machine);
       if (!Objects.deepEquals(seen.answer, there)) {
         throw new Violation(
-            "a read at index %d returned %s, but a replay returned %s".formatted(index, seen.answer, there));
+            "a read at index %d returned %s, but a replay returned %s"
+                .formatted(index, seen.answer, there));
       }
       next++;
     }

@@ -149,7 +149,7 @@ public final class SimulationMain {
     }
     int missed = 0;
     int bugs = 0;
-    System.out.println("| planted bug | by what it does | with looks at the platter |");
+    System.out.println("| injected bug | found by its effects | found with disk checks |");
     System.out.println("|---|---|---|");
     for (PlantedBug bug : PlantedBug.values()) {
       if (bug.isMistake()) {
@@ -175,7 +175,8 @@ public final class SimulationMain {
       return NOT_FOUND;
     }
     if (!(found.get().cause() instanceof Violation)) {
-      throw new IllegalStateException("unexpected exception in the run with " + first.flags(), found.get().cause());
+      throw new IllegalStateException(
+          "unexpected exception in the run with " + first.flags(), found.get().cause());
     }
     return String.valueOf(found.get().plan().seed() - first.seed() + 1);
   }

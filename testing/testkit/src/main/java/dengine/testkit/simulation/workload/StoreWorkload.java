@@ -231,7 +231,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
           GrpcClient.builder(all).deadline(parameters.deadline()).loop(remote);
       // Bugs about other things must be found in the runs that find them now.
       boolean numbers = bug() == PlantedBug.NONE || bug().isAboutNumbers();
-      overTheWire = Optional.of((numbers ? builder : builder.withoutDeduplication()).connect().async());
+      overTheWire =
+          Optional.of((numbers ? builder : builder.withoutDeduplication()).connect().async());
     }
     scout();
     mortals.ifPresent(ExpiringKeys::begin);
