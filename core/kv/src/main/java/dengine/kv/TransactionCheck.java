@@ -161,7 +161,7 @@ final class TransactionCheck {
   }
 
   private static InvalidRequestException twice(String field, Bytes key) {
-    return new InvalidRequestException("the " + field + " write " + key + TWICE);
+    return new InvalidRequestException("the " + field + " write the key \"" + key + '"' + TWICE);
   }
 
   private void check(RangeQuery query) {

@@ -116,7 +116,7 @@ final class TransactionCommandTest {
     assertInvalid(
         limits,
         Transaction.of(Operation.put("a", "1"), Operation.delete("a")),
-        "the operations write a twice, permitted: once");
+        "the operations write the key \"a\" twice, permitted: once");
     assertInvalid(limits, Transaction.of(Operation.get("")), "key bytes = 0");
     assertInvalid(limits, Transaction.when(Condition.exists("x".repeat(11))), "key bytes = 11");
     assertInvalid(
@@ -167,7 +167,7 @@ final class TransactionCommandTest {
 
       Limits.DEFAULT.check(Transaction.of(either, Operation.get("a")));
 
-      String twice = "the operations write a twice, permitted: once";
+      String twice = "the operations write the key \"a\" twice, permitted: once";
       assertInvalid(Limits.DEFAULT, Transaction.of(either, put), twice);
       assertInvalid(Limits.DEFAULT, Transaction.of(put, either), twice);
       assertInvalid(Limits.DEFAULT, Transaction.of(either, delete), twice);

@@ -20,8 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "server",
     description = {
-      "Run a node. Without options it forms a single-node cluster, with its data in"
-          + " ./data, listening on 127.0.0.1:9081.",
+      "Run a node. Without options it forms a single-node cluster that listens on 127.0.0.1:9081.",
       "SIGTERM or Ctrl-C stops it gracefully, with exit code 0.",
       "Exit code 74: the node could not start, or stopped because of an error. Exit"
           + " code 75: the listen address is in use. Exit code 78: the configuration is"

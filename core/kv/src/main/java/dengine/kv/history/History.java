@@ -105,7 +105,7 @@ public final class History {
       throw new CompactedException(
           0,
           "this node keeps no history, so it can only read the current revision"
-              + " (storage.history.enable)");
+              + "; set storage.history.enable or call EngineConfig.withHistory");
     }
     if (wanted < oldest) {
       throw new CompactedException(

@@ -336,12 +336,7 @@ public final class LeaseTable {
     answers.forget(write.answered());
     digest += answers.digest();
     if (!answers.isExpected(write.number())) {
-      return new InvalidRequestException(
-          "write number",
-          write.number(),
-          "the "
-              + DeduplicationCache.MAX_UNACKNOWLEDGED
-              + " numbers after the last acknowledged one");
+      return outsideWindow(write);
     }
     Object known = answers.find(write.number());
     if (known != null) {
@@ -357,6 +352,15 @@ public final class LeaseTable {
     answerBytes += answers.bytes();
     digest += answers.digest();
     return answer;
+  }
+
+  private static InvalidRequestException outsideWindow(NumberedCommand write) {
+    return new InvalidRequestException(
+        "write number",
+        write.number(),
+        "the "
+            + DeduplicationCache.MAX_UNACKNOWLEDGED
+            + " numbers after the last acknowledged one");
   }
 
   /// The most bytes by which a write enlarges its session. Any thread.

@@ -68,7 +68,7 @@ final class TransactionsTest {
       assertThatThrownBy(
               () -> client.commit(Transaction.of(Operation.put("a", "1"), Operation.delete("a"))))
           .isInstanceOf(InvalidRequestException.class)
-          .hasMessageContaining("write a twice");
+          .hasMessageContaining("write the key \"a\" twice");
     }
   }
 
