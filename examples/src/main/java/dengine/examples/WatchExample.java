@@ -26,7 +26,8 @@ final class WatchExample {
       services.clear();
       now.entries().forEach(entry -> services.put(entry.key().text(), entry.text()));
       for (WatchEvent event : watch) {
-        if (event.revision() > now.revision()) { // the scan already includes older changes
+        // The scan already includes older changes.
+        if (event instanceof WatchEvent.Canceled || event.revision() > now.revision()) {
           apply(event);
         }
       }

@@ -188,7 +188,7 @@ final class TransactionCommandTest {
       for (Operation second : deletes) {
         Limits.DEFAULT.check(Transaction.of(first, second));
         assertInvalid(
-            Limits.DEFAULT, Transaction.of(first, second, Operation.put("a", "1")), "a twice");
+            Limits.DEFAULT, Transaction.of(first, second, Operation.put("a", "1")), "\"a\" twice");
       }
     }
   }

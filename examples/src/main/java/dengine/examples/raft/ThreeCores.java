@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Three cores in one process, driven by a loop. Time is an argument of the core, here a number
+/// Runs three Raft cores in one process. Time is an argument of the core, here a number
 /// that the loop increases: hours pass in milliseconds, and every run is the same.
 final class ThreeCores implements Machine.Network {
 

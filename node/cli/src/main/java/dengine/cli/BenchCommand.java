@@ -103,7 +103,7 @@ final class BenchCommand extends ClusterCommand {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table or json. Default: table.")
+      description = "Output format: table or json. Default: table.")
   @Nullable OutputFormat output;
 
   @Override

@@ -55,7 +55,7 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table or json. Default: table.")
+      description = "Output format: table or json. Default: table.")
   @Nullable OutputFormat output;
 
   @ArgGroup(exclusive = false, heading = SecurityOptions.HEADING)

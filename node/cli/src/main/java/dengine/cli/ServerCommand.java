@@ -36,7 +36,7 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
       names = STOP_WITH_PARENT,
       hidden = true,
       description =
-          "Stop when standard input is closed, which happens when the parent process" + " exits.")
+          "Stop when standard input is closed, which happens when the parent process exits.")
   boolean stopWithParent;
 
   @Option(

@@ -103,7 +103,7 @@ public abstract class EmbeddedNode implements AutoCloseable {
 
   /// Transfers leadership to another voter; see [Admin#transferLeadership(int)].
   ///
-  /// @param to the voter's id, or 0 for the most caught-up one
+  /// @param to the voter's id, or 0 for the healthy voter with the highest priority
   public void transferLeadership(int to) {
     admin().transferLeadership(to);
   }

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 /// Watch watch = client.watchPrefix("/services/");
 /// Page now = client.scan(Scan.prefix("/services/"));
 /// for (WatchEvent event : watch) {
-///   if (event.revision() > now.revision()) { … }
+///   if (event instanceof WatchEvent.Canceled || event.revision() > now.revision()) { … }
 /// }
 /// ```
 ///

@@ -9,7 +9,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Prepares one log file in advance, on a thread that exists only for that. The log thread owns
+/// Preallocates the next log segment on a dedicated thread. The log thread owns
 /// this object; the preparing thread calls only [#isCancelled].
 final class SegmentPreallocation<T> {
 

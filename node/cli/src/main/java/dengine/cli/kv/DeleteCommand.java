@@ -27,7 +27,7 @@ public final class DeleteCommand extends ClusterCommand {
   @Option(
       names = "--prefix",
       description =
-          "Atomically delete all keys with the prefix KEY, and print how many were" + " deleted.")
+          "Atomically delete all keys with the prefix KEY, and print how many were deleted.")
   boolean prefix;
 
   @Override

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "txn",
     description = {
-      "Run a transaction: check conditions, then read and write several keys" + " atomically.",
+      "Run a transaction: check conditions, then read and write several keys atomically.",
       "The input has three parts, separated by empty lines: the conditions, the"
           + " operations to run if all are true, and the operations to run otherwise:",
       "",

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "elect",
     description = {
-      "Campaign in a leader election, and run a program while this process is the" + " leader.",
+      "Campaign in a leader election, and run a program while this process is the leader.",
       "Options come before NAME. Waits until it is elected, and then behaves like"
           + " 'lock'. With --observe, prints each leader's VALUE until interrupted, and an"
           + " empty line when there is no leader."

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
     name = "auth",
     description = {
       "Enable or disable authentication.",
-      "First create a user with the admin role: 'user add root', 'user grant root" + " admin'."
+      "First create a user with the admin role: 'user add root', 'user grant root admin'."
     })
 public final class AuthCommand extends CliCommand {
 

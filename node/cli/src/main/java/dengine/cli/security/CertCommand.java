@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Create TLS certificates: first a certificate authority (CA), then a"
           + " certificate for each node and client.",
-      "This is sufficient for a small installation. You can also use your" + " organization's CA."
+      "This is sufficient for a small installation. You can also use your organization's CA."
     })
 public final class CertCommand extends CliCommand {
 

@@ -84,7 +84,7 @@ public final class UserCommand extends CliCommand {
   @Command(
       name = "grant",
       description =
-          "Grant a role to a user: admin, monitor, backup, or one created with 'role" + " put'.")
+          "Grant a role to a user: admin, monitor, backup, or one created with 'role put'.")
   int grant(
       @Parameters(index = "0", paramLabel = "NAME", description = "The user.") String name,
       @Parameters(index = "1", paramLabel = "ROLE", description = "The role.") String role,

@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
 public final class SnapshotCommand {
 
   private static final String ANY_NODE =
-      "Accept a snapshot from any node, even if it is not the leader. It may be" + " stale.";
+      "Accept a snapshot from any node, even if it is not the leader. It may be stale.";
 
   @Command(
       name = "create",

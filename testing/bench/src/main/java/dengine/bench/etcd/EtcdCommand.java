@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// Compares a cluster of our servers with one of etcd, under many kinds of work.
-@Command(name = "etcd", description = "Our servers beside etcd's, by etcd's protocol.")
+@Command(name = "etcd", description = "Compare d-engine with etcd, using etcd's protocol.")
 public final class EtcdCommand implements Callable<Integer> {
 
   private static final int LEASES = 100_000;
@@ -77,7 +77,7 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
   int keys = 1_000_000;
 
-  @Option(names = "--store", paramLabel = "KIND", split = ",", description = "Our stores.")
+  @Option(names = "--store", paramLabel = "KIND", split = ",", description = "The stores to measure.")
   List<String> stores = List.of("memory", "rocksdb");
 
   @Option(
@@ -108,7 +108,7 @@ public final class EtcdCommand implements Callable<Integer> {
       System.err.println(
           nodes < 3
               ? "--nodes = " + nodes + ", permitted: 3 or more"
-              : binary + " does not start: install etcd, and name its server by --etcd");
+              : binary + " could not be started; install etcd and pass its path with --etcd");
       return 64;
     }
     // First, because it needs a hosts file, which Java ignores once it has parsed any address.

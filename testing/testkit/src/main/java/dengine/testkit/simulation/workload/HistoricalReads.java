@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.random.RandomGenerator;
 
-/// Reads past revisions on every node, often right at the floor. A read must return what it did
+/// Reads past revisions on every node, often the oldest one. A read must return what it did
 /// when the revision was current, and must be rejected if and only if a compaction covers it.
 final class HistoricalReads implements Activity {
 

@@ -2,7 +2,7 @@ package dengine.bench.peers.nodes;
 
 import java.util.Locale;
 
-/// An engine and the conditions under which it runs.
+/// One side of a benchmark comparison: an engine and its settings.
 public enum Side {
   OURS,
   JRAFT,
