@@ -77,7 +77,11 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
   int keys = 1_000_000;
 
-  @Option(names = "--store", paramLabel = "KIND", split = ",", description = "The stores to measure.")
+  @Option(
+      names = "--store",
+      paramLabel = "KIND",
+      split = ",",
+      description = "The stores to measure.")
   List<String> stores = List.of("memory", "rocksdb");
 
   @Option(
