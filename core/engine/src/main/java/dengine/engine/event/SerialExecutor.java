@@ -103,7 +103,7 @@ public final class SerialExecutor<T> {
       if (waiting >= wanted) {
         resume();
       }
-    } else if (wanted <= 1) {
+    } else if (wanted <= 1 || !isOnlyItem(item)) {
       start(inline);
     } else {
       deferred.set(true);
@@ -121,6 +121,12 @@ public final class SerialExecutor<T> {
     } else if (addAndAcquire(item) && !runBatch()) {
       start(false);
     }
+  }
+
+  /// Items are queued before they are counted. So a batch may have taken a deferrable item in place
+  /// of an ordinary one, which must not be deferred now.
+  private boolean isOnlyItem(T item) {
+    return queue.size() == 1 && item.equals(queue.peek());
   }
 
   /// Returns whether the calling thread has become the runner.
