@@ -251,7 +251,7 @@ public record Membership(
     }
     ClusterVersion version = new ClusterVersion(in.getInt(), in.getInt());
     if (version.equals(ClusterVersion.OLDEST)) {
-      throw new IllegalArgumentException("a membership that records the oldest cluster version");
+      throw new IllegalArgumentException("this encoding cannot hold the oldest cluster version");
     }
     return version;
   }

@@ -94,7 +94,7 @@ public final class RulesCodec {
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded))) {
       int version = in.readUnsignedByte();
       if (version != VERSION && version != VERSION_WITH_RANGES) {
-        throw new IOException("format version " + version + ", known: 1 and 2");
+        throw new IOException("unsupported format version " + version + "; supported: 1 and 2");
       }
       boolean enabled = in.readBoolean();
       byte[] tokenKey = readBytes(in, LONGEST_SECRET);

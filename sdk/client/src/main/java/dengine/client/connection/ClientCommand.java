@@ -315,7 +315,7 @@ public record ClientCommand<T>(
   static void expect(Reply reply, Reply.ResultCase expected) {
     if (reply.getResultCase() != expected) {
       throw new IllegalArgumentException(
-          "a reply of kind " + reply.getResultCase() + " instead of " + expected);
+          "expected a response of kind " + expected + ", but received " + reply.getResultCase());
     }
   }
 
