@@ -15,7 +15,9 @@ import dengine.rocksdb.RocksStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -61,14 +63,13 @@ class RocksStoreNodeTest {
         engine.client().put(Bytes.of("key" + i), Bytes.of(value));
       }
     }
-    try (Stream<Path> files = Files.walk(directory.resolve("state"))) {
-      Path table = files.filter(file -> file.toString().endsWith(".sst")).findFirst().orElseThrow();
-      byte[] bytes = Files.readAllBytes(table);
-      bytes[bytes.length / 2] ^= 1;
-      Files.write(table, bytes);
-    }
 
-    try (EmbeddedEngine engine = start()) {
+    RocksStore store = open();
+    try (EmbeddedEngine engine = ready(EmbeddedEngine.builder(config()).store(store))) {
+      // Otherwise a background compaction may find the corruption first.
+      store.defragment();
+      flipBitInLargestTable();
+
       if (snapshot) {
         var unused = engine.node().snapshot();
       } else {
@@ -78,6 +79,19 @@ class RocksStoreNodeTest {
 
       assertThatThrownBy(() -> engine.terminated().get(60, TimeUnit.SECONDS))
           .hasMessageContainingAll("Corruption", "contains the file STATE");
+    }
+  }
+
+  private void flipBitInLargestTable() throws IOException {
+    try (Stream<Path> files = Files.walk(directory.resolve("state"))) {
+      Path table =
+          files
+              .filter(file -> file.toString().endsWith(".sst"))
+              .max(Comparator.comparingLong(file -> file.toFile().length()))
+              .orElseThrow();
+      byte[] bytes = Files.readAllBytes(table);
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(table, bytes, StandardOpenOption.WRITE);
     }
   }
 
