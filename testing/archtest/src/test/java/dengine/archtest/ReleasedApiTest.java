@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 /// current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
 @Tag("slow")
 class ReleasedApiTest {
-  static final List<String> RELEASES = List.of("07d5394", "b30602f");
+  static final List<String> RELEASES = List.of("07d5394", "b30602f", "bcf206e");
 
   private static final Set<String> PACKAGES =
       Set.of(
