@@ -60,12 +60,12 @@
     <maven.compiler.release>25</maven.compiler.release>
     <build.folder>target</build.folder>
     <toolchain.phase>validate</toolchain.phase>
+    <compiler.fork>true</compiler.fork>
+    <sbom.phase>package</sbom.phase>
 
     <!-- Warnings are errors in the lint profile; a module with generated code relaxes these two. -->
     <java.lint>all,-path,-processing,-try,-requires-automatic,-requires-transitive-automatic</java.lint>
     <java.doclint>all,-missing</java.doclint>
-    <!-- Packages that users cannot or should not name, separated by colons: they are not in the documentation. -->
-    <javadoc.internal/>
 
     <!-- What every test JVM gets; modules that start other JVMs or need more heap override it. -->
     <test.jvm.args>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
@@ -430,7 +430,7 @@
           <version>3.16.0</version>
           <configuration>
             <!-- Forked: the compiler is the toolchain's JDK, not the one that runs Maven. -->
-            <fork>true</fork>
+            <fork>${compiler.fork}</fork>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
             <!-- Tests are compiled and run on the class path: Lincheck and the test jars have no module descriptors. -->
@@ -688,6 +688,20 @@
       </properties>
     </profile>
 
+    <!--
+      With -Dfast, builds only what a script needs to run a module: no checks of comments, and no list of libraries. Maven must
+      run on JDK 25, and have that JDK first on the PATH, because one warm compiler inside its JVM builds all modules.
+    -->
+    <profile>
+      <id>launcher</id>
+      <properties>
+        <toolchain.phase>none</toolchain.phase>
+        <compiler.fork>false</compiler.fork>
+        <java.doclint>none</java.doclint>
+        <sbom.phase>none</sbom.phase>
+      </properties>
+    </profile>
+
     <!-- The second tier of tests alone. CI runs it after `mvn verify`. -->
     <profile>
       <id>slow</id>
@@ -747,6 +761,7 @@
         <errorprone.options>-XepExcludedPaths:.*/(generated-[a-z-]*sources|planted)/.* -Xep:ArrayRecordComponent:OFF</errorprone.options>
         <!-- One warm compiler for all modules takes a fraction of the time of one process for each. -->
         <toolchain.phase>none</toolchain.phase>
+        <compiler.fork>false</compiler.fork>
       </properties>
       <build>
         <plugins>
@@ -754,7 +769,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <fork>false</fork>
               <annotationProcessorPaths>
                 <path>
                   <groupId>com.google.errorprone</groupId>

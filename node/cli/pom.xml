@@ -115,7 +115,7 @@
           <!-- All libraries that a server runs with, with versions, checksums and licences. -->
           <execution>
             <id>list-libraries</id>
-            <phase>package</phase>
+            <phase>${sbom.phase}</phase>
             <goals>
               <goal>makeBom</goal>
             </goals>

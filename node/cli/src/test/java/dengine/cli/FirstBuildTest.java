@@ -35,13 +35,31 @@ final class FirstBuildTest {
     run();
 
     assertThat(standardError)
-        .startsWith("dengine: not built yet. Running a one-time build, which takes a minute")
+        .startsWith("dengine: not built yet. Running a one-time build, which takes about")
         .containsPattern("\ndengine: built in \\d+ s\n")
         .doesNotContain("compiles 17 files");
     assertThat(standardOutput).isEmpty();
     assertThat(checkout.resolve("target/dengine-build.log"))
         .content()
         .contains("compiles 17 files");
+  }
+
+  @Test
+  void theFirstBuildReportsEachModuleThatItStarts() throws Exception {
+    maven(
+        """
+        echo '[INFO] Building dengine-kv 1.0.0        [9/16]'
+        echo '[INFO] Building jar: core/kv/target/fast/dengine-kv-1.0.0.jar'
+        echo '[INFO] --- exec-maven-plugin:3.6.4:exec (record-start) @ dengine-cli ---'
+        mkdir -p node/cli/target/fast/lib; : >"""
+            + JAR);
+
+    run();
+
+    assertThat(standardError)
+        .containsPattern(
+            "\ndengine: \\[9/16] building dengine-kv \\(\\d+ s\\)\n"
+                + "dengine: recording the startup cache \\(\\d+ s\\)\ndengine: built in ");
   }
 
   @Test
