@@ -97,6 +97,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.annotations.version>2.19.0</jackson.annotations.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <jetbrains.annotations.version>26.1.0</jetbrains.annotations.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
@@ -380,6 +381,13 @@
       <artifactId>jspecify</artifactId>
       <scope>provided</scope>
     </dependency>
+    <!-- For @ApiStatus.Internal, which IDEs know. Applications do not need it, to compile or to run. -->
+    <dependency>
+      <groupId>org.jetbrains</groupId>
+      <artifactId>annotations</artifactId>
+      <version>${jetbrains.annotations.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -593,7 +601,19 @@
           <version>3.12.0</version>
           <configuration>
             <doclint>${java.doclint}</doclint>
-            <excludePackageNames>${javadoc.internal}</excludePackageNames>
+            <!-- Given a module descriptor, Javadoc would document every package that it exports. -->
+            <sourceFileExcludes>
+              <sourceFileExclude>module-info.java</sourceFileExclude>
+            </sourceFileExcludes>
+            <!-- The internal packages. `.ci/run lint` fails if an internal type is documented. -->
+            <excludePackageNames>
+              dengine.api.expiry, dengine.api.scope, dengine.cli.*, dengine.client.*, dengine.engine.apply, dengine.engine.event,
+              dengine.engine.file, dengine.engine.latency, dengine.engine.log, dengine.engine.loop, dengine.engine.memory,
+              dengine.engine.quota, dengine.engine.recovery, dengine.engine.replica, dengine.engine.snapshot, dengine.etcd.*,
+              dengine.grpc.*, dengine.kv.access, dengine.kv.encoding, dengine.kv.history, dengine.kv.lease, dengine.kv.memory,
+              dengine.kv.provider, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*, dengine.server.backup, dengine.server.http,
+              dengine.server.page, dengine.storage.*, dengine.testkit.simulation.*, dengine.testkit.storage
+            </excludePackageNames>
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
             <detectJavaApiLink>false</detectJavaApiLink>

@@ -19,7 +19,6 @@
     <maven.compiler.release>21</maven.compiler.release>
     <test.on.java21.phase>test</test.on.java21.phase>
     <test.forks>2</test.forks>
-    <javadoc.internal>dengine.engine.apply:dengine.engine.event:dengine.engine.file:dengine.engine.log:dengine.engine.loop:dengine.engine.memory:dengine.engine.quota:dengine.engine.recovery:dengine.engine.snapshot</javadoc.internal>
   </properties>
 
   <dependencies>

@@ -19,7 +19,6 @@
     <maven.compiler.release>21</maven.compiler.release>
     <test.on.java21.phase>test</test.on.java21.phase>
     <test.forks>2</test.forks>
-    <javadoc.internal>dengine.kv.encoding:dengine.kv.history:dengine.kv.memory</javadoc.internal>
   </properties>
 
   <dependencies>

@@ -19,7 +19,6 @@
     <maven.compiler.release>21</maven.compiler.release>
     <test.on.java21.phase>test</test.on.java21.phase>
     <test.tuning>${test.tuning.computing}</test.tuning>
-    <javadoc.internal>dengine.storage.file:dengine.storage.log:dengine.storage.snapshot</javadoc.internal>
   </properties>
 
   <dependencies>

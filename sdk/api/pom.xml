@@ -17,7 +17,6 @@
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
-    <javadoc.internal>dengine.api.expiry:dengine.api.scope</javadoc.internal>
     <test.on.older.java.phase>test</test.on.older.java.phase>
   </properties>
 </project>

@@ -16,7 +16,6 @@
   <description>The client of a standalone cluster, over gRPC.</description>
 
   <properties>
-    <javadoc.internal>dengine.client.admin:dengine.client.connection:dengine.client.watch</javadoc.internal>
     <module.name>dengine.client</module.name>
     <maven.compiler.release>17</maven.compiler.release>
     <test.on.older.java.phase>test</test.on.older.java.phase>

@@ -20,6 +20,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <java.lint>none</java.lint>
     <java.doclint>none</java.doclint>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencies>
@@ -71,9 +72,6 @@
     <!-- All code here is generated, so there is nothing to check. -->
     <profile>
       <id>lint</id>
-      <properties>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-      </properties>
       <build>
         <plugins>
           <plugin>
@@ -84,6 +82,33 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.self="override"/>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- Every type here is internal, so there is no Javadoc. Public repositories still require a jar of that name. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>empty-javadoc</id>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>javadoc</classifier>
+                  <includes>
+                    <include>META-INF/LICENSE</include>
+                  </includes>
                 </configuration>
               </execution>
             </executions>

@@ -3,6 +3,7 @@
 @org.jspecify.annotations.NullMarked
 @SuppressWarnings("module") // dengine.storage is compiled after this module
 module dengine.engine {
+  requires static org.jetbrains.annotations;
   requires static transitive org.jspecify;
   requires transitive dengine.raft;
 

@@ -1,6 +1,7 @@
 /// The key-value state machine: revisions, time to live, watch.
 @org.jspecify.annotations.NullMarked
 module dengine.kv {
+  requires static org.jetbrains.annotations;
   requires static transitive org.jspecify;
   requires java.management;
   requires transitive dengine.engine;

@@ -2,6 +2,7 @@
 /// nothing else.
 @org.jspecify.annotations.NullMarked
 module dengine.raft {
+  requires static org.jetbrains.annotations;
   requires static org.jspecify;
 
   exports dengine.raft;

@@ -1,6 +1,7 @@
 /// Stores a node's log, snapshots and identity in the files of one directory.
 @org.jspecify.annotations.NullMarked
 module dengine.storage {
+  requires static org.jetbrains.annotations;
   requires static org.jspecify;
   requires transitive dengine.engine;
 

@@ -1,6 +1,7 @@
 /// The API that applications use: clients, events, errors, options. Needs only the JDK.
 @org.jspecify.annotations.NullMarked
 module dengine.api {
+  requires static org.jetbrains.annotations;
   requires static org.jspecify;
 
   exports dengine.api;

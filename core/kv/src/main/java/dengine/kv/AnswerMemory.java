@@ -2,9 +2,14 @@ package dengine.kv;
 
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The memory limit for one response. It depends on the node's [MemoryBudget], so it differs
 /// between nodes: it may decide what a caller is told, but never what a command does.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class AnswerMemory {
 
   /// The memory overhead of one entry's objects until the response is encoded, in bytes.

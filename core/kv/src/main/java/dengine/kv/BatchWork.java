@@ -3,9 +3,14 @@ package dengine.kv;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Tracks the memory that the transactions of one batch use beyond their encoded size. A few bytes
 /// in the log can read, rewrite or remove megabytes, and all of that is kept until the batch ends.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class BatchWork {
 
   private static final int MAX_BYTES = 4 << 20;

@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.expiry.Expiry;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.Optional;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A write to the store, in the form in which it is replicated through the log.
 ///
@@ -21,6 +22,10 @@ import java.util.Optional;
 /// ```
 ///
 /// Nothing may follow, so that a command has exactly one encoded form.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public sealed interface Command {
 
   /// The key to change.
@@ -75,6 +80,7 @@ public sealed interface Command {
   /// @param ttlMillis time to live in milliseconds of cluster time: the key expires unless it is
   ///     written again; 0 for a key that never expires. To keep the current expiry or to attach the
   ///     key to a lease, pass the result of [dengine.api.TimeToLive#millis]
+  /// @hidden
   record Put(Bytes key, Bytes value, long ttlMillis) implements Command {
 
     /// A put of a key that never expires.
@@ -111,6 +117,8 @@ public sealed interface Command {
   }
 
   /// Removes a key, whether it exists or not.
+  ///
+  /// @hidden
   record Delete(Bytes key) implements Command {
 
     @Override
@@ -132,6 +140,7 @@ public sealed interface Command {
   ///     key must not exist
   /// @param ttlMillis as for a put; a swap without a time to live clears an earlier one, as a put
   ///     does
+  /// @hidden
   record CompareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value, long ttlMillis)
       implements Command {
 

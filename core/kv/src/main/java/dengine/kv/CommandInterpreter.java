@@ -17,15 +17,22 @@ import dengine.kv.lease.LeaseTable;
 import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.Objects;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Applies log entries to a store. It implements the rules of commands, leases and expiry for both
 /// built-in stores, which only provide the [Records]. Internal.
 ///
 /// Confined to the thread that applies entries.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class CommandInterpreter {
 
   /// The records of a store, including the changes of the current batch.
+  ///
+  /// @hidden
   public interface Records {
 
     /// Reads the record of a command's key, even if it has expired.

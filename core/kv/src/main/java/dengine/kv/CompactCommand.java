@@ -2,12 +2,16 @@ package dengine.kv;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The log entry that compacts the history: `version:1 kind:1 revision:8`, with version 1 and kind
 /// 8. Its result is the revision of the entry. A trailing byte 1 marks the leader's automatic
 /// compaction, which also removes the changes of the revision itself.
 ///
 /// @param revision the oldest revision that can still be read afterwards
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record CompactCommand(long revision) {
 
   private static final byte VERSION = 1;

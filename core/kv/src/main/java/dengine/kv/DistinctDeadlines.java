@@ -3,11 +3,16 @@ package dengine.kv;
 import dengine.kv.encoding.StoredDeadline;
 import java.util.HashSet;
 import java.util.Set;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Assigns distinct deadlines to keys that one transaction would give the same deadline. All nodes
 /// must remove expired keys in the same order, which is by deadline and then by revision, so no two
 /// keys may share both. Each further key expires one millisecond later.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class DistinctDeadlines {
 
   private final Set<Long> taken = new HashSet<>();

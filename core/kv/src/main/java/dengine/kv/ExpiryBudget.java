@@ -1,5 +1,7 @@
 package dengine.kv;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /// Limits how many expired keys one log entry may remove. However many keys expire at once, no
 /// entry takes long to apply: later entries remove the rest, the earliest deadline first. Until
 /// then the expired keys are invisible (see [KeyValueStore]).
@@ -14,6 +16,9 @@ package dengine.kv;
 ///     keys cannot pile up
 /// @param perMilli further keys per millisecond since the entry before, at least 0
 /// @param most the maximum number of keys that one entry may remove, at least `perEntry`
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record ExpiryBudget(int perEntry, int perMilli, int most) {
 
   /// 4 keys per entry and 100 per millisecond, at most 1000 with one entry.

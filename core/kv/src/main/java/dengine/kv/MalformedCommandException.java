@@ -2,9 +2,14 @@ package dengine.kv;
 
 import dengine.api.InvalidRequestException;
 import dengine.kv.encoding.EncodedCommand;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Thrown if bytes are not a valid [Command], because of an unsupported format version, an unknown
 /// operation or inconsistent lengths. The message says what is wrong, and at which byte.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class MalformedCommandException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

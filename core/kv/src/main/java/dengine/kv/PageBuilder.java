@@ -7,11 +7,16 @@ import dengine.api.Scan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the entries of one page of a scan, and decides where the page ends. All stores use it.
 ///
 /// Not thread-safe.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class PageBuilder {
 
   /// Most expired records that one page skips.

@@ -13,13 +13,20 @@ import dengine.kv.history.Position;
 import dengine.kv.history.VersionLookup;
 import java.util.Arrays;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Reconstructs a range at a past revision from its current records. The work depends on the keys
 /// that the range has or had, and not on changes elsewhere.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class PastVersions implements RecordVisitor {
 
   /// Reads a range of a store at its pinned revision.
+  ///
+  /// @hidden
   @FunctionalInterface
   public interface CurrentRecords {
 

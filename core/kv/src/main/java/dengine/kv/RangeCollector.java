@@ -17,10 +17,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the result of a [RangeQuery] from records that a store passes in ascending order of
 /// their keys. Keeps no more entries than the response will contain. Not thread-safe.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class RangeCollector implements RecordVisitor {
 
   /// The least key that a request can name: the empty one has the rules of access.

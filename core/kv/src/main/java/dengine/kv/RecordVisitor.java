@@ -2,8 +2,13 @@ package dengine.kv;
 
 import dengine.api.Entry;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Receives the records of a range, one at a time.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 @FunctionalInterface
 public interface RecordVisitor {
 

@@ -1,12 +1,17 @@
 package dengine.kv;
 
 import dengine.kv.encoding.ByteHash;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A digest of records in ascending key order. Equal records have the same digest in every store.
 /// It detects corruption and differences between nodes. It is not cryptographic, so it does not
 /// protect against forged records.
 ///
 /// Used by one thread.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class StateDigest {
 
   private static final long FACTOR = 0x9e3779b97f4a7c15L;

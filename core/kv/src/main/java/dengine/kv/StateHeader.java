@@ -4,11 +4,15 @@ import dengine.kv.encoding.BigEndian;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The header of a key-value state in a snapshot, for tools that copy one.
 ///
 /// @param revision the index of the last applied entry
 /// @param time the cluster time of that entry in milliseconds
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record StateHeader(long revision, long time) {
 
   private static final int REVISION_AT = 8;

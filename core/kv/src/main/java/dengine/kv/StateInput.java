@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongUnaryOperator;
 import java.util.zip.CRC32C;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the stream that [StateOutput] wrote, record by record, and verifies it: the stream is the
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Holds one record at a time, in memory that grows with the bytes received: a corrupt length
 /// cannot make it allocate more. Not thread-safe. Does not close the underlying stream.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class StateInput {
 
   private static final int BUFFER_BYTES = 1 << 16;

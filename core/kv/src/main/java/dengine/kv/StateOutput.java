@@ -11,11 +11,16 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Writes the records of a key-value store as the stream that a snapshot holds; [StateInput] reads
 /// it back. `docs/disk-formats.md` describes the format.
 ///
 /// Not thread-safe. Does not close the underlying stream.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class StateOutput {
 
   /// Version byte of the format, and that of a state with leases.

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// A transaction in the form in which it is replicated through the log. Its writes are [Command]s,
@@ -56,6 +57,10 @@ import org.jspecify.annotations.Nullable;
 /// The end of a range is 1 byte, 1 if there is one, and then 2 bytes length and the bytes. Nothing
 /// may follow, and no key may be empty: the empty key holds the access rules. There are at most
 /// 131,072 conditions, operations and alternatives, nested ones included.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record TransactionCommand(Transaction transaction) {
 
   private static final byte VERSION = 1;
@@ -94,6 +99,8 @@ public record TransactionCommand(Transaction transaction) {
       List.of(Order.KEY, Order.VERSION, Order.CREATE_REVISION, Order.MOD_REVISION, Order.VALUE);
 
   /// The store operations that a transaction uses, all at the transaction's revision.
+  ///
+  /// @hidden
   public interface Steps {
 
     /// Reads a key, including the changes of earlier steps.

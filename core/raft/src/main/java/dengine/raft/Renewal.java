@@ -2,6 +2,7 @@ package dengine.raft;
 
 import java.util.List;
 import java.util.function.Function;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A request to extend deadlines of the state machine, which a leader may keep in memory for a
 /// moment instead of appending it at once. Internal.
@@ -13,5 +14,8 @@ import java.util.function.Function;
 /// @param term the term in which a quorum confirmed the leader, after the request had arrived
 /// @param deadline the earliest cluster time at which one of the ids would otherwise expire
 /// @param encoder turns ids into commands; all renewals on a node must use an equivalent one
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record Renewal(
     long term, long deadline, List<Long> ids, Function<List<Long>, List<byte[]>> encoder) {}

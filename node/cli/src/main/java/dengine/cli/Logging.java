@@ -17,11 +17,16 @@ import dengine.cli.context.InputFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import org.jetbrains.annotations.ApiStatus;
 import org.slf4j.LoggerFactory;
 
 /// Configures logging: one line per event with `key=value` pairs, on standard error, while results
 /// go to standard output. Logback loads this class with the first log line, so commands that log
 /// nothing do not pay for it. A file named by `-Dlogback.configurationFile` replaces it.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class Logging extends ContextAwareBase implements Configurator {
 
   /// System property with the lowest level to log: `DEBUG`, `INFO`, `WARN`, `ERROR`.

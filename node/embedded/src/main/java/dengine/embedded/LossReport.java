@@ -6,6 +6,7 @@ import java.lang.ref.Cleaner.Cleanable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// A leak detector that logs a warning when an engine, or a wrapper around one, is garbage
@@ -14,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// The resource holds its report, and calls [#watch] when it is ready and [#ended] when it is
 /// closed. Its threads must not refer to the resource itself, or it would never be garbage
 /// collected and the leak would go unnoticed. Thread-safe.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class LossReport {
 
   private static final System.Logger LOG = System.getLogger(LossReport.class.getName());

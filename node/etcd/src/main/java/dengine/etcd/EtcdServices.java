@@ -55,9 +55,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Registers the etcd v3 services on a node. They share their data with the native services. Every
 /// node serves them, and forwards requests to the leader where necessary.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class EtcdServices implements AutoCloseable {
 
   /// The minimum interval between progress notifications, as in etcd.

@@ -4,9 +4,14 @@ import io.grpc.ManagedChannel;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A client's event loop and environment: the thread that owns its state, a clock, a random source
 /// and connections. A simulation replaces the default implementation.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public interface ClientLoop {
 
   /// Whether this is the loop's thread.

@@ -47,11 +47,16 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A private certificate authority (CA) for small installations, which issues node and client
 /// certificates. It requires the Bouncy Castle library (`bcpkix-jdk18on`).
 ///
 /// Keys use the P-256 curve, which all clients support.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class CertificateAuthority {
 
   /// A clock that is a little slow must not refuse a new certificate.
@@ -73,6 +78,7 @@ public final class CertificateAuthority {
   ///
   /// @param certificate the public certificate
   /// @param key the private key
+  /// @hidden
   public record Issued(X509Certificate certificate, PrivateKey key) {
 
     /// Writes both as PEM files, the key readable by its owner only.

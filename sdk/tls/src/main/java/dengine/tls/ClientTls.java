@@ -5,8 +5,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.TrustManager;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The client-side TLS context, built from files that are reloaded when they change.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class ClientTls implements AutoCloseable {
 
   private final Reloaded<Loaded> context;

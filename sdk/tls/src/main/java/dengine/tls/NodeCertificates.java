@@ -18,8 +18,13 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A node's TLS contexts, built from files that are reloaded when they change. Thread-safe.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class NodeCertificates implements AutoCloseable {
 
   /// Under this name a session keeps the verdict on its certificate, which takes long to find.

@@ -4,12 +4,17 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Detects TLS or plaintext from a connection's first byte, so that one port can accept both. TLS
 /// starts with a *handshake* record (RFC 8446, 5.1), and neither HTTP version starts with that
 /// byte.
 ///
 /// The subclass adds its handlers after this one, which then removes itself.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public abstract class TlsDetector extends ByteToMessageDecoder {
 
   private static final int HANDSHAKE = 22;

@@ -12,10 +12,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The causes of a failed TLS connection that a user can fix. They replace the libraries' messages,
 /// which describe internal details.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public enum TlsProblem {
   /// The client connects in plaintext, but the server requires TLS.
   TLS_ONLY("requires TLS, but this client connects in plaintext"),

@@ -1,7 +1,5 @@
 package dengine.archtest;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaModifier;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -9,12 +7,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,21 +26,15 @@ final class PublicApi {
   private static final Set<String> OF_EVERY_OBJECT = Set.of("equals", "hashCode", "toString");
 
   private final SortedSet<String> lines = new TreeSet<>();
+  private final Predicate<Executable> included;
 
-  private PublicApi() {}
-
-  /// The types of some packages that a program can name. Subpackages are not included.
-  static List<Class<?>> types(Collection<JavaClass> classes, Set<String> packages) {
-    return classes.stream()
-        .filter(type -> packages.contains(type.getPackageName()))
-        .filter(PublicApi::isVisible)
-        .<Class<?>>map(JavaClass::reflect)
-        .toList();
+  private PublicApi(Predicate<Executable> included) {
+    this.included = included;
   }
 
-  /// What programs can use: the types and their members.
-  static SortedSet<String> members(List<Class<?>> types) {
-    PublicApi api = new PublicApi();
+  /// What programs can use: the types, their fields, and the included methods and constructors.
+  static SortedSet<String> members(List<Class<?>> types, Predicate<Executable> included) {
+    PublicApi api = new PublicApi(included);
     types.forEach(api::add);
     return api.lines;
   }
@@ -77,13 +69,6 @@ final class PublicApi {
         : Stream.empty();
   }
 
-  private static boolean isVisible(JavaClass type) {
-    return (type.getModifiers().contains(JavaModifier.PUBLIC)
-            || type.getModifiers().contains(JavaModifier.PROTECTED))
-        && !type.isAnonymousClass()
-        && type.getEnclosingClass().map(PublicApi::isVisible).orElse(true);
-  }
-
   private void add(Class<?> type) {
     lines.add("type " + type.getName() + " " + kind(type));
     supertypes(type).forEach(above -> lines.add("type " + type.getName() + " is " + above));
@@ -93,9 +78,11 @@ final class PublicApi {
         .filter(method -> !method.isBridge() && !method.isSynthetic())
         .filter(method -> !method.getDeclaringClass().getName().startsWith("java."))
         .filter(method -> !OF_EVERY_OBJECT.contains(method.getName()))
+        .filter(included)
         .forEach(method -> lines.add("method " + type.getName() + " " + signature(method)));
     for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-      if (Modifier.isPublic(constructor.getModifiers()) || isProtected(constructor)) {
+      boolean visible = Modifier.isPublic(constructor.getModifiers()) || isProtected(constructor);
+      if (visible && included.test(constructor)) {
         lines.add("new " + type.getName() + parameters(constructor));
       }
     }

@@ -2,12 +2,15 @@ package dengine.archtest;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Executable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -16,6 +19,8 @@ import java.util.stream.Stream;
 /// @param lines those of [PublicApi], and `open TYPE` for each enum or sealed type whose Javadoc
 ///     said at the release that it may gain cases
 record Release(Set<String> lines) {
+
+  private static final Pattern OUR_TYPE = Pattern.compile("\\bdengine\\.[\\w.$]+");
 
   /// Reads `released/COMMIT.txt`.
   static Release of(String commit) {
@@ -27,17 +32,33 @@ record Release(Set<String> lines) {
     }
   }
 
-  /// The record of these types, if they were released now. It has no `open` lines.
+  /// Everything that any of these releases has.
+  static Release union(List<String> commits) {
+    return new Release(
+        commits.stream()
+            .flatMap(commit -> of(commit).lines().stream())
+            .collect(Collectors.toSet()));
+  }
+
+  /// The record of these types if they were released now, which leaves out what is internal. It has
+  /// no `open` lines.
   static Release of(List<Class<?>> types) {
-    SortedSet<String> lines = PublicApi.members(types);
+    return of(
+        types.stream().filter(type -> !Tier.isInternal(type)).toList(),
+        member -> !Tier.isInternal(member));
+  }
+
+  private static Release of(List<Class<?>> types, Predicate<Executable> included) {
+    SortedSet<String> lines = PublicApi.members(types, included);
     lines.addAll(PublicApi.toImplement(types));
     lines.addAll(PublicApi.cases(types));
     return new Release(lines);
   }
 
-  /// What programs could use in this release and these types no longer offer.
+  /// What programs could use in this release and these types no longer offer. What was released
+  /// must stay even if it is internal now.
   List<String> removedFrom(List<Class<?>> types) {
-    Set<String> current = of(types).lines();
+    Set<String> current = of(types, _ -> true).lines();
     return lines.stream()
         .filter(line -> !line.startsWith("implement ") && !line.startsWith("open "))
         .filter(line -> !current.contains(line))
@@ -60,6 +81,32 @@ record Release(Set<String> lines) {
     return PublicApi.cases(types).stream()
         .filter(line -> closed.contains(typeOf(line)) && !lines.contains(line))
         .toList();
+  }
+
+  boolean hasPackage(String name) {
+    return typesOf("type ").map(PublishedTypes::packageOf).anyMatch(name::equals);
+  }
+
+  /// The internal types among these that this release does not have.
+  List<String> newInternalTypesIn(List<Class<?>> types) {
+    Set<String> released = typesOf("type ").collect(Collectors.toSet());
+    return types.stream()
+        .filter(Tier::isInternal)
+        .map(Class::getName)
+        .filter(name -> !released.contains(name))
+        .toList();
+  }
+
+  /// The API of these types that this release does not have, and that names an internal type.
+  List<String> newUsesOfInternalTypesIn(List<Class<?>> types) {
+    return of(types).lines().stream()
+        .filter(line -> !lines.contains(line))
+        .filter(line -> typesNamedIn(line).anyMatch(Tier::isInternal))
+        .toList();
+  }
+
+  private static Stream<Class<?>> typesNamedIn(String line) {
+    return OUR_TYPE.matcher(line).results().map(name -> PublishedTypes.load(name.group()));
   }
 
   private Stream<String> typesOf(String kind) {

@@ -2,9 +2,11 @@ package dengine.archtest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.engine.memory.MemoryShare;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jetbrains.annotations.ApiStatus;
 import org.junit.jupiter.api.Test;
 
 /// Each kind of break is reported. The "release" here is today's record with one line changed.
@@ -22,6 +24,23 @@ class ReleaseTest {
 
   interface Painter {
     void paint();
+  }
+
+  @ApiStatus.Internal
+  interface Brush {
+    interface Hair {}
+  }
+
+  interface Studio {
+    List<Brush.Hair> sweep();
+
+    void paint(Brush brush);
+
+    @ApiStatus.Internal
+    default void clean(Brush brush) {}
+
+    /// Internal because of its package.
+    MemoryShare share();
   }
 
   private static final List<Class<?>> TYPES = List.of(Color.class, Shape.class, Painter.class);
@@ -67,5 +86,44 @@ class ReleaseTest {
     recorded.add(erase);
 
     assertThat(new Release(recorded).removedFrom(TYPES)).containsExactly(erase);
+  }
+
+  @Test
+  void anInternalTypeIsReportedUnlessItWasReleased() {
+    List<Class<?>> types = List.of(Brush.class, Brush.Hair.class, Studio.class);
+    recorded.add("type " + Brush.class.getName() + " interface");
+
+    assertThat(new Release(recorded).newInternalTypesIn(types))
+        .containsExactly(Brush.Hair.class.getName());
+  }
+
+  @Test
+  void aMethodThatNamesAnInternalTypeIsReportedUnlessItWasReleasedOrIsInternal() {
+    List<Class<?>> types = List.of(Studio.class);
+    Release.of(types).lines().stream()
+        .filter(line -> line.contains(" paint(") || line.startsWith("implement "))
+        .forEach(recorded::add);
+
+    assertThat(new Release(recorded).newUsesOfInternalTypesIn(types))
+        .satisfiesExactly(
+            line -> assertThat(line).contains(" share()"),
+            line -> assertThat(line).contains(" sweep()"));
+  }
+
+  @Test
+  void aNewReleaseRecordsNothingInternal() {
+    assertThat(Release.of(List.of(Brush.class, Studio.class)).lines())
+        .anyMatch(line -> line.contains(" paint("))
+        .noneMatch(line -> line.startsWith("type " + Brush.class.getName()))
+        .noneMatch(line -> line.contains(" clean("));
+  }
+
+  @Test
+  void aReleasedMethodOfATypeThatIsInternalNowMustStay() {
+    String type = "type " + Brush.class.getName() + " interface";
+    String dip = "method " + Brush.class.getName() + " dip() void";
+
+    assertThat(new Release(Set.of(type, dip)).removedFrom(List.of(Brush.class)))
+        .containsExactly(dip);
   }
 }

@@ -2,62 +2,42 @@ package dengine.archtest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/// A program that was written against a release compiles and runs against every later one.
+/// A program that was written against a release compiles and runs against every later one, and
+/// no further internals become part of that promise.
 ///
 /// `released/COMMIT.txt` lists what such programs may use, and never changes. Each run writes the
 /// current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
-@Tag("slow")
 class ReleasedApiTest {
   static final List<String> RELEASES = List.of("07d5394", "b30602f", "bcf206e");
 
-  private static final Set<String> PACKAGES =
-      Set.of(
-          "dengine.api",
-          "dengine.api.spi",
-          "dengine.cli",
-          "dengine.cli.dev",
-          "dengine.cli.doctor",
-          "dengine.cli.load",
-          "dengine.client",
-          "dengine.embedded",
-          "dengine.engine",
-          "dengine.engine.spi",
-          "dengine.etcd",
-          "dengine.kv",
-          "dengine.kv.watch",
-          "dengine.machine",
-          "dengine.raft",
-          "dengine.recipes",
-          "dengine.rocksdb",
-          "dengine.server",
-          "dengine.server.config",
-          "dengine.spring",
-          "dengine.storage",
-          "dengine.testkit.cluster",
-          "dengine.testkit.conformance",
-          "dengine.testkit.junit",
-          "dengine.testkit.linearizability",
-          "dengine.testkit.simulation",
-          "dengine.tls");
+  private static final Pattern PACKAGE = Pattern.compile("`(dengine\\.[a-z.]+)`");
+  private static final Release EVER_RELEASED = Release.union(RELEASES);
 
+  private static final Set<String> PUBLIC_PACKAGES =
+      Stream.of(Tier.STABLE, Tier.EXTENSION)
+          .flatMap(tier -> tier.packages().stream())
+          .collect(Collectors.toSet());
+
+  /// Includes the packages that a release exported and that are internal now.
   private static final List<Class<?>> TYPES =
-      PublicApi.types(
-          new ClassFileImporter()
-              .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-              .importPackages("dengine"),
-          PACKAGES);
+      PublishedTypes.in(
+          PublishedTypes.packages().stream()
+              .filter(name -> PUBLIC_PACKAGES.contains(name) || EVER_RELEASED.hasPackage(name))
+              .collect(Collectors.toSet()));
 
   @BeforeAll
   static void writeCurrentApi() throws IOException {
@@ -88,5 +68,41 @@ class ReleasedApiTest {
     assertThat(Release.of(commit).newCasesIn(TYPES))
         .as("cases that break a switch without a default; put them in a new type")
         .isEmpty();
+  }
+
+  @Test
+  void everyPublicTypeHasATier() {
+    assertThat(PublishedTypes.packages())
+        .containsAll(PUBLIC_PACKAGES)
+        .filteredOn(name -> Tier.ofPackage(name).isEmpty())
+        .as("packages without a tier; annotate them with @ApiStatus.Internal, or list them in Tier")
+        .isEmpty();
+  }
+
+  @Test
+  void publicPackagesHaveNoNewInternalTypes() {
+    assertThat(EVER_RELEASED.newInternalTypesIn(PublishedTypes.in(PUBLIC_PACKAGES)))
+        .as("new internal types; make them package-private, or move them to an internal package")
+        .isEmpty();
+  }
+
+  @Test
+  void newApiNamesNoInternalType() {
+    assertThat(EVER_RELEASED.newUsesOfInternalTypesIn(TYPES))
+        .as("new API that names an internal type; use another type, or make the method internal")
+        .isEmpty();
+  }
+
+  @Test
+  void theManualListsThePackagesOfEachTier() throws IOException {
+    List<String> page = Files.readAllLines(Path.of("../../docs/api-stability.md"));
+
+    for (Tier tier : List.of(Tier.STABLE, Tier.EXTENSION)) {
+      String start = "| " + tier.name().toLowerCase(Locale.ROOT) + " |";
+      assertThat(page)
+          .filteredOn(line -> line.startsWith(start))
+          .flatMap(row -> PACKAGE.matcher(row).results().map(name -> name.group(1)).toList())
+          .containsExactlyInAnyOrderElementsOf(tier.packages());
+    }
   }
 }

@@ -34,7 +34,11 @@ import org.jspecify.annotations.NullMarked;
 /// for the test that sees the rule fail.
 final class Rules {
   private static final String[] JDK_AND_ANNOTATIONS = {
-    "java..", "javax.crypto..", "javax.management..", "org.jspecify.."
+    "java..",
+    "javax.crypto..",
+    "javax.management..",
+    "org.jetbrains.annotations..",
+    "org.jspecify.."
   };
 
   private Rules() {}

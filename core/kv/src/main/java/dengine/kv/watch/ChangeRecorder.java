@@ -1,10 +1,15 @@
 package dengine.kv.watch;
 
 import dengine.api.Bytes;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Receives all changes of a store, in the order of the log, on the thread that applies batches. It
 /// may keep the arrays it is given: their contents never change.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public interface ChangeRecorder {
 
   /// Records nothing: the recorder of a store without watches.

@@ -12,10 +12,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// A change that is being delivered to watches. Its events are made once and shared by all of them.
 /// Internal: public for the etcd module. Belongs to the dispatcher's thread.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class SharedChange {
 
   private final RecordedChange change;

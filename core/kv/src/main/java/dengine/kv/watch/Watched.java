@@ -3,10 +3,14 @@ package dengine.kv.watch;
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import java.util.Arrays;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The target of a watch: one key, or all keys that begin with a prefix.
 ///
 /// @param bytes the key, or the prefix; an empty prefix covers all keys
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record Watched(Bytes bytes, boolean prefix) {
 
   /// One key.

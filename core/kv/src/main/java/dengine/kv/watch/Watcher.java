@@ -5,10 +5,15 @@ import dengine.api.KeyRange;
 import dengine.api.WatchEvent;
 import dengine.kv.history.Position;
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// One watch of any protocol, as the dispatcher sees it. Internal: public for the etcd module. Only
 /// the dispatcher's thread calls its methods.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public abstract class Watcher {
 
   /// The memory of a watch without its keys and its buffer.

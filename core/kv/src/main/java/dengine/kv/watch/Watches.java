@@ -22,11 +22,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// Manages the watches of a store. The store must get the [#recorder] before it applies anything.
 ///
 /// Thread-safe. One worker delivers the events of all watches; it starts with the first watch.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class Watches implements AutoCloseable {
 
   private static final System.Logger LOG = System.getLogger(Watches.class.getName());
@@ -320,6 +325,8 @@ public final class Watches implements AutoCloseable {
 
   /// The dispatcher as other protocols use it. Internal: public for the etcd module. Unless a
   /// method says otherwise, call it from a task of [#execute] or from a [Watcher].
+  ///
+  /// @hidden
   public final class Dispatch {
 
     private final Set<Watcher> open = ConcurrentHashMap.newKeySet();

@@ -1,5 +1,7 @@
 /// Copies keys out of and into a running cluster.
+@ApiStatus.Internal
 @NullMarked
 package dengine.cli.export;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

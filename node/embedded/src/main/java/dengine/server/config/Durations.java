@@ -1,9 +1,14 @@
 package dengine.server.config;
 
 import java.time.Duration;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Reads and writes durations such as `500ms`, `1.5s` and `2m`. A number without a unit means
 /// milliseconds.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class Durations {
 
   private static final Duration DAY = Duration.ofHours(24);

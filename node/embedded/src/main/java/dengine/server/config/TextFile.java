@@ -8,9 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Reads text files in UTF-8, with or without a byte-order mark, or in UTF-16, which some editors
 /// call Unicode. It accepts the line endings of any operating system.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class TextFile {
 
   /// A converter such as `iconv` puts its own mark before the one that a file has.

@@ -1,5 +1,7 @@
 /// Ties recipes to the lifetime of their client. Internal: exported for our own modules only.
+@ApiStatus.Internal
 @NullMarked
 package dengine.api.scope;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

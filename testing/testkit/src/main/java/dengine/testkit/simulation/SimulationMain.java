@@ -8,11 +8,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Runs the simulator from the command line. Prints the first failure and how to reproduce it.
 ///
 /// Flags are parsed without a library, which would otherwise become a dependency of every project
 /// that uses this module.
+///
+/// @hidden
+@ApiStatus.Internal
+@SuppressWarnings("InvalidBlockTag")
 public final class SimulationMain {
 
   private static final String FLAGS =
