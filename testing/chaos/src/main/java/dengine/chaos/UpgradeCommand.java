@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -30,15 +31,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 
-/// Upgrades a cluster of release 0.2.0 to this build, node by node and under checked load, with
-/// rollbacks on the way. One node is on RocksDB.
+/// Upgrades a cluster of release 0.2.0 or later to this build, node by node and under checked load,
+/// with rollbacks on the way. One node is on RocksDB.
 @Command(
     name = "upgrade",
-    description = "A rolling upgrade from release 0.2.0 under load, with rollbacks on the way.")
+    description = "A rolling upgrade from an earlier release under load, with rollbacks.")
 final class UpgradeCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final String OLD_VERSION = "1.1";
   private static final String NEW_VERSION = "2.3";
   private static final int ON_ROCKSDB = 1;
 
@@ -66,7 +66,7 @@ final class UpgradeCommand implements Callable<Integer> {
       paramLabel = "LAUNCHER",
       required = true,
       showDefaultValue = Help.Visibility.NEVER,
-      description = "The bin/dengine of release 0.2.0.")
+      description = "The bin/dengine of release 0.2.0 or later.")
   Path oldLauncher = Path.of("");
 
   @Option(
@@ -154,27 +154,46 @@ final class UpgradeCommand implements Callable<Integer> {
     }
 
     private void upgrade(CheckedLoad load) throws IOException, InterruptedException {
+      String oldVersion = oldVersion();
       replace(ON_ROCKSDB, Release.NEW, load);
       replace(2, Release.NEW, load);
       replace(2, Release.OLD, load);
       replace(2, Release.NEW, load);
-      requireVersion(OLD_VERSION);
+      requireVersion(oldVersion);
       replace(3, Release.NEW, load);
       if (hold.isYes()) {
         awaitOnAll("dengine_cluster_supported_version", NEW_VERSION);
         load.writes.awaitAcknowledged(WRITES_PER_STEP, PATIENCE);
-        requireVersion(OLD_VERSION);
+        requireVersion(oldVersion);
         replace(ON_ROCKSDB, Release.OLD, load);
         replace(ON_ROCKSDB, Release.NEW, load);
         awaitOnAll("dengine_cluster_supported_version", NEW_VERSION);
-        requireVersion(OLD_VERSION);
+        requireVersion(oldVersion);
         raiseVersion();
       }
       awaitOnAll("dengine_cluster_version", NEW_VERSION);
       System.out.println("the cluster version is " + NEW_VERSION);
-      // In memory, so that nothing but the engine's own files can make the old release stop.
-      requireRollbackIsRejected(3);
+      if (oldVersion.equals(NEW_VERSION)) {
+        // No format has changed, so a rollback stays possible.
+        replace(3, Release.OLD, load);
+        replace(3, Release.NEW, load);
+      } else {
+        // In memory, so that nothing but the engine's own files can make the old release stop.
+        requireRollbackIsRejected(3);
+      }
       awaitAgreement();
+    }
+
+    /// The cluster version of the old release. Release 0.2.0 has no metric for it.
+    private String oldVersion() {
+      String metric = "dengine_cluster_supported_version";
+      Optional<String> page = await("metrics").until(port(1)::metrics, Optional::isPresent);
+      if (!page.orElseThrow().contains(metric)) {
+        return "1.1";
+      }
+      String supported = await(metric).until(() -> version(1, metric), text -> !text.contains("?"));
+      awaitOnAll("dengine_cluster_version", supported);
+      return supported;
     }
 
     /// Restarts a node with a release, after the cluster has done some work as it is.
@@ -199,7 +218,7 @@ final class UpgradeCommand implements Callable<Integer> {
       cluster.start(node);
     }
 
-    /// The first line continues the table `[cluster]`. The old release does not know that setting.
+    /// The first line continues the table `[cluster]`. Release 0.2.0 does not know that setting.
     private String settings(int node) {
       return """
       %s

@@ -21,11 +21,16 @@ public record MonitoringPort(String address) {
     return get("/readyz").isPresent();
   }
 
+  /// All metrics in Prometheus' text format; empty if the server does not respond.
+  public Optional<String> metrics() {
+    return get("/metrics");
+  }
+
   /// The value of a metric, truncated to a whole number; empty if the server does not report it.
   ///
   /// @param labels such as `part="engine"`
   public Optional<Long> metric(String name, String... labels) {
-    return get("/metrics").stream()
+    return metrics().stream()
         .flatMap(String::lines)
         .filter(line -> line.startsWith(name + "{") && Stream.of(labels).allMatch(line::contains))
         .map(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
