@@ -904,7 +904,7 @@
       </build>
     </profile>
 
-    <!-- Runs the tests of the Java 17 modules again on the JDK in -Djava17.home. `.ci/run slow-tests` does that. -->
+    <!-- Runs only the tests of the Java 17 modules, on the JDK in -Djava17.home. `.ci/run java17` does that. -->
     <profile>
       <id>tests-on-older-java</id>
       <activation>
@@ -918,6 +918,10 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
               <execution>
                 <id>tests-on-older-java</id>
                 <phase>${test.on.older.java.phase}</phase>
@@ -937,7 +941,7 @@
       </build>
     </profile>
 
-    <!-- Runs the first tier of the Java 21 modules again on the JDK in -Djava21.home. `.ci/run slow-tests` does that. -->
+    <!-- Runs only the quick tests of the Java 21 modules, on the JDK in -Djava21.home. `.ci/run java21` does that. -->
     <profile>
       <id>tests-on-java21</id>
       <activation>
@@ -951,6 +955,10 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
               <execution>
                 <id>tests-on-java21</id>
                 <phase>${test.on.java21.phase}</phase>

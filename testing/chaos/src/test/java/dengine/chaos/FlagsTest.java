@@ -18,7 +18,7 @@ final class FlagsTest {
   @Test
   void everyRunOfTheBuildIsAccepted() throws IOException {
     List<String> runs =
-        RUN.matcher(Files.readString(Path.of("../../.ci/run")))
+        RUN.matcher(Files.readString(Path.of("../../.ci/steps.sh")))
             .results()
             .map(r -> r.group(1))
             .toList();

@@ -1,0 +1,379 @@
+# shellcheck shell=bash
+# The checks that .ci/run chooses from, one function each, followed by their helpers. A step NAME:ARGUMENT calls the function
+# NAME with that argument. Each step runs in a process of its own, in the root of the project, with `set -euo pipefail`.
+
+# Where CI keeps the tools that it installs from conda-forge.
+tools=${XDG_CACHE_HOME:-$HOME/.cache}/dengine-ci
+
+# Runs with faults end before the optimizing compiler pays off for their clients.
+export DENGINE_CHAOS_OPTS=-XX:TieredStopAtLevel=1
+
+# The releases that this one must be compatible with.
+declare -A release_commits=([0.1.0]=07d5394 [0.2.0]=b30602f [0.3.0]=bcf206e)
+
+# What the README tells a newcomer to run, on the default Java. It includes the comparison with the API of each release.
+verify() {
+  mvn -B -ntp verify || print_failed_tests
+}
+
+# slow-tests:GROUP: the tests that `verify` leaves out, with the classes that it compiled.
+slow-tests() {
+  local file modules=() includes=$PWD/target/ci/slow-tests-$1.txt
+  mkdir -p target/ci
+  : >"$includes"
+  for file in $(find {examples,*/*}/src/test/java -name '*Test.java'); do
+    if [ "$(group_of "$file")" = "$1" ] && [[ $file != testing/bench/peers/* ]]; then
+      echo "${file#*/src/test/java/}" >>"$includes"
+      [[ " ${modules[*]} " == *" ${file%%/src/*} "* ]] || modules+=("${file%%/src/*}")
+    fi
+  done
+  maven_tests -Pslow -Dsurefire.includesFile="$includes" --projects "$(IFS=, && echo "${modules[*]}")" --also-make
+}
+
+# Every test is in exactly one group.
+group_of() {
+  case $1 in
+    testing/archtest/*) echo structure ;;
+    core/raft/* | core/engine/*) echo engine ;;
+    core/*) echo storage ;;
+    node/cli/*) echo cli ;;
+    node/*) echo node ;;
+    testing/testkit/*) echo testkit ;;
+    *) echo other ;;
+  esac
+}
+
+# All tests of the Java 17 modules, on Java 17.
+java17() {
+  local home
+  home=$(find_java 17) || { apt_install openjdk-17-jdk-headless && home=$(find_java 17); } || skip "no JDK 17"
+  rm -rf ./*/*/target/surefire-reports-older-java
+  maven_tests -Pfull -Djava17.home="$home"
+  check_tested_on 17 older-java sdk/{api,tls,client} node/spring
+}
+
+# The quick tests of the Java 21 modules, on Java 21.
+java21() {
+  local home
+  home=$(provide_java21) || skip "no JDK 21"
+  rm -rf ./*/*/target/surefire-reports-java21
+  maven_tests -Djava21.home="$home"
+  check_tested_on 21 java21 core/* node/{grpc,embedded,etcd,spring} testing/testkit
+}
+
+maven_tests() {
+  mvn -B -ntp -Dmaven.compiler.useIncrementalCompilation=false "$@" test || print_failed_tests
+}
+
+# check_tested_on <version> <suffix of the reports> <modules...>: each report has the system properties of its JVM.
+check_tested_on() {
+  local module
+  for module in "${@:3}"; do
+    grep -qs "name=\"java.specification.version\" value=\"$1\"" "$module/target/surefire-reports-$2"/TEST-*.xml ||
+      fail "the tests of $module did not run on Java $1"
+  done
+}
+
+# Compiler warnings, Error Prone, NullAway, Checkstyle, the formatter and Javadoc, over all code and tests. This includes the
+# comparison with other Raft engines, which no other step builds.
+lint() {
+  local jdk package opens=
+  jdk=$(bin/find-java)
+  [ -x "$jdk/bin/javac" ] || fail "$jdk has no compiler; set DENGINE_JAVA_HOME to a JDK 25 or newer"
+  # Error Prone works inside the compiler, which runs inside Maven here.
+  for package in api code comp file main model parser processing tree util; do
+    opens+=" --add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"
+  done
+  rm -rf ./*/*/target/lint/{reports,maven-javadoc-plugin-stale-data.txt}
+  JAVA_HOME=$jdk MAVEN_OPTS="${MAVEN_OPTS:-} $opens -XX:+UseSerialGC -Xmn512m --sun-misc-unsafe-memory-access=allow" \
+    mvn -B -ntp -Plint,peers --projects '!sdk/bom' test-compile javadoc:javadoc-no-fork
+  check_documented_types
+}
+
+# The Javadoc has a page for every stable and extension type, and for no internal one.
+check_documented_types() {
+  local module source type pages expected
+  for module in sdk/* core/* node/* testing/testkit; do
+    [ -d "$module/src/main/java" ] || continue
+    for source in $(grep -rl '^public ' "$module/src/main/java"); do
+      type=${source#*/src/main/java/}
+      # The type's own page, and those of its nested types.
+      pages=$(find "$module/target/lint/reports" -path "*/${type%.java}.*html" 2>/dev/null) || true
+      expected=yes
+      ! grep -qx '@ApiStatus.Internal' "$source" "${source%/*}/package-info.java" || expected=
+      [ -z "$pages" ] || [ -n "$expected" ] ||
+        fail "$source is internal, but has a Javadoc page. Add @hidden to it and its nested types, or add its package to excludePackageNames in pom.xml"
+      [ -n "$pages" ] || [ -z "$expected" ] || fail "$source is not internal, but has no Javadoc page"
+    done
+  done
+}
+
+# The launcher from a folder and through a link, as it is installed; and its refusal of a Java that is too old.
+launcher() {
+  local scratch
+  scratch=$(mktemp -d)
+  ln -s "$PWD/bin/dengine" "$scratch/dengine"
+  (cd "$scratch" && ./dengine --version) || fail "bin/dengine does not start through a link"
+  DENGINE_OPTS=-Xlog:class+load bin/dengine --version >"$scratch/out"
+  grep -q 'dengine.cli.Root source: shared objects file' "$scratch/out" ||
+    fail "bin/dengine does not start with what the build recorded of a start, see node/cli/target/train.log"
+  mkdir -p "$scratch/old/bin"
+  printf 'JAVA_VERSION="17.0.1"\n' >"$scratch/old/release"
+  printf '#!/bin/sh\n' >"$scratch/old/bin/java"
+  chmod +x "$scratch/old/bin/java"
+  local code=0
+  DENGINE_JAVA_HOME=$scratch/old bin/dengine --version >"$scratch/out" 2>&1 || code=$?
+  [ "$code" = 78 ] || fail "bin/dengine on Java 17 ended with $code instead of 78"
+  grep -q 'DENGINE_JAVA_HOME' "$scratch/out" || fail "bin/dengine does not say how to choose a Java"
+  rm -r "$scratch"
+}
+
+# The first minute of the README: a cluster, a write and a read from another terminal, and nothing left behind.
+first-minute() {
+  local scratch dev line
+  scratch=$(mktemp -d)
+  # The commands find the cluster through a file in here; a cluster of the user's own stays untouched.
+  export XDG_STATE_HOME=$scratch/state
+  bin/dengine dev >"$scratch/dev.log" 2>&1 &
+  dev=$!
+  trap 'kill "$dev" 2>/dev/null || true' EXIT
+  await 120 "bin/dengine dev to have a leader" grep -q 'In another terminal' "$scratch/dev.log" ||
+    fail "$(tail -n 40 "$scratch/dev.log")"
+  bin/dengine put greeting hello
+  line=$(bin/dengine get greeting)
+  [ "$line" = hello ] || fail "get greeting printed '$line' instead of 'hello'"
+  kill -TERM "$dev"
+  await 60 "bin/dengine dev to end" gone "$dev"
+  trap - EXIT
+  [ ! -e "$scratch/state/dengine/dev" ] || fail "bin/dengine dev left its announcement behind"
+  rm -r "$scratch"
+}
+
+# The web console in a real browser.
+page() {
+  # The check reports the skip if the browser is still missing.
+  command -v chromium >/dev/null || command -v google-chrome >/dev/null || apt_install chromium || true
+  testing/console/check
+}
+
+# What is installed elsewhere: the archive of the server, unpacked and used without anything of this machine.
+archive() {
+  dist/build
+  dist/check
+}
+
+# The procedures in the manual, command by command, with that archive, TLS and users.
+runbooks() {
+  provide_archive
+  dist/check-runbooks
+}
+
+# The README's program, the test kit and a failover on a JDK for Windows, under Wine.
+windows() {
+  provide_archive
+  dist/check-windows
+}
+
+# The libraries in applications, made outside of this folder.
+applications() {
+  local java21
+  java21=$(provide_java21) || skip "no JDK 21"
+  PATH=$tools/gradle/bin:$PATH
+  # Without Gradle, the check runs everything else and then reports the skip.
+  [ -x "$tools/gradle/bin/gradle" ] || conda_install gradle 'gradle>=9.1' || true
+  dist/check-applications "$java21"
+}
+
+# An application's own state machine, as processes with TLS that are killed, replaced, upgraded and restored under load.
+replicas() {
+  dist/check-replicas
+}
+
+# A real Kubernetes API server on three nodes that are killed and restarted, with each store.
+kubernetes() {
+  PATH=$tools/kubernetes/bin:$PATH
+  # The check reports the skip if a tool is still missing.
+  [ -x "$tools/kubernetes/bin/kube-apiserver" ] || conda_install kubernetes kubernetes-server=1.34 || true
+  command -v jq >/dev/null || apt_install jq || true
+  testing/etcd-clients/check-kubernetes
+}
+
+# etcd's Go client keeps its watches and sessions, whatever makes a node end a stream or a connection.
+go-client() {
+  PATH=$PATH:$tools/go/go/bin
+  # The check reports the skip if Go is still missing.
+  command -v go >/dev/null || conda_install go 'go>=1.26' || true
+  testing/etcd-clients/check-go-client
+}
+
+# The recipes for containers and Kubernetes, as far as they can be followed without either. Ends with 77 where root is missing.
+image() {
+  provide_archive
+  dist/check-image
+}
+
+# Real processes, real faults, clients that record what they saw, and the checkers.
+chaos() {
+  testing/chaos/run chaos --seconds 40 --min-events 3000 --max-seconds 600 --seed 1
+}
+
+# Greedy clients that want more memory than the nodes have, beside one that must be served.
+crowd() {
+  testing/chaos/run crowd --seconds 15 --watches 2000
+}
+
+# One node becomes three, five, three and one again, each replaced, under the same clients and faults; a rolling restart;
+# the log's bound; and a follower that was away, interrupted while it gets a snapshot.
+grow() {
+  testing/chaos/run grow --seconds 20 --seed 1
+}
+rolling() {
+  testing/chaos/run rolling --clients 2 --tls
+}
+log-bound() {
+  testing/chaos/run log-bound --seconds 15
+}
+catch-up() {
+  testing/chaos/run catch-up --gigabytes 0.125 --snapshot-gigabytes 0.03125 --interruptions 2 --seed 1
+}
+
+# Whole nodes under every fault at once. The seeds are fixed, so that a failure comes from the change. The second run checks
+# that a seed always gives the same trace.
+small-simulation() {
+  testing/testkit/run simulate --seeds 100 --from 3000000 --threads 2
+  testing/testkit/run simulate --seeds 25 --from 2000000 --threads 2 --twice
+}
+
+# Enough seeds that every rare event must occur.
+simulation() {
+  testing/testkit/run simulate --seeds 1000 --from 1000000 --threads 2 --marks
+}
+
+# Every decoder at a trust boundary, with malformed input.
+fuzz() {
+  testing/fuzz/run --inputs 5000 --seed 1
+}
+
+# released:VERSION: what users stored with that release opens, whole, and none of its flags, settings, metrics, routes and
+# RPCs is gone. `verify` compares classes and methods. The stored data is next to the project, not in it.
+released() {
+  local release=../shared/released/${release_commits[$1]} now list gone missing=
+  [ -d "$release" ] || skip "no data of release $1 at $release"
+  # Dozens of short processes, whose optimizing compilers would double the work.
+  export JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1
+  "$release/check"
+  now=$(mktemp -d)
+  "$release/list-surface" "$now"
+  for list in cli config grpc http metrics; do
+    gone=$(LC_ALL=C comm -23 <(LC_ALL=C sort "$release/surface/$list.txt") <(LC_ALL=C sort "$now/$list.txt"))
+    [ -z "$gone" ] || missing+=$(printf '\n%s: %s' "$list" "$gone")
+  done
+  [ -z "$missing" ] || fail "gone since release $1: $missing"
+  rm -r "$now"
+}
+
+# upgrade:VERSION: a cluster of that release is upgraded node by node under load, with rollbacks. The release is built from
+# the history.
+upgrade() {
+  local old
+  [ -d ../shared/released ] || skip "no script that builds earlier releases at ../shared/released"
+  old=$(../shared/released/07d5394/released "${release_commits[$1]}")
+  testing/chaos/run upgrade --from "$old/bin/dengine" --seed 1
+}
+
+# A disk that fails under a running leader and a running follower.
+disk-failure() {
+  testing/chaos/run disk-failure
+}
+
+# Hand-offs and publications without locks, raced on this machine's cores.
+races() {
+  testing/stress/run -iters 1 -time 150 -sc false
+}
+
+# What the kernel says and does when a disk is in trouble. Ends with 77 where strace or root is missing.
+disk-faults() {
+  testing/chaos/run disk-faults --rounds 3 --seed 1
+}
+
+# Power cuts of a whole cluster. Ends with 77 where loop devices or root are missing.
+power-cut() {
+  testing/chaos/run power-cut --cuts 2 --seed 1
+}
+
+# The proof that `power-cut` can fail: with deferred syncs, the cuts must lose something.
+power-cut-loss() {
+  testing/chaos/run power-cut --cuts 2 --seed 1 --expect-loss yes
+}
+
+# apt_install <package>: only in CI. Lanes take turns, because apt does not wait for another apt.
+apt_install() {
+  [ "${CI:-}" = true ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null &&
+    DEBIAN_FRONTEND=noninteractive flock /var/lock/dengine-ci-apt sh -c 'apt-get update -qq && apt-get install -y -qq "$0"' "$1" >/dev/null
+}
+
+# conda_install <directory in $tools> <package>: only in CI.
+conda_install() {
+  [ "${CI:-}" = true ] && command -v micromamba >/dev/null &&
+    micromamba create --quiet --yes --prefix "$tools/$1" --no-deps --channel conda-forge "$2" >&2
+}
+
+# Builds the archives, unless they are newer than the build of the command.
+provide_archive() {
+  [ dist/target/SHA256SUMS -nt node/cli/target/dengine.aot ] || dist/build
+}
+
+provide_java21() {
+  find_java 21 || { conda_install jdk21 openjdk=21 && find_java 21; }
+}
+
+# find_java <version>: prints the home of a JDK of exactly that version.
+find_java() {
+  local home
+  for home in "${JAVA_HOME:-}" /usr/lib/jvm/* "$HOME"/.sdkman/candidates/java/* "$tools/jdk$1/lib/jvm"; do
+    if grep -qs "^JAVA_VERSION=\"$1[.\"]" "$home/release" && [ -x "$home/bin/java" ]; then
+      echo "$home"
+      return
+    fi
+  done
+  return 1
+}
+
+# Prints the end of the output of each failed test class, which Maven keeps in files, and then fails.
+print_failed_tests() {
+  local result
+  for result in $(grep -ls 'FAILURE!' {*,*/*}/target/surefire-reports*/*.txt); do
+    [ ! -e "${result%.txt}-output.txt" ] || tail -v -n 40 "${result%.txt}-output.txt" | cut -c 1-300
+    head -v -n 20 "$result" | cut -c 1-300
+  done
+  return 1
+}
+
+gone() {
+  ! kill -0 "$1" 2>/dev/null
+}
+
+# await <seconds> <what> <command...>: until the command succeeds.
+await() {
+  local deadline=$((SECONDS + $1)) what=$2
+  shift 2
+  until "$@"; do
+    if [ $SECONDS -ge $deadline ]; then
+      echo "ci: waited in vain for $what" >&2
+      return 1
+    fi
+    sleep 0.2
+  done
+}
+
+fail() {
+  echo "ci: $*" >&2
+  exit 1
+}
+
+# Ends a step that lacks a tool or a permission. The other steps still run, but the run as a whole does not pass.
+skipped=77
+skip() {
+  echo "SKIPPED: $*"
+  exit $skipped
+}
