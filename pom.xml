@@ -666,6 +666,34 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <!-- The scripts put all of lib/ on the class path, and it would keep our jars of an earlier version. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>delete-other-versions</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/lib</directory>
+                  <includes>
+                    <include>dengine-*.jar</include>
+                  </includes>
+                  <excludes>
+                    <exclude>*-${project.version}*.jar</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!--
         Not marked as thread-safe, and .mvn/jvm.config hides Maven's warning about that. Its only shared state is a cache of the
         installed JDKs, which this parent fills before any module starts.

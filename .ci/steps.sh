@@ -28,6 +28,7 @@ slow-tests() {
     fi
   done
   maven_tests -Pslow -Dsurefire.includesFile="$includes" --projects "$(IFS=, && echo "${modules[*]}")" --also-make
+  [ -n "$(find "${modules[@]}" -path '*/target/surefire-reports/TEST-*.xml' -newer "$includes")" ] || fail "no test of $1 ran"
 }
 
 # Every test is in exactly one group.
@@ -125,6 +126,18 @@ launcher() {
   DENGINE_JAVA_HOME=$scratch/old bin/dengine --version >"$scratch/out" 2>&1 || code=$?
   [ "$code" = 78 ] || fail "bin/dengine on Java 17 ended with $code instead of 78"
   grep -q 'DENGINE_JAVA_HOME' "$scratch/out" || fail "bin/dengine does not say how to choose a Java"
+  rm -r "$scratch"
+}
+
+# The launcher in a checkout without a build, which it builds with a profile of its own.
+first-build() {
+  local scratch
+  scratch=$(mktemp -d)
+  git ls-files -z --cached --others --exclude-standard | tar --create --null --ignore-failed-read --files-from - |
+    tar --extract --directory "$scratch"
+  DENGINE_OPTS=-Xlog:class+load "$scratch/bin/dengine" --version >"$scratch/out" 2> >(tee "$scratch/progress" >&2)
+  grep -q 'dengine.cli.Root source: shared objects file' "$scratch/out" || fail "the first build recorded no startup cache"
+  grep -q 'building dengine-cli' "$scratch/progress" || fail "the first build did not report its progress"
   rm -r "$scratch"
 }
 
@@ -318,9 +331,11 @@ conda_install() {
     micromamba create --quiet --yes --prefix "$tools/$1" --no-deps --channel conda-forge "$2" >&2
 }
 
-# Builds the archives, unless they are newer than the build of the command.
+# Builds the archives, unless the one with a Java runtime is newer than every build of the command.
 provide_archive() {
-  [ dist/target/SHA256SUMS -nt node/cli/target/dengine.aot ] || dist/build
+  local archive
+  archive=$(compgen -G 'dist/target/dengine-*-linux-*64.tar.gz') || archive=
+  [ -n "$archive" ] && [ -z "$(find node/cli/target -name 'dengine-cli-*.jar' -newer "$archive")" ] || dist/build
 }
 
 provide_java21() {

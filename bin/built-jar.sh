@@ -76,7 +76,7 @@ build() {
   began=$(date +%s)
   say "not built yet. Running a one-time build, which takes about two minutes on two cores, including Maven's downloads."
   say "Maven's output is in $log"
-  { (run_maven "$@") 2>&1 && : >"$lock/succeeded"; } | tee "$log" | print_progress
+  { (run_maven "$@") 2>&1 && : >"$lock/succeeded"; } | tee "$log" | print_progress || true
   if [ ! -e "$lock/succeeded" ]; then
     cat "$log" >&2
     say "the build failed; Maven's output is above and in $log"
