@@ -44,6 +44,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// One member of a Raft cluster: replicates commands and applies them to a
@@ -252,6 +253,10 @@ public final class Node implements AutoCloseable {
   }
 
   /// Completes with true if this leader has accepted the renewal to append it later. Internal.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
   public CompletableFuture<Boolean> defer(Renewal renewal) {
     return loop.defer(renewal);
   }
@@ -528,6 +533,10 @@ public final class Node implements AutoCloseable {
   }
 
   /// The timers of this node's write path. Internal: applications use `EngineMetrics`.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
   public WriteStages writeStages() {
     return loop.writeStages();
   }

@@ -21,6 +21,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The history of a store, for reads at past revisions and for watches: its bounds, and whether it
@@ -198,6 +199,10 @@ public final class VersionHistory {
   }
 
   /// The records. Internal: for the built-in stores and for watches.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
   public History current() {
     return current;
   }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The Raft algorithm of one node, as a deterministic state machine: it takes [Event]s and returns
 /// [Effect]s. It has no clock, thread, disk or random source of its own; the same events with the
@@ -136,6 +137,10 @@ public final class Raft {
 
   /// Asks a leader to append a renewal later. If this returns false, nothing has changed, and the
   /// caller proposes the renewal like any other command. [#nextDeadline] may be earlier afterwards.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
   public boolean defer(long now, Renewal renewal) {
     return !stopped
         && renewal.term() == state.term()

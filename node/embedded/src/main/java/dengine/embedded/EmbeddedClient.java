@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A client for an engine in the same JVM, without serialization or sockets. It uses only the local
 /// node. On a follower, writes and reads other than `EVENTUAL` throw `NotLeaderException`, which
@@ -121,27 +122,42 @@ public final class EmbeddedClient implements Client, CallerAware {
         store.withLargeQueries(), cluster, reads, deadline, scope, leastRevision);
   }
 
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
   @Override
   public EmbeddedClient as(Caller caller) {
     return new EmbeddedClient(store.as(caller), cluster, reads, deadline, scope, leastRevision);
   }
 
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
   @Override
   public EmbeddedClient serving(Caller caller) {
     AuthorizedStore direct = store.as(caller).withDelivery(Delivery.DIRECT);
     return new EmbeddedClient(direct, cluster, reads, deadline, scope, leastRevision);
   }
 
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
   @Override
   public Auth authAs(Caller caller) {
     return new EmbeddedAuth(store.as(caller), errors, deadline);
   }
 
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
   @Override
   public void changeAuthAs(Caller caller, Consumer<Auth> steps) {
     new EmbeddedAuth(store.as(caller), errors, deadline).withShortPasswords().atomically(steps);
   }
 
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
   @Override
   public AccessRules rules() {
     return store.store().rules();

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// A node of the replicated key-value store that runs inside an application:
@@ -195,6 +196,10 @@ public final class EmbeddedEngine extends EmbeddedNode {
   }
 
   /// The dispatcher of watches. Internal: public for the etcd module.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
   public Watches.Dispatch watchDispatch() {
     return watches.dispatch();
   }

@@ -43,6 +43,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The gRPC client for a standalone cluster.
@@ -401,6 +402,10 @@ public final class GrpcClient implements Client {
 
     /// Replaces the client's event loop, for simulations. By default, the client has its own thread
     /// and real connections.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings("InvalidBlockTag")
     public Builder loop(ClientLoop runsOn) {
       loop = runsOn;
       return this;

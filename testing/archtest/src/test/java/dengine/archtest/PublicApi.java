@@ -3,6 +3,7 @@ package dengine.archtest;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
+import java.lang.reflect.GenericDeclaration;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
@@ -58,6 +59,25 @@ final class PublicApi {
     return types.stream()
         .flatMap(type -> casesOf(type).map(name -> "case " + type.getName() + " " + name))
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /// The parts of declarations that [#members] leaves out: the bounds of type variables, the type
+  /// arguments of a superclass, and all declared exceptions.
+  static Stream<String> details(Class<?> type, Predicate<Executable> included) {
+    Stream<Executable> members =
+        Stream.concat(Arrays.stream(type.getMethods()), Arrays.stream(type.getConstructors()));
+    Stream<Type> ofMembers =
+        members
+            .filter(included)
+            .flatMap(one -> Stream.concat(bounds(one), Arrays.stream(one.getExceptionTypes())));
+    return Stream.of(bounds(type), Stream.ofNullable(type.getGenericSuperclass()), ofMembers)
+        .flatMap(types -> types)
+        .map(named -> "names " + type.getName() + " " + named.getTypeName());
+  }
+
+  private static Stream<Type> bounds(GenericDeclaration declaration) {
+    return Arrays.stream(declaration.getTypeParameters())
+        .flatMap(variable -> Arrays.stream(variable.getBounds()));
   }
 
   private static Stream<String> casesOf(Class<?> type) {

@@ -99,7 +99,11 @@ record Release(Set<String> lines) {
 
   /// The API of these types that this release does not have, and that names an internal type.
   List<String> newUsesOfInternalTypesIn(List<Class<?>> types) {
-    return of(types).lines().stream()
+    Stream<String> details =
+        types.stream()
+            .filter(type -> !Tier.isInternal(type))
+            .flatMap(type -> PublicApi.details(type, member -> !Tier.isInternal(member)));
+    return Stream.concat(of(types).lines().stream(), details)
         .filter(line -> !lines.contains(line))
         .filter(line -> typesNamedIn(line).anyMatch(Tier::isInternal))
         .toList();

@@ -43,6 +43,10 @@ class ReleaseTest {
     MemoryShare share();
   }
 
+  interface Rack {
+    <T extends Brush> void store(T brush);
+  }
+
   private static final List<Class<?>> TYPES = List.of(Color.class, Shape.class, Painter.class);
   private static final String GREEN = "case " + Color.class.getName() + " GREEN";
 
@@ -108,6 +112,12 @@ class ReleaseTest {
         .satisfiesExactly(
             line -> assertThat(line).contains(" share()"),
             line -> assertThat(line).contains(" sweep()"));
+  }
+
+  @Test
+  void anInternalTypeIsAlsoFoundInTheBoundOfATypeVariable() {
+    assertThat(new Release(recorded).newUsesOfInternalTypesIn(List.of(Rack.class)))
+        .containsExactly("names " + Rack.class.getName() + " " + Brush.class.getName());
   }
 
   @Test
