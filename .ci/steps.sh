@@ -39,6 +39,8 @@ group_of() {
     core/*) echo storage ;;
     node/cli/*) echo cli ;;
     node/*) echo node ;;
+    testing/testkit/*/PlantedBugTest.java | testing/testkit/*/ClusterSimulationTest.java) echo injected-bugs ;;
+    testing/testkit/*/simulation/*) echo scenarios ;;
     testing/testkit/*) echo testkit ;;
     *) echo other ;;
   esac
