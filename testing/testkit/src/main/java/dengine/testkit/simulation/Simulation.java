@@ -49,6 +49,7 @@ final class Simulation {
       Map<String, Long> marks) {}
 
   private static final int PATIENCE_TIMEOUTS = 200;
+  private static final int TRANSFER_TIMEOUTS = 5 * PATIENCE_TIMEOUTS;
 
   private final RunPlan plan;
   private final EventScheduler scheduler = new EventScheduler();
@@ -262,20 +263,30 @@ final class Simulation {
   }
 
   /// Members may have to take turns to receive a snapshot, in chunks as small as one byte. So the
-  /// time limit starts again whenever the members together lag less than ever before.
+  /// time limit starts again whenever the members together lag less than ever before. While chunks
+  /// arrive it is longer, but a transfer that starts over again and again still exceeds it.
   private void awaitAgreement() {
     long end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
     long leastLag = lag();
     while (!agree()) {
+      long received = snapshotBytesReceived();
       scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
       if (lag() < leastLag) {
         leastLag = lag();
         end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
       }
-      if (scheduler.now() > end) {
+      long grace = snapshotBytesReceived() > received ? TRANSFER_TIMEOUTS : 0;
+      if (scheduler.now() > end + grace * parameters.electionTimeout()) {
         throw new Violation("the nodes do not converge: " + machines());
       }
     }
+  }
+
+  private long snapshotBytesReceived() {
+    return machines().stream()
+        .map(SimulatedMachine::running)
+        .mapToLong(it -> it == null ? 0 : it.node().snapshotActivity().bytesReceived())
+        .sum();
   }
 
   /// Once no node is behind, entries older than the newest snapshot and the retained ones are
