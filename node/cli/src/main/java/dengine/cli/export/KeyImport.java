@@ -33,6 +33,7 @@ public final class KeyImport {
   private static final int BATCH_BYTES = 1 << 19;
 
   private static final Duration RENEWAL = Duration.ofMillis(500);
+  private static final int MAX_GRANT_ATTEMPTS = 3;
 
   /// The keys to import.
   ///
@@ -162,7 +163,7 @@ public final class KeyImport {
   private long leaseFor(KeyRecord found) {
     Optional<LeaseStatus> existing = client.leases().status(found.lease());
     if (existing.isEmpty()) {
-      return client.leases().grant(found.lease(), found.ttl()).id();
+      return grantWithSameId(found);
     }
     boolean generated = found.lease() > 1L << 32; // such ids are random, so they do not collide
     boolean same =
@@ -170,6 +171,24 @@ public final class KeyImport {
             || (generated && existing.get().timeToLive().equals(found.ttl()))
             || existing.get().keys().contains(found.key());
     return same ? found.lease() : client.leases().grant(found.ttl()).id();
+  }
+
+  /// The client does not retry a grant with a chosen id, so a stall of a few seconds leaves its
+  /// outcome unknown, whatever the timeout. The id was free just before, so a lease that has it
+  /// afterwards comes from this grant.
+  private long grantWithSameId(KeyRecord found) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return client.leases().grant(found.lease(), found.ttl()).id();
+      } catch (OutcomeUnknownException unknown) {
+        if (client.leases().status(found.lease()).isPresent()) {
+          return found.lease();
+        }
+        if (attempt == MAX_GRANT_ATTEMPTS) {
+          throw unknown;
+        }
+      }
+    }
   }
 
   private void write() {

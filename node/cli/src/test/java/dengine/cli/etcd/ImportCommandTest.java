@@ -1,6 +1,7 @@
 package dengine.cli.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
@@ -15,6 +16,8 @@ import dengine.cli.context.GrpcConnector;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.etcd.bolt.BoltFile;
+import dengine.fixtures.network.LinkMode;
+import dengine.fixtures.network.TcpProxy;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.LeaseGrantRequest;
 import dengine.proto.etcd.LeaseGrpc;
@@ -23,6 +26,7 @@ import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.SnapshotRequest;
 import dengine.raft.SnapshotPoint;
 import dengine.server.StandaloneEngine;
+import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
 import dengine.storage.Disk;
 import dengine.storage.OfflineDirectory;
@@ -33,6 +37,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.zip.GZIPInputStream;
@@ -56,6 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ImportCommandTest {
 
   private static final int KEYS = 275;
+  private static final Duration LONG = Duration.ofMinutes(1);
 
   @TempDir Path folder;
   private final Shell shell = new Shell();
@@ -87,6 +94,14 @@ final class ImportCommandTest {
     shell.environment.put("DENGINE_ENDPOINTS", server.address());
   }
 
+  /// Connects in process. A remote client resends a write after 600 ms of silence, and a rejection
+  /// of that second attempt is an unknown outcome, because another node may have a higher limit.
+  private void restartWithSmallValues() {
+    server.close();
+    startServer("10KiB");
+    shell.connector = connectingTo(server.engine().newClient().withDeadline(LONG));
+  }
+
   @AfterEach
   void stop() {
     server.close();
@@ -100,7 +115,7 @@ final class ImportCommandTest {
   }
 
   private Client client() {
-    return server.engine().client();
+    return server.engine().client().withDeadline(LONG);
   }
 
   private long count() {
@@ -132,7 +147,7 @@ final class ImportCommandTest {
         EmbeddedEngine.start(EngineConfig.of(made).withClusterId(0x5eed))) {
       EtcdSnapshot source = EtcdSnapshot.open(snapshot, _ -> true);
       engine.waitReady(Duration.ofSeconds(30));
-      Client client = engine.client();
+      Client client = engine.client().withDeadline(LONG);
       assertThat(client.query(RangeQuery.of(KeyRange.all())).count()).isEqualTo(KEYS);
       source.forEach(
           found -> {
@@ -253,10 +268,9 @@ final class ImportCommandTest {
   @Test
   @Tag("slow")
   void anImportThatMeetsALimitSaysHowFarItCameAndCanGoOn() {
-    server.close();
-    startServer("10KiB");
+    restartWithSmallValues();
 
-    assertThat(runImport(snapshot)).isOne();
+    assertThat(runImport(snapshot)).as(shell.err).isOne();
     assertThat(count()).isPositive();
     assertThat(shell.err)
         .contains("stopped at the key ", "limits.max_value_size", "--replace")
@@ -270,10 +284,9 @@ final class ImportCommandTest {
 
   @Test
   void anImportThatCopiedNothingDoesNotAdviseToReplaceKeys() {
-    server.close();
-    startServer("10KiB");
+    restartWithSmallValues();
 
-    assertThat(runImport(snapshot, "--prefix", "large")).isOne();
+    assertThat(runImport(snapshot, "--prefix", "large")).as(shell.err).isOne();
 
     assertThat(count()).isZero();
     assertThat(shell.err).contains("no key was copied").doesNotContain("--replace");
@@ -286,7 +299,7 @@ final class ImportCommandTest {
     Client client =
         watched(
             Client.class,
-            server.engine().newClient(),
+            server.engine().newClient().withDeadline(LONG),
             (method, result) -> {
               if (method.equals("commit") && commits.incrementAndGet() == 2) {
                 throw new OutcomeUnknownException("no answer came");
@@ -304,6 +317,37 @@ final class ImportCommandTest {
     assertThat(count()).isEqualTo(KEYS);
   }
 
+  /// The client drops a connection that is silent for two seconds, whatever its timeout.
+  @Test
+  @Tag("slow")
+  void aServerThatStallsDuringALeaseGrantDoesNotEndTheImport() throws IOException {
+    try (TcpProxy proxy = TcpProxy.to(HostPort.parse(server.address()).port())) {
+      AtomicInteger leaseCalls = new AtomicInteger();
+      shell.connector =
+          connectingTo(
+              watched(
+                  Client.class,
+                  new GrpcConnector().connect(List.of(proxy.address()), LONG),
+                  (method, result) -> {
+                    // The first call looks the lease up, and the second grants it.
+                    if (method.equals("leases") && leaseCalls.incrementAndGet() == 2) {
+                      proxy.mode(new LinkMode.BlockBackward());
+                    }
+                    return result;
+                  }));
+
+      CompletableFuture<Integer> exit =
+          CompletableFuture.supplyAsync(() -> runImport(snapshot, "--prefix", "leased/"));
+      await().atMost(LONG).until(() -> client().leases().status(0x4711).isPresent());
+      long connections = proxy.counters().accepted();
+      await().atMost(LONG).until(() -> exit.isDone() || proxy.counters().accepted() > connections);
+      proxy.mode(new LinkMode.Pass());
+
+      assertThat(exit.join()).as(shell.err).isZero();
+    }
+    assertThat(client().leases().status(0x4711).orElseThrow().keys()).hasSize(2);
+  }
+
   private static Connector connectingTo(Client client) {
     return watched(
         Connector.class,
@@ -319,7 +363,13 @@ final class ImportCommandTest {
   /// @param after gets the name and the result of each call, and gives what the caller gets
   private static <T> T watched(Class<T> type, T real, BiFunction<String, Object, Object> after) {
     InvocationHandler handler =
-        (_, method, arguments) -> after.apply(method.getName(), method.invoke(real, arguments));
+        (_, method, arguments) -> {
+          try {
+            return after.apply(method.getName(), method.invoke(real, arguments));
+          } catch (InvocationTargetException thrown) {
+            throw thrown.getCause();
+          }
+        };
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
