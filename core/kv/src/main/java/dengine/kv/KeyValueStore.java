@@ -22,8 +22,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The key-value state machine: applies the [Command]s of the log, and serves reads. The in-memory
-/// and on-disk stores behave identically, and read each other's snapshots. Applications pass a store
-/// to the engine, but do not implement one: its methods use internal types.
+/// and on-disk stores behave identically, and read each other's snapshots. Applications pass a
+/// store to the engine, but do not implement one: its methods use internal types.
 ///
 /// **Writing.** [#apply] is called by one thread at a time. The result of a command, see
 /// [StateMachine.Batch#complete], is
