@@ -174,18 +174,23 @@ public final class KeyImport {
   }
 
   /// The client does not retry a grant with a chosen id, so a stall of a few seconds leaves its
-  /// outcome unknown, whatever the timeout. The id was free just before, so a lease that has it
-  /// afterwards comes from this grant.
+  /// outcome unknown, whatever the timeout. A retry is rejected if that grant has arrived late.
   private long grantWithSameId(KeyRecord found) {
     for (int attempt = 1; ; attempt++) {
       try {
         return client.leases().grant(found.lease(), found.ttl()).id();
-      } catch (OutcomeUnknownException unknown) {
-        if (client.leases().status(found.lease()).isPresent()) {
-          return found.lease();
+      } catch (OutcomeUnknownException | InvalidRequestException failure) {
+        Optional<LeaseStatus> existing = client.leases().status(found.lease());
+        if (existing.isPresent()) {
+          // Another client may have taken the id in the meantime.
+          boolean same =
+              source.uniqueLeaseIds()
+                  || (existing.get().timeToLive().equals(found.ttl())
+                      && existing.get().keys().isEmpty());
+          return same ? found.lease() : client.leases().grant(found.ttl()).id();
         }
-        if (attempt == MAX_GRANT_ATTEMPTS) {
-          throw unknown;
+        if (attempt == MAX_GRANT_ATTEMPTS || failure instanceof InvalidRequestException) {
+          throw failure;
         }
       }
     }

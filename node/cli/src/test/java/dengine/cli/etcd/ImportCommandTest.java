@@ -348,6 +348,30 @@ final class ImportCommandTest {
     assertThat(client().leases().status(0x4711).orElseThrow().keys()).hasSize(2);
   }
 
+  @Test
+  void aLeaseIdThatAnotherClientTakesInTheMeantimeIsNotAdopted() throws IOException {
+    String line = "{\"key\":\"a\",\"value\":\"1\",\"ttl_ms\":600000,\"lease\":\"7\"}";
+    Path export = Files.writeString(folder.resolve("keys.jsonl"), line);
+    AtomicInteger leaseCalls = new AtomicInteger();
+    shell.connector =
+        connectingTo(
+            watched(
+                Client.class,
+                server.engine().newClient().withDeadline(LONG),
+                (method, result) -> {
+                  // The first call looks the lease up, and the second grants it.
+                  if (method.equals("leases") && leaseCalls.incrementAndGet() == 2) {
+                    client().leases().grant(7, Duration.ofHours(1));
+                  }
+                  return result;
+                }));
+
+    assertThat(runImport(export)).as(shell.err).isZero();
+
+    assertThat(text("a")).isEqualTo("1");
+    assertThat(client().leases().status(7).orElseThrow().keys()).isEmpty();
+  }
+
   private static Connector connectingTo(Client client) {
     return watched(
         Connector.class,
