@@ -65,14 +65,17 @@ final class PublicApi {
   /// arguments of a superclass, and all declared exceptions.
   static Stream<String> details(Class<?> type, Predicate<Executable> included) {
     Stream<Executable> members =
-        Stream.concat(Arrays.stream(type.getMethods()), Arrays.stream(type.getConstructors()));
+        Stream.of(type.getMethods(), type.getDeclaredMethods(), type.getDeclaredConstructors())
+            .<Executable>flatMap(Arrays::stream)
+            .filter(one -> Modifier.isPublic(one.getModifiers()) || isProtected(one));
     Stream<Type> ofMembers =
         members
             .filter(included)
             .flatMap(one -> Stream.concat(bounds(one), Arrays.stream(one.getExceptionTypes())));
     return Stream.of(bounds(type), Stream.ofNullable(type.getGenericSuperclass()), ofMembers)
         .flatMap(types -> types)
-        .map(named -> "names " + type.getName() + " " + named.getTypeName());
+        .map(named -> "names " + type.getName() + " " + named.getTypeName())
+        .distinct();
   }
 
   private static Stream<Type> bounds(GenericDeclaration declaration) {
