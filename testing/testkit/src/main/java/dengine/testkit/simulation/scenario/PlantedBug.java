@@ -50,9 +50,13 @@ public enum PlantedBug {
   PRE_VOTES_COUNT_AS_VOTES,
   /// R6: voters elect another leader although they promised not to.
   VOTERS_BREAK_THEIR_PROMISE,
+  /// Restored members that restart during the bootstrap wait for a leader that cannot be elected.
+  RESTORED_MEMBERS_NEVER_RESUME,
 
   // Replication and commit.
 
+  /// A leader stops replicating to all peers once one of them has been silent for a while.
+  SILENT_PEER_BLOCKS_REPLICATION,
   /// Figure 2: entries of a leader of an earlier term are taken as the present leader's.
   IGNORES_THE_TERM_OF_A_LEADER,
   /// L1: entries are taken wherever they fit by index, whatever was there before them.
@@ -161,6 +165,8 @@ public enum PlantedBug {
   COMPACTION_IS_TOO_EAGER,
   /// Followers drop changes without a compaction entry.
   FOLLOWERS_TRIM_THEIR_HISTORY,
+  /// A watch ends as compacted although the history has the events that it needs.
+  WATCH_IS_COMPACTED_TOO_EARLY,
 
   // What nodes tell of themselves.
 
@@ -196,6 +202,8 @@ public enum PlantedBug {
   RENEWAL_IS_DEFERRED_TOO_LONG,
   /// A lock is given although somebody holds it.
   LOCK_IS_GIVEN_TWICE,
+  /// A failed `Lock` call deletes its key, even if another call has been granted the lock with it.
+  LOCK_CLEANUP_IS_UNCONDITIONAL,
 
   // Numbered writes.
 
@@ -283,6 +291,7 @@ public enum PlantedBug {
         || this == HISTORY_HAS_WRONG_VALUES
         || this == AUTOMATIC_COMPACTION_IS_IGNORED
         || this == COMPACTION_IS_TOO_EAGER
+        || this == WATCH_IS_COMPACTED_TOO_EARLY
         || this == FOLLOWERS_TRIM_THEIR_HISTORY;
   }
 
