@@ -21,7 +21,8 @@ import java.util.List;
 /// @param maxKeysPerRead the maximum number of keys in one multi-read, at least 1
 /// @param maxDataBytes the data quota: the maximum total size of keys and values, including the
 ///     store's overhead. Beyond it, writes that need more space are rejected. 0 lets the store
-///     derive the limit: from the heap for the in-memory store, and from the disk for RocksDB
+///     derive the limit: from the heap for the in-memory store, and from the disk for RocksDB.
+///     The in-memory store lowers a quota that the heap cannot hold
 /// @param maxOperations the maximum number of a transaction's conditions, of its operations and of
 ///     its alternatives, each; 2 to [#MAX_OPERATIONS_LIMIT]
 public record Limits(

@@ -13,6 +13,12 @@ public enum MemoryShare {
   /// the budget.
   DATA(40, 100),
 
+  /// The largest quota of the in-memory store, see [#maxDataBytes].
+  MAX_DATA(75, 100),
+
+  /// The in-memory store with its superseded records, see [#supersededBytes].
+  MAX_DATA_AND_SUPERSEDED(85, 100),
+
   /// The in-memory store's old and new state together, while it restores a snapshot.
   DATA_DURING_RESTORE(70, 100),
 
@@ -66,6 +72,9 @@ public enum MemoryShare {
   /// Leaves 8 MiB for arriving requests.
   private static final long MIN_DIRECT_BYTES = 32L << 20;
 
+  /// The heap that a busy node needs regardless of its data.
+  private static final long BASE_BYTES = 48L << 20;
+
   private final int numerator;
   private final int denominator;
   private final long minimum;
@@ -88,6 +97,21 @@ public enum MemoryShare {
   /// This share of a number of bytes.
   public long of(long totalBytes) {
     return Math.max(minimum, totalBytes / denominator * numerator);
+  }
+
+  /// The most data that the in-memory store can hold, whatever its configured quota. This depends
+  /// on the whole heap, because a configured quota may exceed a node's budget.
+  public static long maxDataBytes() {
+    return Math.max(DATA.of(MemoryBudget.wholeHeap()), MAX_DATA.of(heapAboveBase()));
+  }
+
+  /// The superseded records that the in-memory store may keep in addition to this quota.
+  public static long supersededBytes(long quota) {
+    return Math.clamp(MAX_DATA_AND_SUPERSEDED.of(heapAboveBase()) - quota, 0, quota / 2);
+  }
+
+  private static long heapAboveBase() {
+    return MemoryBudget.wholeHeap().heapBytes() - BASE_BYTES;
   }
 
   /// The direct memory limit for a budget: the same fraction as the budget is of the heap, but at

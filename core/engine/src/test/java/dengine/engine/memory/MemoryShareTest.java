@@ -34,6 +34,8 @@ final class MemoryShareTest {
   private static long released(MemoryShare share, long total) {
     return switch (share) {
       case DATA -> total / 100 * 40;
+      case MAX_DATA -> total / 100 * 75; // newer than that release
+      case MAX_DATA_AND_SUPERSEDED -> total / 100 * 85; // also newer
       case DATA_DURING_RESTORE -> total / 100 * 70;
       case ROCKSDB_LEASES -> total / 100 * 20;
       case PENDING_WRITES -> Math.max(16 * MIB, total / 8);

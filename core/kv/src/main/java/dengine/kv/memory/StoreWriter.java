@@ -121,20 +121,22 @@ final class StoreWriter implements CommandInterpreter.Records {
   }
 
   private PublishedRevision publish(long revision, long time) {
-    long indexBytes =
-        hashIndex.bytes()
-            + orderedIndex.bytes()
-            + records.slots.bytes()
-            + deadlines.bytes()
-            + leases.bytes();
     return new PublishedRevision(
         revision,
         time,
         orderedIndex.publish(),
-        new Footprint(count, records.slabs.liveBytes(), records.slabs.heapBytes(), indexBytes),
+        new Footprint(count, records.slabs.liveBytes(), records.slabs.heapBytes(), indexBytes()),
         Math.min(deadlines.earliest(), leases.earliest()),
         leases.digest(),
         sum.value());
+  }
+
+  private long indexBytes() {
+    return hashIndex.bytes()
+        + orderedIndex.bytes()
+        + records.slots.bytes()
+        + deadlines.bytes()
+        + leases.bytes();
   }
 
   /// Compacts slabs, and frees records and tombstones that no reader needs: a piece of work whose
@@ -144,7 +146,7 @@ final class StoreWriter implements CommandInterpreter.Records {
   /// @param entries size of the batch
   void collectGarbage(long revision, int entries, Pins pins) {
     published = revision;
-    compactor.compact(written);
+    compactor.compact(written, indexBytes());
     if (!tombstones.isEmpty() || records.slabs.hasDead()) {
       long oldestRead = pins.oldest(revision);
       int most = PURGED_PER_ENTRY * (entries + removed) + PURGED_PER_BATCH;
