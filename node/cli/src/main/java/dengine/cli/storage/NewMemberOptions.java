@@ -64,7 +64,7 @@ public final class NewMemberOptions {
     var start = new StartInstructions(context, config, directory, founding, settings);
     writer.accept(directory, founding);
     Map<String, @Nullable Object> facts = describe(founding);
-    facts.put("start_with", start.report());
+    facts.put("start_with", start.withSeparateBackups().report());
     return facts;
   }
 

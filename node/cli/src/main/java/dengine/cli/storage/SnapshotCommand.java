@@ -13,16 +13,20 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageException;
+import dengine.kv.access.KeyCount;
 import dengine.storage.Disk;
 import dengine.storage.NewDirectory;
 import dengine.storage.SnapshotFile;
 import dengine.storage.StorageOptions;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -137,7 +141,9 @@ public final class SnapshotCommand {
     }
   }
 
-  @Command(name = "verify", description = "Check every byte of a backup or snapshot file.")
+  @Command(
+      name = "verify",
+      description = "Check every byte of a backup or snapshot file, and count its keys.")
   static final class Verify extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
 
@@ -150,11 +156,24 @@ public final class SnapshotCommand {
       PathCheck.file(file, "backup");
       try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
         snapshot.verify();
-        output.print(context, description(snapshot));
+        Map<String, @Nullable Object> facts = description(snapshot);
+        countKeys(snapshot).ifPresent(keys -> facts.put("keys", keys));
+        facts.put("verdict", "ok");
+        output.print(context, facts);
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);
       }
       return ExitCode.OK;
+    }
+
+    /// Decodes every record. Empty for the snapshot of an application's own state machine.
+    private OptionalLong countKeys(SnapshotFile snapshot) {
+      try (InputStream state = snapshot.stream()) {
+        return KeyCount.of(state);
+      } catch (IOException e) {
+        throw new UncheckedIOException(
+            "backup " + file + " cannot be restored: " + PathCheck.reason(e), e);
+      }
     }
 
     private static Map<String, @Nullable Object> description(SnapshotFile file) {
@@ -201,7 +220,7 @@ public final class SnapshotCommand {
                 : null;
         NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(backup));
         if (start != null) {
-          facts.put("start_with", start.report());
+          facts.put("start_with", start.withSeparateBackups().report());
         } else {
           facts.put("engine_config", NewCluster.engineConfig(directory, founding));
           if (!gap.isExplicit()) {

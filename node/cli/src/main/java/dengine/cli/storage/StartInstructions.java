@@ -25,10 +25,16 @@ final class StartInstructions {
       "The node's configuration file, for the start command that is printed. Default:"
           + " $DENGINE_CONFIG or $CONFIG_PATH, if one is set.";
 
+  private static final String DATA = "cluster.db_root_dir";
   private static final String LISTEN = "cluster.listen_address";
 
   private final CommandContext context;
   private boolean hasFile;
+  private final Path directory;
+
+  /// The configuration, if it describes a node with another data directory or address.
+  private @Nullable ServerConfig otherNode;
+
   private final List<String> arguments = new ArrayList<>(List.of("server"));
   private final Map<String, String> required = new LinkedHashMap<>();
 
@@ -42,9 +48,10 @@ final class StartInstructions {
       Founding founding,
       List<String> settings) {
     this.context = context;
+    this.directory = directory.toAbsolutePath().normalize();
     int nodeId = founding.owner().nodeId();
-    require("--dir", "cluster.db_root_dir", directory.toString());
-    required.put("cluster.db_root_dir", directory.toAbsolutePath().toString()); // for a service
+    require("--dir", DATA, directory.toString());
+    required.put(DATA, directory.toAbsolutePath().toString()); // for a service
     require("--node-id", "cluster.node_id", Integer.toString(nodeId));
     require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
     require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
@@ -59,8 +66,11 @@ final class StartInstructions {
             .or(() -> fileNamedIn(context.environment()));
     boolean listens = false;
     try {
+      ServerConfig configured = load(file);
+      HostPort member = HostPort.parse(address);
+      otherNode = replaces(configured, member) ? null : configured;
       if (file.isPresent()) {
-        listens = listensAt(file.get(), HostPort.parse(address));
+        listens = listensAt(configured, member);
         arguments.addAll(1, List.of("--config", file.get().toString()));
         hasFile = true;
       }
@@ -69,11 +79,26 @@ final class StartInstructions {
         throw e;
       }
       context.report(
-          "warning: ignoring the configuration file set in the environment: " + e.getMessage());
+          "warning: ignoring the configuration set in the environment: " + e.getMessage());
     }
     if (!listens) {
       require("--listen", LISTEN, address);
     }
+  }
+
+  /// Keeps a trial away from the backups of the node whose configuration it borrows. Its backups
+  /// are redirected instead of turned off, in case the new cluster is not a trial after all.
+  StartInstructions withSeparateBackups() {
+    if (otherNode != null && otherNode.backupDirectory().isPresent()) {
+      Path own = directory.resolve("backups");
+      arguments.addAll(List.of("--set", "backup.directory=" + own));
+      context.report(
+          ("warning: this looks like a drill, because the directory or address differs from the"
+                  + " configuration; start_with sets backup.directory to %s instead of %s. Remove"
+                  + " that option if the new cluster is for production")
+              .formatted(own, otherNode.backupDirectory().get()));
+    }
+    return this;
   }
 
   /// Reports what the configuration needs, and returns a command line that the user can paste into
@@ -96,20 +121,33 @@ final class StartInstructions {
     arguments.addAll(List.of(option, option.equals("--set") ? key + "=" + value : value));
   }
 
-  private boolean listensAt(Path file, HostPort member) {
-    ServerConfigBuilder builder =
-        ServerConfig.builder()
-            .file(InputFiles.of(context).seekable(file))
-            .environment(context.environment());
-    required.forEach(builder::set);
-    ServerConfig config = builder.build();
+  /// The configuration with the new cluster's members, but with its own data directory.
+  private ServerConfig load(Optional<Path> file) {
+    ServerConfigBuilder builder = ServerConfig.builder().environment(context.environment());
+    file.map(InputFiles.of(context)::seekable).ifPresent(builder::file);
+    Map<String, String> overrides = new LinkedHashMap<>(required);
+    overrides.remove(DATA);
+    overrides.forEach(builder::set);
+    return builder.build();
+  }
+
+  private boolean replaces(ServerConfig config, HostPort member) {
+    return config.dataDir().toAbsolutePath().normalize().equals(directory)
+        && (!isLoopback(member) || config.listenAddress().equals(member));
+  }
+
+  private static boolean isLoopback(HostPort address) {
+    return address.host().matches("localhost|::1|127\\..*");
+  }
+
+  private boolean listensAt(ServerConfig config, HostPort member) {
     HostPort listen = config.listenAddress();
     if (listen.port() == member.port()
         && List.of("0.0.0.0", "::", member.host()).contains(listen.host())) {
       return true;
     }
     // A trial restore on loopback must not serve at the production address.
-    if (member.host().matches("localhost|::1|127\\..*")
+    if (isLoopback(member)
         || config.effective().stream()
             .anyMatch(it -> it.key().equals(LISTEN) && it.origin() instanceof Origin.BuiltIn)) {
       return false;

@@ -86,7 +86,9 @@ final class FileCommandsTest {
   @Test
   void aFileIsVerifiedAndDamageIsNamed() throws IOException {
     assertThat(shell.run("snapshot", "verify", backup.toString())).isZero();
-    assertThat(shell.out).contains("cluster_id", "index", "members");
+    assertThat(shell.out)
+        .contains("cluster_id", "index", "members")
+        .containsPattern("keys +1\nverdict +ok");
     byte[] damaged = Files.readAllBytes(backup);
     damaged[damaged.length / 2] ^= 1;
     Files.write(backup, damaged);
@@ -174,6 +176,28 @@ final class FileCommandsTest {
     assertThat(restore(folder.resolve("new"), "--config=~/d.toml")).isZero();
 
     assertThat(shell.out).contains("--listen 127.0.0.1:9081");
+  }
+
+  @Test
+  void aDrillGetsItsOwnBackupDirectory() throws IOException {
+    Path file = Files.writeString(folder.resolve("d.toml"), "backup.directory = '/production'");
+    assertThat(restore(folder.resolve("a"), "--config=" + file)).isZero();
+    assertThat(shell.out).contains("backup.directory=" + folder.resolve("a/backups"));
+    assertThat(shell.err).contains("instead of /production");
+
+    shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
+    assertThat(restore(folder.resolve("b"))).isZero();
+    assertThat(shell.out).contains("backup.directory=" + folder.resolve("b/backups"));
+  }
+
+  @Test
+  void aRestoreInPlaceKeepsTheBackupDirectory() {
+    shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
+    shell.environment.put("DENGINE__CLUSTER__DB_ROOT_DIR", folder.resolve("new").toString());
+
+    assertThat(restore(folder.resolve("new"))).isZero();
+
+    assertThat(shell.out + shell.err).doesNotContain("backup.directory");
   }
 
   @Test
