@@ -8,6 +8,7 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
 import dengine.server.config.EffectiveSetting;
+import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,7 @@ final class ConfigCommand extends CliCommand implements Callable<Integer> {
               .println(Json.of(config.effective().stream().map(ConfigCommand::json).toList()));
       case VALUE -> context.out().print(toml(config));
     }
-    config.warnings().forEach(context::report);
+    LocalWarnings.of(config).forEach(context::report);
     EtcdFlags.warnings(context.environment()).forEach(context::report);
     return ExitCode.OK;
   }
@@ -78,7 +79,12 @@ final class ConfigCommand extends CliCommand implements Callable<Integer> {
         text.append('[').append(section).append("]\n");
       }
       text.append("# ").append(setting.meaning()).append('\n');
-      text.append(setting.toml().isEmpty() ? "# " : "");
+      // A schedule without a directory would cause a warning.
+      boolean unused =
+          section.equals("backup")
+              && setting.origin() instanceof Origin.BuiltIn
+              && config.backupDirectory().isEmpty();
+      text.append(setting.toml().isEmpty() || unused ? "# " : "");
       text.append(setting.key(), dot + 1, setting.key().length());
       text.append(" = ").append(setting.toml()).append('\n');
     }

@@ -11,25 +11,31 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
 import dengine.engine.ReplicaStatus;
+import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaSummary;
+import dengine.server.config.ConfigException;
 import dengine.server.config.HostPort;
+import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
     name = "doctor",
     description = {
       "Check whether this machine is suitable for a node: Java, disk, clock, port,"
-          + " limits, memory.",
+          + " limits, memory, configuration.",
+      "If a node is running at --listen, also check its data usage, settings and backups.",
       "Takes a few seconds. Exit code 1: a node cannot run here, or the state of the node that runs"
           + " here is disputed, diverged or being repaired."
     })
@@ -38,19 +44,7 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
   /// Long enough for a TLS handshake and a password check on a busy machine.
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  @Option(
-      names = {"-d", "--dir"},
-      paramLabel = "DIR",
-      description = "The node's data directory, whose disk is measured. Default: ./data.")
-  Path folder = Path.of("data");
-
-  @Option(
-      names = "--listen",
-      paramLabel = "HOST:PORT",
-      description =
-          "The node's address. If a node is running there, its data usage is checked."
-              + " Default: 127.0.0.1:9081.")
-  String listen = "127.0.0.1:9081";
+  @Mixin ConfigOptions options = new ConfigOptions();
 
   @Option(
       names = {"-o", "--output"},
@@ -63,14 +57,18 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    HostPort address;
-    try {
-      address = HostPort.parse(listen);
-    } catch (IllegalArgumentException e) {
-      throw CommandException.usage("--listen " + listen + ": " + e.getMessage());
-    }
-    List<Finding> findings = new ArrayList<>(new Doctor(folder, address).examine());
+    Optional<HostPort> listen = Optional.ofNullable(options.listen).map(DoctorCommand::parse);
+    List<Finding> findings = new ArrayList<>();
+    ServerConfig config = load(findings);
+    HostPort address = listen.orElseGet(() -> reachable(config.listenAddress()));
+    Path folder = options.folder == null ? config.dataDir() : Path.of(options.folder);
+    findings.addAll(new Doctor(folder, address).examine());
     askNode(address, findings);
+    for (String warning : LocalWarnings.of(config)) {
+      if (!findings.contains(ofSetting(warning))) {
+        findings.add(ofSetting(warning));
+      }
+    }
     if (output == OutputFormat.JSON) {
       context.out().println(Json.of(findings.stream().map(DoctorCommand::json).toList()));
     } else {
@@ -81,6 +79,44 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
     return findings.stream().anyMatch(f -> f.verdict() == Finding.Verdict.FAILURE)
         ? ExitCode.NEGATIVE
         : ExitCode.OK;
+  }
+
+  private static HostPort parse(String listen) {
+    try {
+      return HostPort.parse(listen);
+    } catch (IllegalArgumentException e) {
+      throw CommandException.usage("--listen " + listen + ": " + e.getMessage());
+    }
+  }
+
+  private static HostPort reachable(HostPort listen) {
+    return List.of("0.0.0.0", "::").contains(listen.host())
+        ? new HostPort("127.0.0.1", listen.port())
+        : listen;
+  }
+
+  /// Falls back to the defaults, so that the machine is checked even if the settings are invalid.
+  private ServerConfig load(List<Finding> findings) {
+    try {
+      return options.load(context.environment());
+    } catch (ConfigException e) {
+      // CONFIG_PATH may be meant for another application.
+      boolean explicit = options.config != null || !options.settings.isEmpty();
+      Finding.Verdict verdict = explicit ? Finding.Verdict.FAILURE : Finding.Verdict.WARNING;
+      e.problems().forEach(problem -> findings.add(new Finding("config", verdict, problem)));
+      return ServerConfig.defaults();
+    }
+  }
+
+  private static Finding ofSetting(String warning) {
+    return new Finding("config", Finding.Verdict.WARNING, warning);
+  }
+
+  private static Finding ofBackup(BackupSummary backup) {
+    return backup
+        .problem()
+        .map(text -> new Finding("backup", Finding.Verdict.WARNING, text + "; " + backup.last()))
+        .orElseGet(() -> new Finding("backup", Finding.Verdict.OK, backup.last()));
   }
 
   /// Adds the state of the node at this address, or the reason why it could not be asked.
@@ -115,6 +151,8 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
             .warnings()
             .forEach(text -> findings.add(new Finding("security", Finding.Verdict.WARNING, text)));
         known.replicas().ifPresent(view -> findings.addAll(ofReplicas(answered.id(), view)));
+        known.backup().ifPresent(backup -> findings.add(ofBackup(backup)));
+        known.configWarnings().forEach(warning -> findings.add(ofSetting(warning)));
       }
     }
   }

@@ -99,6 +99,7 @@ final class ConfigAndDoctorTest {
     assertThat(shell.run("config", "--config", file.toString(), "-o", "value")).isZero();
 
     assertThat(Files.readString(file)).isEqualTo(shell.out).contains("[raft.election]\n#");
+    assertThat(shell.err).isEmpty();
   }
 
   @Test
@@ -170,7 +171,19 @@ final class ConfigAndDoctorTest {
   void doctorSaysHowFullTheNodeIsThatRunsHere() {
     NodeReport.Details details =
         new NodeReport.Details(
-            1, Optional.empty(), 0, 0, 0, 850, 1000, false, List.of(), Optional.empty(), "");
+            1,
+            Optional.empty(),
+            0,
+            0,
+            0,
+            850,
+            1000,
+            false,
+            List.of(),
+            Optional.empty(),
+            "",
+            List.of(),
+            Optional.empty());
     shell.reports.add(
         new NodeReport.Answered(
             "h:1",
@@ -202,6 +215,22 @@ final class ConfigAndDoctorTest {
 
       assertThat(shell.out).containsPattern("data +warning +not checked.*TLS only; use --tls-ca");
     }
+  }
+
+  @Test
+  void configAndDoctorWarnBeforeANodeHasStarted() throws IOException {
+    Path file = folder.resolve("d.toml");
+    Files.writeString(
+        file,
+        "limits.max_data_size = '9000GiB'\n[backup]\ninterval = 86400\ndirectory = '" + file + "'");
+    String[] expected = {"does not fit in a heap", "86400 has no unit", "is not a directory"};
+
+    assertThat(shell.run("config", "-c", file.toString())).isZero();
+    assertThat(shell.err).contains(expected);
+    shell.run("doctor", "-c", file.toString(), "-d", folder.toString(), "--listen", "127.0.0.1:0");
+    assertThat(shell.out).contains(expected);
+    shell.run("config", "-c", file.toString(), "--set", "storage.state_machine=rocksdb");
+    assertThat(shell.err).doesNotContain("heap");
   }
 
   @Test

@@ -22,6 +22,8 @@ import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -52,6 +54,9 @@ final class NodeSetup {
   /// The source of [#config], if that is a configuration file.
   @Nullable ServerConfig settings;
 
+  /// The warnings about settings that were logged during startup. The node's status repeats them.
+  final List<String> warnings = new ArrayList<>();
+
   StorageOptions storageOptions = StorageOptions.DEFAULT;
   @Nullable StorageEngine storage;
   @Nullable Transport transport;
@@ -79,7 +84,7 @@ final class NodeSetup {
   /// Reports the settings of the file that neither this node nor a server around it honors.
   void checkSettings(boolean storesKeys) {
     if (settings != null && serverPort().isEmpty()) {
-      UnsupportedSettings.check(settings, storesKeys);
+      warnings.addAll(UnsupportedSettings.check(settings, storesKeys));
     }
   }
 
@@ -123,9 +128,7 @@ final class NodeSetup {
       node = builder(located, identity, engine, contents.open(engine), network).start();
       NodeHost host = host(located, node, network);
       N started = contents.attach(host);
-      if (own != null) {
-        serve(started, own);
-      }
+      serve(started, own);
       host.shutdown().watch(started);
       LeaderChangeLogger.follow(started, network);
       if (asksToJoin) {
@@ -143,7 +146,13 @@ final class NodeSetup {
     }
   }
 
-  private static void serve(EmbeddedNode started, GrpcTransport port) {
+  /// @param port the port that this setup has opened, if any
+  private void serve(EmbeddedNode started, @Nullable GrpcTransport port) {
+    if (port == null) {
+      serverPort().ifPresent(shared -> shared.addConfigWarnings(warnings));
+      return;
+    }
+    port.addConfigWarnings(warnings);
     started.host().shutdown().serve(started.serveMembers(port));
     for (String warning : port.warnings()) {
       System.getLogger(EmbeddedNode.class.getName())

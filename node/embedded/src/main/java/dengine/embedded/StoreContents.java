@@ -15,6 +15,7 @@ import dengine.kv.provider.StoreProvider;
 import dengine.kv.watch.Watches;
 import dengine.machine.session.MachineName;
 import dengine.server.config.StateMachineKind;
+import dengine.server.config.check.MemoryWarnings;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,13 +53,16 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
       return MachineName.STORE;
     }
     if (rocksDbMemory().isPresent()) {
-      System.getLogger(StoreContents.class.getName())
-          .log(
-              System.Logger.Level.WARNING,
-              "storage.rocksdb_memory has no effect: it applies only to the store that"
-                  + " storage.state_machine = \"rocksdb\" opens");
+      warn(
+          "storage.rocksdb_memory has no effect: it applies only to the store that"
+              + " storage.state_machine = \"rocksdb\" opens");
     }
     return MachineName.STORE;
+  }
+
+  private void warn(String warning) {
+    System.getLogger(StoreContents.class.getName()).log(System.Logger.Level.WARNING, warning);
+    setup.warnings.add(warning);
   }
 
   private Optional<Long> rocksDbMemory() {
@@ -93,6 +97,10 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
               rocksDbMemory());
       applyLimits(machine);
     }
+    if (machine instanceof KvStore) {
+      MemoryWarnings.ofStore(config.limits(), config.history(), memory).forEach(this::warn);
+    }
+    MemoryWarnings.ofWatches(config.watch(), memory).forEach(this::warn);
     GuardedStore guarded = new GuardedStore(machine);
     Watches watches = watches(machine);
     keepHistory(machine, watches);

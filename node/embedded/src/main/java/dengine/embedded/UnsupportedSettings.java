@@ -44,11 +44,11 @@ final class UnsupportedSettings {
 
   private UnsupportedSettings() {}
 
-  /// Logs the warnings of a configuration.
+  /// Logs and returns the warnings of a configuration.
   ///
   /// @param storesKeys false for a [Replica]
   /// @throws ConfigException with every setting that must be removed
-  static void check(ServerConfig config, boolean storesKeys) {
+  static List<String> check(ServerConfig config, boolean storesKeys) {
     List<String> problems = new ArrayList<>();
     List<String> warnings = new ArrayList<>(config.warnings());
     for (EffectiveSetting setting : changed(config)) {
@@ -67,6 +67,7 @@ final class UnsupportedSettings {
       throw new ConfigException(problems);
     }
     warnings.forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
+    return warnings;
   }
 
   static ConfigException missingRocksDb(ServerConfig config) {

@@ -89,6 +89,7 @@ public final class StandaloneEngine implements AutoCloseable {
     this.http = http;
     this.backups = new ScheduledBackups(engine, config);
     backups.bindTo(registry, node);
+    transport.addToStatus(backups::status);
     this.statuses = new MemberStatuses(transport::dial);
     this.address = transport.address();
     this.loss = LossReport.of("server", engine.nodeId(), StandaloneEngine.class);
@@ -137,6 +138,7 @@ public final class StandaloneEngine implements AutoCloseable {
   private static StandaloneEngine start(
       ServerConfig config, PeerSecurity security, @Nullable HttpEndpoints http) {
     GrpcTransport transport = listen(config, security);
+    transport.addConfigWarnings(config.warnings());
     transport.expectCalls();
     transport.server().expectServices(true); // a node that joins may take long to start
     // The engine owns the transport from here on, and closes it if it cannot start.

@@ -9,6 +9,7 @@ import dengine.cli.output.Table;
 import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.Placement;
+import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaSummary;
 import dengine.grpc.peer.MachineKind;
 import java.util.ArrayList;
@@ -221,12 +222,31 @@ record ClusterStatus(
     };
   }
 
+  /// The last backup of each node that has a schedule.
+  List<String> backupLines() {
+    return answered()
+        .flatMap(node -> backup(node).map(it -> "Node " + node.id() + ": " + it.last()).stream())
+        .toList();
+  }
+
+  private static Optional<BackupSummary> backup(NodeReport.Answered node) {
+    return node.details().flatMap(NodeReport.Details::backup).filter(BackupSummary::isScheduled);
+  }
+
+  private static Map<String, @Nullable Object> backupJson(BackupSummary backup) {
+    return Json.object(
+        "interval_ms", backup.interval().toMillis(),
+        "last_file", backup.lastFile().orElse(null),
+        "age_ms", backup.lastFile().map(_ -> backup.age().toMillis()).orElse(null),
+        "problem", backup.problem().orElse(null));
+  }
+
   /// What operators should change, with the node that says so.
   List<String> warnings() {
     List<String> warnings = new ArrayList<>(replicas().zoneWarnings());
     for (NodeReport.Answered node : answered().toList()) {
       node.details().stream()
-          .flatMap(known -> known.warnings().stream())
+          .flatMap(known -> known.allWarnings().stream())
           .forEach(warning -> warnings.add("node " + node.id() + ": " + warning));
       if (!stateMachine(node).equals(stateMachine())) {
         warnings.add(
@@ -315,7 +335,8 @@ record ClusterStatus(
                   object.put("data_bytes", known.dataBytes());
                   object.put("data_limit_bytes", known.dataLimitBytes());
                   object.put("draining", known.draining());
-                  object.put("warnings", known.warnings());
+                  object.put("warnings", known.allWarnings());
+                  backup(node).ifPresent(backup -> object.put("backup", backupJson(backup)));
                 });
       }
     }

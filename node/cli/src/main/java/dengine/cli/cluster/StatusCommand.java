@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "status",
     description = {
-      "Show role, log positions, release and replica state of every node.",
+      "Show role, log positions, release, replica state and last backup of every node.",
       "Exit code 1: a replica is disputed, diverged or being repaired; 5: there is no"
           + " leader, or no node responded; 3: all nodes deny this user access."
     })
@@ -40,6 +40,7 @@ public final class StatusCommand extends ClusterCommand {
             .ifPresent(name -> context.out().println("State machine: " + name + "."));
         replicas.toleranceLine().ifPresent(context.out()::println);
         replicas.lines().forEach(context.out()::println);
+        status.backupLines().forEach(context.out()::println);
       }
       case JSON -> context.out().println(Json.of(status.json()));
       case VALUE -> context.out().println(status.leader().map(l -> l.address()).orElse(""));

@@ -7,6 +7,7 @@ import dengine.api.Lifecycle;
 import dengine.api.ReadPolicy;
 import dengine.client.GrpcClient;
 import dengine.client.admin.GrpcAdmin;
+import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaMessages;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
@@ -284,7 +285,9 @@ public final class GrpcConnector implements Connector {
             answer.getDraining(),
             answer.getWarningsList(),
             ReplicaMessages.decode(answer),
-            answer.getStateMachine()));
+            answer.getStateMachine(),
+            answer.getConfigWarningsList(),
+            BackupSummary.of(answer)));
   }
 
   private static NodeReport.SnapshotInfo snapshot(StatusResponse.KeptSnapshot snapshot) {

@@ -1,7 +1,9 @@
 package dengine.cli.context;
 
 import dengine.engine.ReplicaStatus;
+import dengine.grpc.admin.BackupSummary;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -100,6 +102,8 @@ public sealed interface NodeReport {
   /// @param warnings what an operator should change
   /// @param replicas the node's view of all members; empty if it runs release 0.2.0 or earlier
   /// @param stateMachine the name of an application's state machine; empty for the key-value store
+  /// @param configWarnings settings that have no effect or are probably mistakes
+  /// @param backup empty if the node is embedded, or runs release 0.3.0 or earlier
   record Details(
       long firstIndex,
       Optional<SnapshotInfo> snapshot,
@@ -111,10 +115,21 @@ public sealed interface NodeReport {
       boolean draining,
       List<String> warnings,
       Optional<ReplicaStatus> replicas,
-      String stateMachine) {
+      String stateMachine,
+      List<String> configWarnings,
+      Optional<BackupSummary> backup) {
 
     public Details {
       warnings = List.copyOf(warnings);
+      configWarnings = List.copyOf(configWarnings);
+    }
+
+    /// The warnings about security, settings and backups.
+    public List<String> allWarnings() {
+      List<String> all = new ArrayList<>(warnings);
+      all.addAll(configWarnings);
+      backup.flatMap(BackupSummary::problem).ifPresent(all::add);
+      return all;
     }
 
     private static final int WARNING_PERCENT = 80;

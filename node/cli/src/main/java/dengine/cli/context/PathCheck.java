@@ -1,5 +1,6 @@
 package dengine.cli.context;
 
+import dengine.server.config.check.PathMistakes;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -72,7 +73,7 @@ public final class PathCheck {
         Files.exists(folder)
             ? folder + " is not a directory: choose another path"
             : "directory " + folder + " does not exist: create it first, or choose another path";
-    throw refusal("", file, "cannot be written, " + why);
+    throw refusal("", file, "cannot be written, " + PathMistakes.inSpelling(file).orElse(why));
   }
 
   private static CommandException refusal(String what, Path path, String why) {

@@ -173,7 +173,19 @@ final class ReplicaCommandsTest {
   private static NodeReport report(int id, Standing standing, ReplicaStatus view) {
     NodeReport.Details details =
         new NodeReport.Details(
-            1, Optional.empty(), 0, 0, 0, 0, 0, false, List.of(), Optional.of(view), "");
+            1,
+            Optional.empty(),
+            0,
+            0,
+            0,
+            0,
+            0,
+            false,
+            List.of(),
+            Optional.of(view),
+            "",
+            List.of(),
+            Optional.empty());
     String role = id == 1 ? "leader" : "follower";
     return new NodeReport.Answered(
         "h:" + id, id, 7, role, 1, 1, 99, 99, 99, standing, List.of(), Optional.of(details));

@@ -58,7 +58,9 @@ final class TopCommandTest {
                 false,
                 List.of(),
                 Optional.empty(),
-                "")));
+                "",
+                List.of(),
+                Optional.empty())));
   }
 
   private static NodeReport leader(long commit) {
@@ -86,7 +88,9 @@ final class TopCommandTest {
                 true,
                 List.of(),
                 Optional.empty(),
-                "")));
+                "",
+                List.of(),
+                Optional.empty())));
   }
 
   @Test

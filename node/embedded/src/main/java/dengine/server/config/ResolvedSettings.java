@@ -9,7 +9,7 @@ import org.tomlj.TomlArray;
 /// The value of every setting after merging all sources, and the problems found on the way.
 final class ResolvedSettings {
 
-  private record Value<T>(T value, Origin origin) {}
+  private record Value<T>(T value, RawValue given) {}
 
   private final Map<String, Value<?>> values = new HashMap<>();
   private final List<String> problems;
@@ -28,7 +28,7 @@ final class ResolvedSettings {
 
   private <T> void parse(Setting<T> setting, RawValue raw) {
     try {
-      values.put(setting.key(), new Value<>(setting.type().parse(raw.value()), raw.origin()));
+      values.put(setting.key(), new Value<>(setting.type().parse(raw.value()), raw));
     } catch (ValueType.InvalidValue e) {
       problems.add(problem(setting, raw.origin(), shown(raw.value()), e.reason()));
     }
@@ -62,9 +62,28 @@ final class ResolvedSettings {
 
   /// Reports a value that contradicts another setting, where the list of permitted values would not
   /// help. The reason says what to change.
-  <T> void rejectCombination(Setting<T> setting, String reason) {
+  void rejectCombination(Setting<?> setting, String reason) {
+    problems.add(describe(setting) + ": " + reason);
+  }
+
+  /// The origin, key and value of a setting, to begin a message with.
+  <T> String describe(Setting<T> setting) {
     String shown = optional(setting).map(setting.type()::toml).orElse("none");
-    problems.add(origin(setting) + ": " + setting.key() + " = " + shown + ": " + reason);
+    return origin(setting) + ": " + setting.key() + " = " + shown;
+  }
+
+  /// Like [#describe], with the value as the user wrote it.
+  String describeAsGiven(Setting<?> setting) {
+    Value<?> found = values.get(setting.key());
+    return found == null
+        ? describe(setting)
+        : origin(setting) + ": " + setting.key() + " = " + shown(found.given().value());
+  }
+
+  /// The value as the user wrote it; empty if the default applies.
+  Optional<String> givenText(Setting<?> setting) {
+    return Optional.ofNullable(values.get(setting.key()))
+        .map(found -> found.given().value().toString().strip());
   }
 
   /// All settings as they are in force, in the order of the file.
@@ -82,7 +101,7 @@ final class ResolvedSettings {
 
   Origin origin(Setting<?> setting) {
     Value<?> found = values.get(setting.key());
-    return found == null ? new Origin.BuiltIn() : found.origin();
+    return found == null ? new Origin.BuiltIn() : found.given().origin();
   }
 
   private static String problem(Setting<?> setting, Origin origin, String shown, String reason) {

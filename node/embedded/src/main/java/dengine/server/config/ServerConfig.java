@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// @param stateMachine where keys and values are stored
 /// @param httpAddress the address for health and metrics over HTTP; empty for none
 /// @param effective every setting with its value and the origin of that value
-/// @param warnings one line for each setting that is accepted but has no effect
+/// @param warnings one line for each setting that is accepted, but has no effect or is probably a
+///     mistake
 /// @param tls the TLS settings for peer and client connections
 /// @param administratorFile name and password of a user who becomes an administrator
 /// @param auditFile where `dengine server` writes the audit log; an application configures the

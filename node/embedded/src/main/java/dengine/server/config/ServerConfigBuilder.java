@@ -125,7 +125,7 @@ public final class ServerConfigBuilder {
         values.get(Settings.STATE_MACHINE),
         values.optional(Settings.HTTP_ADDRESS),
         values.effective(),
-        Stream.concat(fileWarnings.stream(), warnings(values).stream()).toList(),
+        Stream.concat(fileWarnings.stream(), SettingWarnings.of(values).stream()).toList(),
         tls(values),
         values.optional(Settings.ADMINISTRATOR_FILE),
         values.optional(Settings.AUDIT_FILE),
@@ -344,24 +344,5 @@ public final class ServerConfigBuilder {
         values.get(Settings.MAX_KEYS_PER_READ),
         values.optional(Settings.MAX_DATA).orElse(0L),
         values.get(Settings.MAX_TXN_OPS));
-  }
-
-  private static List<String> warnings(ResolvedSettings values) {
-    Duration twice = values.get(Settings.ELECTION_TIMEOUT_MIN).multipliedBy(2);
-    return values
-        .optional(Settings.ELECTION_TIMEOUT_MAX)
-        .filter(max -> !max.equals(twice))
-        .map(
-            max ->
-                values.origin(Settings.ELECTION_TIMEOUT_MAX)
-                    + ": "
-                    + Settings.ELECTION_TIMEOUT_MAX.key()
-                    + " = "
-                    + Settings.ELECTION_TIMEOUT_MAX.type().toml(max)
-                    + " has no effect: election timing depends only on"
-                    + " election_timeout_min; remove the setting, or set it to "
-                    + Settings.ELECTION_TIMEOUT_MAX.type().toml(twice))
-        .map(List::of)
-        .orElse(List.of());
   }
 }

@@ -1,6 +1,7 @@
 package dengine.server.config;
 
 import static dengine.server.config.UnitValues.byteSize;
+import static dengine.server.config.UnitValues.longTimeSpan;
 import static dengine.server.config.UnitValues.timeSpan;
 import static dengine.server.config.ValueTypes.address;
 import static dengine.server.config.ValueTypes.choice;
@@ -249,7 +250,7 @@ final class Settings {
   static final Setting<Duration> SNAPSHOT_AGE =
       setting(
           "raft.snapshot.max_age",
-          timeSpan(Duration.ofSeconds(1), Duration.ofDays(3650)),
+          longTimeSpan(Duration.ofDays(3650)),
           Duration.ofHours(1),
           "the time after which a new snapshot is taken, if any entry was applied");
   static final Setting<Integer> SNAPSHOT_RETAIN =
@@ -375,7 +376,7 @@ final class Settings {
   static final Setting<Duration> HISTORY_AGE =
       setting(
           "storage.history.max_age",
-          timeSpan(Duration.ofSeconds(1), Duration.ofDays(3650)),
+          longTimeSpan(Duration.ofDays(3650)),
           Duration.ofMillis(HISTORY_BOUNDS.millis()),
           "how long changes stay in the history, with automatic retention");
 
@@ -431,7 +432,7 @@ final class Settings {
   static final Setting<Duration> BACKUP_INTERVAL =
       setting(
           "backup.interval",
-          timeSpan(Duration.ofSeconds(1), Duration.ofDays(31)),
+          longTimeSpan(Duration.ofDays(31)),
           Duration.ofHours(1),
           "the time between two scheduled backups");
   static final Setting<Integer> BACKUP_RETAIN =

@@ -49,6 +49,28 @@ final class UnitValues {
         value -> ValueType.quoted(text(value)));
   }
 
+  /// A duration of at least a second that is usually hours long, so that users do not expect a
+  /// plain number to mean milliseconds.
+  static ValueType<Duration> longTimeSpan(Duration max) {
+    ValueType<Duration> span = timeSpan(Duration.ofSeconds(1), max);
+    return new ValueType<>(
+        "1s to " + text(max) + ", for example \"30m\", \"12h\" or \"1d\"",
+        raw -> {
+          try {
+            return span.parse(raw);
+          } catch (InvalidValue e) {
+            throw isPlainNumber(raw.toString())
+                ? new InvalidValue("needs a unit, because a plain number means milliseconds")
+                : e;
+          }
+        },
+        span.writer());
+  }
+
+  static boolean isPlainNumber(String text) {
+    return text.strip().matches("[0-9]+(\\.[0-9]+)?");
+  }
+
   /// A size in bytes. A number without a unit means bytes.
   static ValueType<Long> byteSize(long min, long max) {
     long large = 64 << 20;

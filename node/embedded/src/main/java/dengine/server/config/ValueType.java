@@ -44,9 +44,17 @@ record ValueType<T>(String permitted, Parser<T> parser, Function<T, String> writ
 
   /// Writes a value's text as a TOML string.
   static String quoted(Object value) {
-    return '"'
-        + value.toString().replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")
-        + '"';
+    StringBuilder text = new StringBuilder("\"");
+    String plain = value.toString();
+    for (int i = 0; i < plain.length(); i++) {
+      char c = plain.charAt(i);
+      switch (c) {
+        case '\\', '"' -> text.append('\\').append(c);
+        case '\n' -> text.append("\\n");
+        default -> text.append(Character.isISOControl(c) ? "\\u%04x".formatted((int) c) : c);
+      }
+    }
+    return text.append('"').toString();
   }
 
   /// The raw value as text without surrounding blanks.

@@ -3,6 +3,7 @@ package dengine.server.config;
 import dengine.engine.spi.Placement;
 import dengine.server.config.ValueType.InvalidValue;
 import dengine.server.config.ValueType.Parser;
+import dengine.server.config.check.PathMistakes;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -194,7 +195,8 @@ final class ValueTypes {
   private static Path parseFile(Object raw) throws InvalidValue {
     Path path = parsePath(raw);
     if (!Files.isReadable(path) || Files.isDirectory(path)) {
-      throw new InvalidValue(Files.exists(path) ? "not a readable file" : "no such file");
+      String hint = PathMistakes.inSpelling(path).map(mistake -> ": " + mistake).orElse("");
+      throw new InvalidValue(Files.exists(path) ? "not a readable file" : "no such file" + hint);
     }
     return path;
   }

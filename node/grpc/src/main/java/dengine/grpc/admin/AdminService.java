@@ -41,7 +41,7 @@ import java.util.function.Supplier;
 /// @param machine the name of the state machine; empty for the key-value store
 /// @param activity requests served so far
 /// @param drained runs after the node was taken out of service, or back into it
-/// @param warnings what an operator should change
+/// @param statusParts fields of the status that the engine does not know, such as warnings
 public record AdminService(
     AdminCalls calls,
     String machine,
@@ -49,7 +49,7 @@ public record AdminService(
     Supplier<ReplicaStatus> replicas,
     Supplier<ServiceActivity> activity,
     Runnable drained,
-    Supplier<List<String>> warnings)
+    Supplier<List<StatusResponse>> statusParts)
     implements AdminGrpc.AsyncService {
 
   @Override
@@ -182,10 +182,10 @@ public record AdminService(
             .setWatches(served.watches())
             .setRequests(served.requests())
             .setDraining(calls.isDraining())
-            .addAllWarnings(warnings.get())
             .setReplicas(ReplicaMessages.encode(replicas.get()))
             .setDataBytes(node.capacity().usedBytes())
             .setDataLimitBytes(node.capacity().isLimited() ? node.capacity().limitBytes() : 0);
+    statusParts.get().forEach(response::mergeFrom);
     node.history()
         .snapshot()
         .ifPresent(

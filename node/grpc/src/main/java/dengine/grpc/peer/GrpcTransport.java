@@ -10,6 +10,7 @@ import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.server.GrpcServer;
+import dengine.proto.v1.StatusResponse;
 import dengine.raft.Message;
 import dengine.tls.NodeCertificates;
 import io.grpc.ManagedChannel;
@@ -33,11 +34,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The gRPC transport of a node: carries messages to its peers, and serves clients at the same
@@ -70,6 +73,7 @@ public final class GrpcTransport implements Transport {
   private final GrpcServer server;
   private final Map<Integer, String> fallbacks = new ConcurrentHashMap<>();
   private final PeerLinks peerLinks = new PeerLinks(this::link);
+  private final List<Supplier<StatusResponse>> statusParts = new CopyOnWriteArrayList<>();
   private volatile boolean sharesThread;
   private final DialledChannels dialled = new DialledChannels();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -191,6 +195,23 @@ public final class GrpcTransport implements Transport {
   /// What an operator should change about the security of this node, a sentence each.
   public List<String> warnings() {
     return security.warnings(options.listen());
+  }
+
+  /// Adds fields to the status that this port serves. The supplier must not block.
+  public void addToStatus(Supplier<StatusResponse> part) {
+    statusParts.add(part);
+  }
+
+  /// Adds warnings about the node's settings to the status that this port serves.
+  public void addConfigWarnings(List<String> warnings) {
+    StatusResponse part = StatusResponse.newBuilder().addAllConfigWarnings(warnings).build();
+    addToStatus(() -> part);
+  }
+
+  /// The [#warnings] and everything that was added to the status.
+  public List<StatusResponse> statusParts() {
+    StatusResponse own = StatusResponse.newBuilder().addAllWarnings(warnings()).build();
+    return Stream.concat(Stream.of(own), statusParts.stream().map(Supplier::get)).toList();
   }
 
   /// The port on which this node listens.

@@ -29,6 +29,7 @@ import dengine.kv.access.CallerAware;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
+import dengine.proto.v1.StatusResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import java.net.SocketAddress;
@@ -63,6 +64,7 @@ public final class MemberServices implements AutoCloseable {
   ///
   /// @param machine the name of the state machine; empty for the key-value store
   /// @param dial connects to another member at `host:port`
+  /// @param statusParts fields of the status that the engine does not know, such as warnings
   /// @param maxRequestBytes the configured limit of one request, which clients are told
   /// @param network encodes responses
   /// @param pacing whether connections with large requests are currently held back
@@ -72,7 +74,7 @@ public final class MemberServices implements AutoCloseable {
       String machine,
       Function<String, ManagedChannel> dial,
       RequestCounter requests,
-      Supplier<List<String>> warnings,
+      Supplier<List<StatusResponse>> statusParts,
       ConnectionTrust trust,
       PasswordAuthenticator passwords,
       int maxRequestBytes,
@@ -83,6 +85,7 @@ public final class MemberServices implements AutoCloseable {
       Consumer<SocketAddress> disconnect) {}
 
   final Port port;
+  final Member member;
   final AdminCalls calls;
   final CallerInterceptor callers;
   final List<ServerServiceDefinition> services;
@@ -91,6 +94,7 @@ public final class MemberServices implements AutoCloseable {
   /// Creates the services without registering them.
   public MemberServices(Port port, Member member, ServiceOptions options) {
     this.port = port;
+    this.member = member;
     this.calls = new AdminCalls(member.admin(), options);
     this.lifecycle = new LifecycleService(member.lifecycle(), port.identity());
     var joins =
@@ -105,7 +109,7 @@ public final class MemberServices implements AutoCloseable {
             member.replicas(),
             port.requests()::activity,
             lifecycle::drainChanged,
-            port.warnings());
+            port.statusParts());
     List<ServerServiceDefinition> all = new ArrayList<>();
     all.add(ClusterManagementServiceGrpc.bindService(cluster));
     all.add(AdminGrpc.bindService(operators));
@@ -127,7 +131,7 @@ public final class MemberServices implements AutoCloseable {
             transport.options().machine().name(),
             transport::dial,
             transport.requestCounter(),
-            transport::warnings,
+            transport::statusParts,
             transport.trust(),
             transport.passwords(),
             transport.options().maxMessageBytes(),

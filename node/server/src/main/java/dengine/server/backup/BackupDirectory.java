@@ -7,6 +7,7 @@ import dengine.storage.SnapshotFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /// One node's backups in a directory that other nodes and programs may also use. Only files named
-/// `dengine-TIME-OWNER.snap` are ever read or deleted.
+/// `dengine-TIME-OWNER.snap` are ever deleted.
 ///
 /// @param owner identifies the node in file names
 /// @param freeBytes returns the free space of a directory
@@ -49,6 +50,35 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
   private static long usableBytes(Path directory) {
     File file = directory.toFile();
     return file.getTotalSpace() == 0 ? Long.MAX_VALUE : file.getUsableSpace();
+  }
+
+  /// Adds the cluster id to the file names if this node is new to a directory that holds another
+  /// cluster's backups. Otherwise the files of a restore drill would look like production's.
+  BackupDirectory forCluster(long clusterId) throws IOException {
+    var labeled =
+        new BackupDirectory(path, owner + "-cluster-" + Long.toHexString(clusterId), freeBytes);
+    if (Files.notExists(path) || !newestFirst().isEmpty()) {
+      return this;
+    }
+    if (!labeled.newestFirst().isEmpty()) {
+      return labeled;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(path, PREFIX + "*Z-node*.snap")) {
+      for (Path file : files) {
+        if (mayBeForeign(file, clusterId)) {
+          return labeled;
+        }
+      }
+    }
+    return this;
+  }
+
+  private static boolean mayBeForeign(Path file, long clusterId) {
+    try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
+      return snapshot.clusterId() != clusterId;
+    } catch (StorageException unreadable) {
+      return Files.exists(file); // it may be another user's, or have just been rotated out
+    }
   }
 
   Path file(Instant time) {

@@ -3,16 +3,21 @@ package dengine.server.backup;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.NodeException;
 import dengine.engine.ReplicaStatus;
+import dengine.proto.v1.BackupStatus;
+import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ServerConfig;
+import dengine.server.config.check.PathMistakes;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Backs up this node's state every `backup.interval`, whether or not it is the leader. A failure
 /// is logged, counted and retried, and never stops the node.
 ///
-/// The thread `dengine-backup` does all the work; any thread may read the metrics.
+/// The thread `dengine-backup` does all the work; any thread may read the metrics and the status.
 public final class ScheduledBackups implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ScheduledBackups.class.getName());
   private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
@@ -38,6 +43,11 @@ public final class ScheduledBackups implements AutoCloseable {
 
   /// When the last good backup began, on the monotonic clock.
   private volatile long lastGoodNanos = System.nanoTime();
+
+  private volatile String lastFile = "";
+
+  /// Why the latest attempt failed; empty if it succeeded.
+  private volatile String failure = "";
 
   private volatile boolean closed;
 
@@ -73,20 +83,40 @@ public final class ScheduledBackups implements AutoCloseable {
     thread.ifPresent(Thread::start);
   }
 
+  /// The part of the node's status that describes its backups.
+  public StatusResponse status() {
+    return StatusResponse.newBuilder()
+        .setBackup(
+            BackupStatus.newBuilder()
+                .setIntervalMs(interval.toMillis())
+                .setLastFile(lastFile)
+                .setAgeMs(age().toMillis())
+                .setFailure(failure))
+        .build();
+  }
+
   private Duration age() {
     return Duration.ofNanos(System.nanoTime() - lastGoodNanos);
   }
 
-  private void run(Path path) {
+  private BackupDirectory open(Path path) throws IOException {
+    Optional<String> remote = PathMistakes.remote(path);
+    if (remote.isPresent()) {
+      throw new IOException("backup.directory: " + remote.get());
+    }
     // Ids alone do not identify the owner: an empty cluster that is started by mistake has the same
     // ones, and would rotate out the backups of the lost data.
     String owner = "node%s-%016x".formatted(engine.nodeId(), engine.node().incarnation());
-    BackupDirectory directory = new BackupDirectory(path.toAbsolutePath(), owner);
+    return new BackupDirectory(path.toAbsolutePath(), owner)
+        .forCluster(engine.node().identity().clusterId());
+  }
+
+  private void run(Path path) {
     try {
-      Thread.sleep(resume(directory));
+      Thread.sleep(resume(path));
       Duration retry = FIRST_RETRY;
       while (isRunning()) {
-        if (attempt(directory)) {
+        if (attempt(path)) {
           retry = FIRST_RETRY;
           Thread.sleep(interval.minus(age()));
         } else if (isRunning()) {
@@ -100,31 +130,37 @@ public final class ScheduledBackups implements AutoCloseable {
   }
 
   /// Continues the schedule from before a restart, and returns the time until the next backup.
-  private Duration resume(BackupDirectory directory) {
+  private Duration resume(Path path) {
     try {
+      BackupDirectory directory = open(path);
       Optional<Instant> newest = directory.newestVerified(Instant.now());
       if (newest.isPresent()) {
         lastGoodNanos = System.nanoTime() - Duration.between(newest.get(), Instant.now()).toNanos();
-        return interval.minus(age());
+        lastFile = directory.file(newest.get()).toString();
+        // Otherwise nobody would learn of the problem until the next backup is due.
+        return PathMistakes.unwritable(path).isPresent() ? Duration.ZERO : interval.minus(age());
       }
     } catch (IOException | RuntimeException e) {
-      failed("backup-failed", directory, e);
+      failed("backup-failed", "the backup failed", path, e);
     }
     return Duration.ZERO;
   }
 
-  private boolean attempt(BackupDirectory directory) throws InterruptedException {
+  private boolean attempt(Path path) throws InterruptedException {
+    BackupDirectory directory;
     Instant time;
     try {
+      directory = open(path);
       time = backUp(directory);
     } catch (IOException | ExecutionException | RuntimeException e) {
-      failed("backup-failed", directory, e);
+      failed("backup-failed", "the backup failed", path, e);
       return false;
     }
     try {
       directory.retain(config.backupRetain(), time);
+      failure = "";
     } catch (IOException | RuntimeException e) {
-      failed("backup-cleanup-failed", directory, e);
+      failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
     }
     return true;
   }
@@ -149,6 +185,7 @@ public final class ScheduledBackups implements AutoCloseable {
           }
         });
     lastGoodNanos = start;
+    lastFile = directory.file(time).toString();
     LOG.log(
         Level.INFO,
         "event=backup-saved node={0} file=\"{1}\" millis={2}",
@@ -192,17 +229,25 @@ public final class ScheduledBackups implements AutoCloseable {
     }
   }
 
-  private void failed(String event, BackupDirectory directory, Exception cause) {
+  private void failed(String event, String what, Path path, Exception cause) {
     if (isRunning()) {
+      failure = what + ": " + reason(path, cause);
       failures.incrementAndGet();
       LOG.log(
           Level.WARNING,
           "event={0} node={1} directory=\"{2}\" cause=\"{3}\"",
           event,
           String.valueOf(engine.nodeId()),
-          directory.path(),
+          path.toAbsolutePath(),
           cause);
     }
+  }
+
+  private static String reason(Path path, Exception cause) {
+    // The message of a FileSystemException is often only a path.
+    return cause instanceof FileSystemException
+        ? PathMistakes.unwritable(path).orElseGet(cause::toString)
+        : Objects.requireNonNullElseGet(cause.getMessage(), cause::toString);
   }
 
   private Duration atMostInterval(Duration time) {

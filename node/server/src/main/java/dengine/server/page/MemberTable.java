@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.Capacity;
+import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.admin.MemberStatuses.Answered;
 import dengine.grpc.admin.MemberStatuses.Report;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// Builds the console's member table from each member's own status and the leader's view of it.
 final class MemberTable {
@@ -149,6 +151,17 @@ final class MemberTable {
     json.addProperty("requests", status.getRequests());
     json.addProperty("watches", status.getWatches());
     json.addProperty("draining", status.getDraining());
-    json.add("warnings", Wire.strings(status.getWarningsList().stream()));
+    json.add(
+        "warnings",
+        Wire.strings(
+            Stream.concat(
+                status.getWarningsList().stream(), status.getConfigWarningsList().stream())));
+    BackupSummary.of(status)
+        .filter(BackupSummary::isScheduled)
+        .ifPresent(
+            backup -> {
+              json.addProperty("backup", backup.last());
+              backup.problem().ifPresent(problem -> json.addProperty("backupProblem", problem));
+            });
   }
 }

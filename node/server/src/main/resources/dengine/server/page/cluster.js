@@ -22,6 +22,8 @@ function problems({hasLeader, alarms, members}) {
     ...alarms.map(alarm => ['A replica differs', `${alarm}.`]),
     full.length > 0 && ['Quota nearly full',
       `${full.join(', ')}. Delete keys, or raise limits.max_data_size on all nodes.`],
+    ...members.filter(member => member.backupProblem).map(({id, backupProblem}) =>
+      ['Backup problem', `on node ${id}, ${backupProblem}.`]),
   ].filter(Boolean);
 }
 

@@ -40,6 +40,12 @@ const PLACEMENT = [
   ['Priority', member => member.priority, '.number'],
 ];
 
+const BACKUPS = [
+  ['Node', member => h('strong', member.id)],
+  ['State', member => member.backupProblem ? badge('failing', 'bad') : badge('scheduled', 'good')],
+  ['Details', member => member.backup],
+];
+
 export const overview = () => [
   h('div.bar', h('h1', 'Overview'), live(async () => h('span.quiet',
     `Cluster ${cluster.cluster}, seen from node ${cluster.node}; `,
@@ -53,4 +59,6 @@ export const overview = () => [
     cluster.members.map(({id, warnings = []}) =>
       warnings.map(warning => h('p.bad', `Node ${id}: ${warning}`))),
   ])),
+  card('Backups', live(async () =>
+    table(BACKUPS, cluster.members.filter(member => member.backup), 'No member reports scheduled backups.'))),
 ];

@@ -97,6 +97,23 @@ final class ScheduledBackupsTest {
   }
 
   @Test
+  void aSecondClusterInADirectoryLabelsItsFilesAndDeletesNoOthers() throws IOException {
+    Path production = firstBackup();
+    var newcomer = new BackupDirectory(backups(), "node1-b");
+    long cluster = servers.getFirst().engine().node().identity().clusterId();
+    assertThat(newcomer.forCluster(cluster)).isEqualTo(newcomer);
+
+    BackupDirectory drill = newcomer.forCluster(0xd2111);
+    Path file = Files.createFile(drill.file(NOON));
+    drill.retain(1, NOON);
+
+    assertThat(file.toString()).endsWith("-node1-b-cluster-d2111.snap");
+    assertThat(files()).containsExactlyInAnyOrder(production, file);
+    Files.delete(production);
+    assertThat(newcomer.forCluster(0xd2111)).isEqualTo(drill);
+  }
+
+  @Test
   void aBackupLeavesSpaceForTheLog() {
     var directory = new BackupDirectory(backups(), "a", _ -> 300L << 20);
 

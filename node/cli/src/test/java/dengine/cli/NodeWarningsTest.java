@@ -1,0 +1,81 @@
+package dengine.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dengine.cli.context.GrpcConnector;
+import dengine.embedded.EmbeddedEngine;
+import dengine.fixtures.TestPorts;
+import dengine.server.StandaloneEngine;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What `status` and `doctor` say about the settings and backups of a real node.
+@Tag("slow")
+final class NodeWarningsTest {
+  private static final Duration LONG = Duration.ofSeconds(90);
+
+  @TempDir Path folder;
+  private final Shell shell = new Shell();
+  private final String address = "127.0.0.1:" + TestPorts.port();
+
+  @Test
+  void aFailureIsShownUntilABackupSucceeds() throws IOException {
+    Path backups = Files.createFile(folder.resolve("copies"));
+    var config =
+        config().set("backup.directory", backups.toString()).set("backup.interval", "2000");
+    try (var _ = StandaloneEngine.start(config.build())) {
+      await().atMost(LONG).until(() -> status("table").contains("the backup failed"));
+      assertThat(doctor())
+          .containsPattern("backup +warning .*copies is not a directory.*no backup yet")
+          .containsPattern("config +warning .*backup.interval")
+          .containsPattern("config +warning +limits.max_data_size");
+
+      Files.delete(backups);
+
+      await().atMost(LONG).until(() -> status("json").contains("\"problem\":null"));
+      assertThat(status("table")).contains("Node 1: last backup ", backups + "/dengine-");
+    }
+  }
+
+  @Test
+  void aUrlDoesNotBecomeALocalDirectory() {
+    try (var _ = StandaloneEngine.start(config().set("backup.directory", "s3://b/x").build())) {
+      await().atMost(LONG).until(() -> status("table").contains("failed: backup.directory: URLs"));
+    }
+    assertThat(Path.of("s3:")).doesNotExist();
+  }
+
+  @Test
+  void doctorRepeatsTheWarningsOfAnEmbeddedNode() {
+    var config = config().set("storage.history.max_size", "900GiB").set("backup.retain", "3");
+    try (var _ = EmbeddedEngine.builder(config.build()).start()) {
+      assertThat(doctor()).contains("max_data_size =", "history.max_size =", "backup.retain =");
+    }
+  }
+
+  private ServerConfigBuilder config() {
+    shell.connector = new GrpcConnector();
+    return ServerConfig.builder()
+        .set("cluster.db_root_dir", folder.resolve("data").toString())
+        .set("cluster.listen_address", address)
+        .set("limits.max_data_size", "9000GiB");
+  }
+
+  private String status(String format) {
+    shell.run("status", "--endpoints", address, "-t", "60s", "-o", format);
+    return shell.out + shell.err;
+  }
+
+  private String doctor() {
+    shell.run("doctor", "--dir", folder.toString(), "--listen", address);
+    return shell.out;
+  }
+}

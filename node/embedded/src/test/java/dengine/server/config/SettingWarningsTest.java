@@ -1,0 +1,87 @@
+package dengine.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class SettingWarningsTest {
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '^',
+      textBlock =
+          """
+          s3://bucket/x | URLs
+          file:///var/x | URLs
+          "gs://bucket" | URLs
+          nas.test:/export | remote
+          me@nas:x | remote
+          [::1]:/x | remote
+          nas:x | host:path
+          ~/x | ~ is not expanded
+          ~me/x | ~ is not expanded
+          $HOME/x | variables
+          /var/${NODE} | variables
+          %APPDATA%/x | variables
+          "/var/x" | quotes
+          '/var/x' | quotes
+          /var/x # nightly | comment
+          /a, /b | list
+          /var/ x | stray space
+          /var/a\bc | invisible
+          D:/x | Windows
+          """)
+  void aMisleadingPathIsExplainedInEverySetting(String path, String hint) {
+    for (String key : List.of("cluster.db_root_dir", "backup.directory", "security.audit_file")) {
+      assertThat(with(key, path).warnings()).singleElement().asString().contains(key, hint);
+    }
+    assertThat(with("backup.directory", path).backupDirectory()).contains(Path.of(path));
+    assertThatThrownBy(() -> with("security.tls.authority", path)).hasMessageContaining(hint);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {" /var/x ", "/my disk/it's", "./nas:/x", "/a/12:00", "data2", "/c$/a~1"})
+  void anOrdinaryPathCausesNoWarning(String path) {
+    assertThat(with("backup.directory", path).warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"data", "./data/backups", "other/../data/x"})
+  void backupsInsideTheDataDirectoryCauseAWarning(String path) {
+    assertThat(with("backup.directory", path).warnings().toString()).contains("inside the data");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup.interval", "storage.history.max_age", "raft.snapshot.max_age"})
+  void aLongDurationNeedsAClearUnit(String key) {
+    assertThat(with(key, "1d").warnings()).isEmpty();
+    assertThat(with(key, "86400").warnings().toString()).contains(key, "86400 milliseconds");
+    assertThat(with(key, "1M").warnings().toString()).contains(key, "not months");
+    assertThatThrownBy(() -> with(key, "24")).hasMessageContaining("needs a unit");
+    assertThatThrownBy(() -> with(key, "daily")).hasMessageContaining("\"1d\"");
+  }
+
+  @Test
+  void settingsThatDependOnAnotherOneCauseAWarningWithoutIt() {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("backup.interval", "1h")
+            .set("backup.retain", "7")
+            .set("storage.history.retention", "manual")
+            .set("storage.history.max_age", "2h")
+            .build();
+
+    assertThat(config.warnings()).hasSize(3).allMatch(line -> line.contains("has no effect"));
+  }
+
+  private static ServerConfig with(String key, String value) {
+    return ServerConfig.builder().set("backup.directory", "/backups").set(key, value).build();
+  }
+}
