@@ -20,8 +20,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Parses a transaction in the format of `etcdctl txn`: conditions, operations on success, and
-/// operations on failure. Each empty line ends a part, unless `then` and `else` label the parts.
-/// Lines that start with # are comments.
+/// operations on failure. Each empty line ends a part, unless there is a `then` or `else` label.
+/// Lines that start with # are comments. A layout that can be read in two ways is rejected.
 ///
 /// ```
 /// mod("leader") = "0"
@@ -35,6 +35,8 @@ final class TransactionText {
 
   /// May stand on a line before the second and the third part.
   private static final List<String> NAMES = List.of("then", "else");
+
+  private static final Pattern MISSPELLED_LABEL = Pattern.compile("(?i)(then|else)\\b");
 
   private static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"|'[^']*+'";
 
@@ -52,6 +54,9 @@ final class TransactionText {
   private final Encoding encoding;
   private int line;
 
+  /// The first line of a success part that could also be the failure part; 0 if there is none.
+  private int ambiguousLine;
+
   private TransactionText(Encoding encoding) {
     this.encoding = encoding;
   }
@@ -61,7 +66,12 @@ final class TransactionText {
   /// @param encoding of keys and values
   /// @throws CommandException naming the line that makes no sense
   static Transaction parse(String text, Encoding encoding) {
-    return new TransactionText(encoding).parse(text.lines().map(String::strip).toList());
+    // Each of several concatenated files may start with a byte-order mark.
+    return new TransactionText(encoding)
+        .parse(
+            text.lines()
+                .map(it -> (it.startsWith("\uFEFF") ? it.substring(1) : it).strip())
+                .toList());
   }
 
   private Transaction parse(List<String> lines) {
@@ -69,7 +79,6 @@ final class TransactionText {
     List<List<Operation>> operations = List.of(new ArrayList<>(), new ArrayList<>());
     boolean hasElse = lines.contains("else");
     boolean hasThen = lines.contains("then");
-    boolean afterLabel = false;
     int part = 0;
     List<String> gap = new ArrayList<>();
     for (String content : lines) {
@@ -80,16 +89,24 @@ final class TransactionText {
       }
       if (NAMES.contains(content)) {
         part = NAMES.indexOf(content) + 1;
+      } else if (MISSPELLED_LABEL.matcher(content).lookingAt()) {
+        throw wrong("write 'then' and 'else' in lowercase, with nothing else on the line");
       } else if (part == 0 && (!gap.contains("") || isCondition(content))) {
         conditions.add(condition(content));
+      } else if (isCondition(content)) {
+        throw wrong("conditions must come first, and the input can have only one transaction");
       } else {
-        boolean afterComment = !gap.isEmpty() && !gap.getLast().isEmpty();
-        boolean labeled = hasElse || afterLabel || (hasThen && afterComment);
-        part = labeled ? Math.max(part, 1) : next(part, gap, !conditions.isEmpty());
-        operations.get(part - 1).add(operation(content));
+        Operation operation = operation(content);
+        if (part == 0 && hasThen) {
+          throw unclearPart(line);
+        }
+        part = hasThen || hasElse ? Math.max(part, 1) : next(part, gap, !conditions.isEmpty());
+        operations.get(part - 1).add(operation);
       }
-      afterLabel = NAMES.contains(content);
       gap.clear();
+    }
+    if (ambiguousLine != 0 && operations.getLast().isEmpty()) {
+      throw unclearPart(ambiguousLine);
     }
     if (operations.getFirst().isEmpty() && operations.getLast().isEmpty()) {
       throw CommandException.usage("the transaction has no operations: see --help");
@@ -103,18 +120,29 @@ final class TransactionText {
 
   /// Returns the part that follows these empty lines and comments.
   ///
-  /// Two empty lines skip the success part, unless they only set off a comment. Skipping it is
-  /// probably a mistake if there is no condition that could fail.
+  /// Two empty lines skip the success part. If a comment stands between them, it may be a heading,
+  /// or a success part that was commented out. Only a third part shows that it is a heading.
   private int next(int part, List<String> gap, boolean conditional) {
     int empty = Collections.frequency(gap, "");
     if (empty >= 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty()) {
       empty = 1;
+      if (part == 0 && conditional) {
+        ambiguousLine = line;
+      }
     }
-    boolean unreachable = !conditional && empty > 0 && part + empty == 2 && gap.size() > 1;
-    if (part + empty > NAMES.size() || unreachable) {
-      throw wrong("it is unclear which part begins here: write 'then' or 'else' on the line above");
+    // Without conditions, a failure part would never run.
+    if (part + empty > (conditional ? 2 : 1)) {
+      throw unclearPart(line);
     }
     return part + empty;
+  }
+
+  private static CommandException unclearPart(int line) {
+    return CommandException.usage(
+        "line "
+            + line
+            + ": it is unclear which part begins here; label the parts with the lines"
+            + " 'then' and 'else'");
   }
 
   private Condition condition(String content) {

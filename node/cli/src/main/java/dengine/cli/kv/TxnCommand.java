@@ -35,6 +35,8 @@ import picocli.CommandLine.Parameters;
       "",
       "  get leader",
       "",
+      "If you label a part with a line 'then' or 'else', empty lines are ignored.",
+      "",
       "A condition compares a key's value, version, create or mod (revision), or"
           + " lease, using =, !=, < or >. Values are compared as text, so \"9\" is greater"
           + " than \"10\". Exit code 1: a condition was false.",
@@ -74,18 +76,27 @@ public final class TxnCommand extends ClusterCommand {
       case JSON -> context.out().println(Json.of(json(result, found)));
       case VALUE -> found.forEach(each -> format.printValue(context, each.value()));
     }
-    if (result.ranges().stream().anyMatch(RangeResult::more)) {
+    if (isTruncated(result)) {
       context.report("some keys were omitted: the response size limit was reached");
     }
     return result.succeeded() ? ExitCode.OK : ExitCode.NEGATIVE;
   }
 
   private Object json(TransactionResult result, List<KeyValue> found) {
-    return Json.object(
-        "succeeded", result.succeeded(),
-        "revision", result.revision(),
-        "found", found.stream().map(format::json).toList(),
-        "deleted_by_prefix", deleted(result));
+    var json =
+        Json.object(
+            "succeeded", result.succeeded(),
+            "revision", result.revision(),
+            "found", found.stream().map(format::json).toList(),
+            "deleted_by_prefix", deleted(result));
+    if (isTruncated(result)) {
+      json.put("more", true);
+    }
+    return json;
+  }
+
+  private static boolean isTruncated(TransactionResult result) {
+    return result.ranges().stream().anyMatch(RangeResult::more);
   }
 
   /// What was read, in the order of the text.

@@ -22,9 +22,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class TransactionTextTest {
 
-  @Test
-  void aCommentedParagraphStaysInALabeledSuccessPart() {
-    assertThat(TransactionText.parse("ver(a) = 0\nthen\nget a\n\n# more\nget b", Encoding.UTF8))
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\n", "\n\n", "\n# more\n", "# more\n\n", "\n# more\n\n", "\uFEFF"})
+  void emptyLinesAndCommentsDoNotEndALabeledPart(String gap) {
+    String operations = "get a\n" + gap + "get b";
+
+    assertThat(TransactionText.parse("ver(a) = 0\nelse\n" + operations, Encoding.UTF8))
+        .isEqualTo(
+            Transaction.when(Condition.absent("a"))
+                .otherwise(Operation.get("a"), Operation.get("b")));
+    assertThat(TransactionText.parse("ver(a) = 0\nthen\n" + operations, Encoding.UTF8))
         .isEqualTo(
             Transaction.when(Condition.absent("a")).then(Operation.get("a"), Operation.get("b")));
   }
@@ -184,7 +191,14 @@ final class TransactionTextTest {
         "`\nput a \"\\ud800\"` | line 2: invalid escape \\ud800",
         "`\nput a \"\\U00110000\"` | line 2: invalid escape \\U00110000",
         "`\n\nput a 1` | line 3: it is unclear which part begins here",
-        "`\nget a\n\nget b\n\nget c` | line 6: it is unclear which part begins here",
+        "`ver(a) = 0\n\nget a\n\nget b\n\nget c` | line 7: it is unclear which part begins here",
+        "`\nput a 1\n\nput b 1` | line 4: it is unclear which part begins here",
+        "`ver(a) = 0\n\n# put a 1\n\ndel b` | line 5: it is unclear which part begins here",
+        "`ver(a) = 0\n\n\n# failure\n\ndel b` | line 6: it is unclear which part begins here",
+        "`ver(a) = 0\n\ndel b\nthen\ndel c` | line 3: it is unclear which part begins here",
+        "`then\nput a 1\n\nver(a) = 0\nthen\ndel b` | line 4: conditions must come first",
+        "`then\nput a 1\nElse:\ndel b` | line 3: write 'then' and 'else' in lowercase",
+        "`ver(a) = 0\nthen put a 1` | line 2: write 'then' and 'else' in lowercase",
         "`` | has no operations",
         "ver(a) = 0 | has no operations",
       })
