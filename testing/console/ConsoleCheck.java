@@ -64,6 +64,7 @@ final class ConsoleCheck {
     browser.open(SampleCluster.url("root", cluster.followers.getFirst()));
     treeCountsPagesAndSearches();
     keyShowsJsonAndHistory();
+    deletedKeyShowsItsHistory();
     keyboardCreatesEditsAndDeletes();
     conflictKeepsBothValues();
     editKeepsEveryByte();
@@ -165,6 +166,23 @@ final class ConsoleCheck {
     browser.click("button", "Older versions");
     browser.click("summary", "Version 1 at");
     browser.sees("details pre", MARKUP);
+  }
+
+  private void deletedKeyShowsItsHistory() throws Exception {
+    client.put("/app/limit", "before the deletion");
+    client.delete("/app/limit");
+    go("/keys?prefix=/app/&search=limit");
+    browser.click("p a", "/app/limit");
+    browser.click("summary", "deleted or expired");
+    browser.sees("details pre", "before the deletion");
+    browser.lacks("button", "Edit");
+    capture("deleted-key");
+
+    client.put("/app/limit", "created again");
+    go("/key?key=/app/limit");
+    browser.sees("pre", "created again");
+    browser.click("summary", "deleted or expired");
+    browser.sees("details pre", "before the deletion");
   }
 
   private void keyboardCreatesEditsAndDeletes() throws Exception {

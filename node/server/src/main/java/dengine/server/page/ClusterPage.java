@@ -80,7 +80,7 @@ public final class ClusterPage {
     get(http, "/ui/tree", new KeyTree(engine.store())::json);
     get(http, "/ui/key", new KeyDetails(engine.store())::json);
     http.limitDownloads("/ui/key");
-    get(http, "/ui/history", KeyDetails::history);
+    get(http, "/ui/history", new KeyDetails(engine.store())::history);
     get(http, "/ui/leases", LeaseList::page);
     get(http, "/ui/lease", LeaseList::one);
     get(http, "/ui/locks", (visitor, _) -> LockList.json(visitor));

@@ -10,8 +10,10 @@ import dengine.api.KeyRange;
 import dengine.api.NotFoundException;
 import dengine.api.NotLeaderException;
 import dengine.api.RangeQuery;
+import dengine.api.RangeResult;
 import dengine.grpc.request.Request;
 import dengine.kv.KeyValueStore;
+import dengine.kv.history.RemovedKey;
 import dengine.server.http.HttpPost;
 import dengine.server.http.HttpQuery;
 import java.time.Duration;
@@ -20,6 +22,9 @@ import java.time.Duration;
 record KeyDetails(KeyValueStore store) {
 
   private static final int PAGE_VERSIONS = 10;
+
+  /// A version that expired takes three reads to find.
+  private static final int PAGE_READS = 3 * PAGE_VERSIONS;
 
   JsonObject json(Visitor visitor, HttpQuery query) {
     Bytes key = Wire.bytes(query, "key");
@@ -47,20 +52,34 @@ record KeyDetails(KeyValueStore store) {
     }
   }
 
-  /// The versions at and before a revision, newest first and without values.
-  static JsonObject history(Visitor visitor, HttpQuery query) {
-    RangeQuery key = RangeQuery.of(KeyRange.only(Wire.bytes(query, "key"))).keysOnly();
+  /// The versions at and before a revision, newest first and without values. It continues across
+  /// deletions, and `next` is the revision of the next page.
+  JsonObject history(Visitor visitor, HttpQuery query) {
+    Bytes key = Wire.bytes(query, "key");
     long revision = Wire.number(query, "revision", 10);
     JsonObject json = new JsonObject();
     JsonArray versions = new JsonArray();
     json.add("versions", versions);
     try {
-      Entry entry;
-      do {
-        entry = read(visitor, key.at(revision));
-        versions.add(Wire.metadata(entry));
-        revision = entry.keyValue().modRevision() - 1;
-      } while (entry.keyValue().version() > 1 && versions.size() < PAGE_VERSIONS);
+      for (int reads = 0; reads < PAGE_READS && versions.size() < PAGE_VERSIONS; reads++) {
+        // This also checks the visitor's permission, so it must come before the index lookup.
+        RangeResult found = visitor.read(RangeQuery.of(KeyRange.only(key)).keysOnly().at(revision));
+        long readAt = revision == 0 ? found.revision() : revision;
+        if (found.entries().isEmpty()) {
+          revision = new RemovedKey(store.history().current(), key).revisionBefore(readAt);
+        } else {
+          Entry entry = found.entries().getFirst();
+          JsonObject version = Wire.metadata(entry);
+          // The revision that wrote this version may be compacted.
+          version.addProperty("readAt", readAt);
+          versions.add(version);
+          revision = entry.keyValue().modRevision() - 1;
+        }
+        if (revision == 0) {
+          return json;
+        }
+      }
+      json.addProperty("next", revision);
     } catch (CompactedException compacted) {
       json.addProperty("compacted", true);
     }

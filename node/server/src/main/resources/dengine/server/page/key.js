@@ -2,36 +2,40 @@
 
 import {get} from './api.js';
 import {label, toWire} from './bytes.js';
-import {button, card, error, facts, fill, h} from './dom.js';
+import {badge, button, card, error, facts, fill, h} from './dom.js';
 import {deleteKey, editKey} from './editor.js';
 import {duration} from './format.js';
 import {breadcrumbs, leaseLink, reload, segments} from './routes.js';
 import {valueView} from './value.js';
 
 /** An earlier version, whose value is loaded when it is opened. */
-function version(key, {version, modRevision: revision}) {
+function version(key, {version, modRevision, createRevision, readAt: revision}, newer) {
   const content = h('div');
   const ontoggle = async event => event.target.open && fill(content,
     await get('key', {key: toWire(key), revision}).then(valueView, cause => error(cause.message)));
   return h('details', {ontoggle},
-    h('summary', `Version ${version}`, h('span.quiet', ` at revision ${revision}`)), content);
+    h('summary', `Version ${version}`, h('span.quiet', ` at revision ${modRevision} `),
+      newer?.createRevision !== createRevision && badge('deleted or expired')), content);
 }
 
-/** The versions that precede `entry`. */
-async function history(key, entry) {
-  const page = entry.version === 1 ? {versions: []}
-    : await get('history', {key: toWire(key), revision: entry.modRevision - 1});
-  const oldest = page.versions.at(-1) ?? entry;
+/** The versions at and before `revision`. `newer` is the version after them, if there is one. */
+async function history(key, revision, newer) {
+  const {versions, next} = newer && revision === 0 ? {versions: []}
+    : await get('history', {key: toWire(key), revision});
+  const oldest = versions.at(-1) ?? newer;
   const loadMore = async () => {
-    fill(rest, await history(key, oldest).catch(failure => error(failure.message)));
+    fill(rest, await history(key, next, oldest).catch(failure => error(failure.message)));
     rest.querySelector('summary')?.focus();
   };
-  const rest = h('div',
-    page.compacted ? h('p.quiet', 'Earlier versions are not in this node’s history.')
-      : oldest.version === 1 ? h('p.quiet', `Created at revision ${oldest.modRevision}.`)
-        : button('Older versions', loadMore));
-  return [page.versions.map(one => version(key, one)), rest];
+  const rest = h('div', next ? button('Older versions', loadMore) : h('p.quiet',
+    oldest?.version === 1 && `Created at revision ${oldest.modRevision}. `,
+    'This node’s history has no earlier versions.'));
+  return [versions.map((one, i) => version(key, one, versions[i - 1] ?? newer)), rest];
 }
+
+const historyCard = async (key, entry) => card('History',
+  await history(key, entry ? entry.modRevision - 1 : 0, entry)
+    .catch(failure => error(failure.message)));
 
 export async function keyView({key = ''}) {
   const heading = (...actions) => [breadcrumbs(key),
@@ -40,7 +44,8 @@ export async function keyView({key = ''}) {
   try {
     entry = await get('key', {key: toWire(key)});
   } catch (failure) {
-    return [heading(), card('', error(failure.message))];
+    return [heading(), card('', error(failure.message)),
+      failure.status === 404 && await historyCard(key)];
   }
   return [
     heading(!entry.readOnly && [
@@ -56,6 +61,6 @@ export async function keyView({key = ''}) {
       'Expires': entry.ttlMillis ? `In ${duration(entry.ttlMillis)}` : 'Never',
     }),
     card('Value', valueView(entry)),
-    card('History', await history(key, entry).catch(failure => error(failure.message))),
+    await historyCard(key, entry),
   ];
 }

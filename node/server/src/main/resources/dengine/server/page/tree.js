@@ -6,7 +6,7 @@ import {cluster} from './cluster.js';
 import {badge, button, card, h, table} from './dom.js';
 import {createKey} from './editor.js';
 import {count, number} from './format.js';
-import {breadcrumbs, go, link, pager, segments} from './routes.js';
+import {breadcrumbs, go, keyLink, link, pager, segments} from './routes.js';
 
 function name(row, prefix) {
   const key = fromWire(row.key);
@@ -56,5 +56,7 @@ export function treeView({prefix = '', search = '', from = ''}) {
     h('form.bar', {role: 'search', onsubmit}, input, h('button', 'Search')),
     cluster.readable && readable(cluster.readable),
     card('', live(() => listing({prefix, search, from}))),
+    search && h('p.quiet', 'Deleted keys are not listed. Open the history of ',
+      keyLink(search.startsWith(prefix) ? search : prefix + search), '.'),
   ];
 }

@@ -1,7 +1,9 @@
 package dengine.server.page;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
@@ -25,6 +27,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -149,6 +152,63 @@ final class ConsoleRoutesTest {
 
     assertThat(column(get("root", route), "versions", "version")).containsExactly("3", "2");
     assertThat(get("root", route).has("compacted")).isTrue();
+  }
+
+  @Test
+  void historyOfADeletedKeyHasEveryVersionAcrossRecreations() throws Exception {
+    String key = "/app/recreated";
+    List<String> written = new ArrayList<>();
+    for (int i = 0; i < 40; i++) {
+      client.put(key, "v" + i);
+      written.addFirst(wire("v" + i));
+      if (i % 3 == 0 && i > 20) {
+        client.delete(key);
+        client.put(key + "x".repeat(i), "a neighbor");
+      }
+    }
+
+    assertThat(pastValues(key)).isEqualTo(written);
+    assertThat(pastValues("/app/never")).isEmpty();
+  }
+
+  @Test
+  void historyHasExpiredVersions() throws Exception {
+    String key = "/app/expired";
+    client.put(key, "brief", Duration.ofMillis(50));
+    await().until(() -> client.get(key).isEmpty());
+    client.put(key, "second");
+    client.commit(Transaction.of(Operation.delete(KeyRange.prefix(key))));
+
+    assertThat(pastValues(key)).containsExactly(wire("second"), wire("brief"));
+  }
+
+  @Test
+  void deletedValueIsShownUntilItsDeletionIsCompacted() throws Exception {
+    client.put("/app/old", "precious");
+    client.compact(client.put("/secret/old", ""));
+    client.deleteRange(KeyRange.all());
+
+    assertThat(pastValues("/app/old")).containsExactly(wire("precious"));
+    assertThat(status(request("ada", "history?key=" + wire("/secret/old")))).isEqualTo(403);
+
+    client.compact(client.put("other", ""));
+
+    assertThat(pastValues("/app/old")).isEmpty();
+  }
+
+  /// Opens every version on every page of a key's history.
+  private List<String> pastValues(String key) throws Exception {
+    String query = "?key=" + wire(key) + "&revision=";
+    List<String> values = new ArrayList<>();
+    for (JsonElement next = new JsonPrimitive(0); next != null; ) {
+      JsonObject page = get("ada", "history" + query + next);
+      assertThat(page.getAsJsonArray("versions")).hasSizeLessThanOrEqualTo(10);
+      for (String revision : column(page, "versions", "readAt")) {
+        values.add(get("ada", "key" + query + revision).get("value").getAsString());
+      }
+      next = page.get("next");
+    }
+    return values;
   }
 
   @Test
