@@ -94,7 +94,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final boolean onePort;
 
   /// Held from choosing an id until its member is added. Otherwise a second call could choose the
-  /// same id, and adding an existing id overwrites that member's address.
+  /// same id and fail. Safety does not depend on this lock, which cannot span a leader change: the
+  /// leader rejects a member whose id or address is taken.
   private final ReentrantLock adding = new ReentrantLock();
 
   /// @param address at which this node listens
