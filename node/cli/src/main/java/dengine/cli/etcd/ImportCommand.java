@@ -37,6 +37,8 @@ import picocli.CommandLine.Parameters;
     name = "import",
     description = {
       "Import keys from a file that 'dengine export' or 'etcdctl snapshot save' wrote.",
+      "The JSON output of 'dengine scan', 'dengine get' and 'etcdctl get' works too,"
+          + " but has no TTLs.",
       "With --dir and an etcd snapshot, create the data directory of a node for a new cluster, as"
           + " 'snapshot restore' does. Keys keep their revisions, and new revisions and fencing"
           + " tokens continue above etcd's. Use this to replace an etcd cluster.",
@@ -64,6 +66,14 @@ public final class ImportCommand extends ClusterCommand {
           "Overwrite existing keys. By default, the import stops at the first key that"
               + " already exists.")
   boolean replace;
+
+  @Option(
+      names = "--encoding",
+      paramLabel = "ENCODING",
+      description =
+          "Encoding of keys and values in JSON that does not declare one: utf8, hex or base64."
+              + " Default: utf8.")
+  @Nullable Encoding encoding;
 
   @ArgGroup(exclusive = false)
   @Nullable NewMemberOptions member;
@@ -93,20 +103,33 @@ public final class ImportCommand extends ClusterCommand {
     if (Files.size(path) == 0) {
       throw new CommandException(ExitCode.NODE_STOPPED, name + " is empty; nothing was imported");
     }
-    ExportFile export = new ExportFile(path, name, Encoding.UTF8.decode(prefix));
-    if (!export.isJson()) {
+    ExportFile export = new ExportFile(path, name, Encoding.UTF8.decode(prefix), encoding);
+    if (!export.isText()) {
       return importSnapshot(path, name);
     }
+    int keys = export.validate(this::warn);
     if (member != null) {
       throw CommandException.usage(
-          "--dir requires an etcd snapshot; import JSON Lines into a running cluster");
+          "--dir requires an etcd snapshot; import JSON into a running cluster");
     }
-    output.print(context, write(new KeyImport.Source(export.validate(), export::forEach, false)));
+    Map<String, @Nullable Object> counts =
+        write(new KeyImport.Source(keys, export::forEach, false));
+    output.print(context, counts);
+    if (counts.get("leases") instanceof Integer leases && leases > 0) {
+      warn(
+          "keys with leases have new revisions. If they are locks from another cluster, restart"
+              + " their clients and reset stored fencing tokens");
+    }
     return ExitCode.OK;
   }
 
+  private void warn(String warning) {
+    context.report("warning: " + warning);
+  }
+
   private Map<String, @Nullable Object> write(KeyImport.Source source) {
-    return cluster.withClient(context, client -> new KeyImport(client, source, replace).run());
+    return cluster.withClient(
+        context, client -> new KeyImport(client, source, replace, this::warn).run());
   }
 
   private int importSnapshot(Path path, String name) throws IOException {
@@ -127,7 +150,7 @@ public final class ImportCommand extends ClusterCommand {
           name
               + " cannot be read ("
               + damaged.getMessage()
-              + "): expected JSON Lines in UTF-8, or a file from 'etcdctl snapshot save'. For a"
+              + "): expected JSON, or a file from 'etcdctl snapshot save'. For a"
               + " d-engine backup, use 'dengine snapshot restore'; for a running etcd, use"
               + " 'etcdctl make-mirror'");
     }

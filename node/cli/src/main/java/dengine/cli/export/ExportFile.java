@@ -1,102 +1,129 @@
 package dengine.cli.export;
 
+import com.google.gson.stream.MalformedJsonException;
 import dengine.api.Bytes;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Encoding;
-import dengine.kv.Limits;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
+import dengine.server.config.TextFile;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Set;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a file of JSON Lines, one line at a time.
+/// Reads keys from a JSON file, in any of the forms that [KeyDocuments] accepts.
 ///
 /// @param name what messages call the file
 /// @param prefix selects the keys to read
-public record ExportFile(Path path, String name, Bytes prefix) {
-  private static final String BOM = "\uFEFF";
-  private static final int SNIFFED_BYTES = 4096;
+/// @param encoding of the keys and values that declare none; null if the user has not chosen one
+public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encoding encoding) {
+  private static final int SNIFFED_BYTES = 64;
 
-  /// Fits the largest possible value in Base64.
-  private static final int MAX_LINE_BYTES = 2 * Limits.LONGEST_VALUE;
-
-  /// Whether the file starts like JSON. An etcd snapshot starts with zero bytes.
-  public boolean isJson() throws IOException {
+  /// Whether the file starts like text. An etcd snapshot starts with zero bytes.
+  ///
+  /// @throws CommandException if the file is compressed
+  public boolean isText() throws IOException {
     try (InputStream in = Files.newInputStream(path)) {
-      String start = trim(new String(in.readNBytes(SNIFFED_BYTES), StandardCharsets.UTF_8));
-      return start.startsWith("{") || start.startsWith("[");
+      byte[] bytes = in.readNBytes(SNIFFED_BYTES);
+      // gzip, zip, zstd and xz
+      if (HexFormat.of().formatHex(bytes).matches("(1f8b|504b0304|28b52ffd|fd377a58).*")) {
+        throw new CommandException(ExitCode.NODE_STOPPED, name + " is compressed; unpack it first");
+      }
+      Charset charset = TextFile.charset(bytes);
+      String start = new String(bytes, charset);
+      return !charset.equals(StandardCharsets.UTF_8)
+          || start.indexOf(0) < 0
+          || start.matches("(?s)\\s*[\uFEFF{\\[].*");
     }
   }
 
-  /// Checks every line, and returns the number of selected keys.
-  public int validate() {
-    Set<Bytes> keys = new HashSet<>();
-    forEach(
-        record -> {
-          if (!keys.add(record.key())) {
-            throw new IllegalArgumentException("duplicate key " + Encoding.UTF8.cell(record.key()));
-          }
-        });
-    return keys.size();
+  /// Checks the whole file, and returns the number of selected keys.
+  public int validate(Consumer<String> warnings) {
+    return read(_ -> {}, warnings);
   }
 
-  /// Passes the selected keys to `action`, in the order of the file.
+  /// Passes each selected key to `action` once, in the order of the file. Call [#validate] first.
   public void forEach(Consumer<KeyRecord> action) {
-    long number = 1;
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(path))) {
-      for (String line = readLine(in); line != null; line = readLine(in)) {
-        if (!line.isEmpty()) {
-          KeyRecord record = JsonLine.parse(line);
-          if (record.key().startsWith(prefix)) {
+    var _ = read(action, _ -> {});
+  }
+
+  private int read(Consumer<KeyRecord> action, Consumer<String> warnings) {
+    // Appended outputs may overlap.
+    Map<Bytes, Long> seen = new HashMap<>();
+    Consumer<KeyRecord> once =
+        record -> {
+          long fingerprint = fingerprint(record);
+          Long earlier = seen.put(record.key(), fingerprint);
+          if (earlier == null) {
             action.accept(record);
+          } else if (earlier != fingerprint) {
+            throw new IllegalArgumentException(
+                "duplicate key "
+                    + Encoding.UTF8.cell(record.key())
+                    + " with a different value, lease or expiry; remove one of them");
           }
-        }
-        number++;
-      }
-    } catch (IllegalArgumentException e) {
-      throw invalid(number, String.valueOf(e.getMessage()));
-    } catch (CharacterCodingException e) {
-      throw invalid(number, "not valid UTF-8; use key_base64 or value_base64 for binary data");
+        };
+    try (InputStream in = Files.newInputStream(path)) {
+      parse(new JsonText(in), once, warnings);
+      return seen.size();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + name + ": " + PathCheck.reason(e), e);
     }
   }
 
-  private CommandException invalid(long line, String problem) {
-    return new CommandException(ExitCode.NODE_STOPPED, name + ", line " + line + ": " + problem);
+  private void parse(JsonText text, Consumer<KeyRecord> action, Consumer<String> warnings)
+      throws IOException {
+    KeyDocuments documents = new KeyDocuments(text, prefix, encoding, action);
+    try {
+      documents.read();
+    } catch (IllegalArgumentException e) {
+      throw invalid(text, String.valueOf(e.getMessage()));
+    } catch (MalformedJsonException | EOFException e) {
+      throw invalid(
+          text,
+          text.isTruncated()
+              ? "the input ends in the middle of a JSON document; save it again"
+              : "not valid JSON");
+    }
+    if (documents.lacksTtls()) {
+      warnings.accept(
+          "the output of get, scan and txn does not record TTLs or leases, so its keys become"
+              + " permanent; 'dengine export' keeps them");
+    }
+    if (text.charset().equals(StandardCharsets.UTF_16LE) && !text.isAscii()) {
+      warnings.accept(
+          "check the non-ASCII text in "
+              + name
+              + ": Windows PowerShell garbles it in redirected"
+              + " output, unless [Console]::OutputEncoding is UTF-8");
+    }
   }
 
-  /// A `BufferedReader` has no limit, and decodes ahead, so it would blame the wrong line.
-  private static @Nullable String readLine(InputStream in) throws IOException {
-    int next = in.read();
-    if (next < 0) {
-      return null;
+  /// Ignores the remaining time, which differs between two exports of the same key.
+  private static long fingerprint(KeyRecord record) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(record.value().unsafeArray());
+      return ByteBuffer.wrap(hash).getLong() ^ (record.ttl().isZero() ? -1 : record.lease());
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
     }
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    for (int length = 0; next >= 0 && next != '\n'; length++) {
-      if (length == MAX_LINE_BYTES) {
-        throw new IllegalArgumentException("longer than " + (MAX_LINE_BYTES >> 20) + " MiB");
-      }
-      line.write(next);
-      next = in.read();
-    }
-    return trim(
-        StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(line.toByteArray())).toString());
   }
 
-  private static String trim(String line) {
-    return (line.startsWith(BOM) ? line.substring(1) : line).strip();
+  private CommandException invalid(JsonText text, String problem) {
+    return new CommandException(
+        ExitCode.NODE_STOPPED, name + ", line " + text.line() + ": " + problem);
   }
 }

@@ -1,30 +1,36 @@
 package dengine.cli.export;
 
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
+import static dengine.cli.export.JsonFields.require;
+
 import dengine.api.Bytes;
 import dengine.api.TimeToLive;
+import dengine.cli.output.Encoding;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
-import java.io.IOException;
-import java.io.StringReader;
 import java.time.Duration;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Converts between a key and one line of an export. `docs/backup-and-recovery.md` describes the
-/// format.
+/// Converts between a key and its JSON object, which is one line of an export.
+/// `docs/backup-and-recovery.md` describes the format.
 final class JsonLine {
-  private static final List<String> STRINGS =
-      List.of("key", "key_base64", "value", "value_base64", "lease");
+  /// The last three come from `dengine scan -o json`.
+  private static final List<String> FIELDS =
+      List.of(
+          "key",
+          "key_base64",
+          "value",
+          "value_base64",
+          "lease",
+          "ttl_ms",
+          "create_revision",
+          "mod_revision",
+          "version",
+          "encoding");
 
-  /// The last two are ignored. They are accepted because `dengine scan -o json` prints them.
-  private static final List<String> NUMBERS =
-      List.of("ttl_ms", "create_revision", "mod_revision", "version");
+  private static final List<String> ETCD_FIELDS =
+      List.of("key", "value", "lease", "create_revision", "mod_revision", "version");
 
   private JsonLine() {}
 
@@ -42,82 +48,50 @@ final class JsonLine {
     return Json.of(fields);
   }
 
-  /// Parses a line.
+  /// Parses a key.
   ///
   /// @throws IllegalArgumentException with a message for the user, which never quotes a value
-  static KeyRecord parse(String line) {
-    Map<String, String> fields = fields(line);
-    Bytes key = bytes(fields, "key");
-    require(key.length() > 0, "the key is empty");
-    long lease = number(fields, "lease", 16, Long.MAX_VALUE);
-    long ttl = number(fields, "ttl_ms", 10, TimeToLive.LONGEST.toMillis());
+  static KeyRecord parse(JsonFields fields, Encoding encoding) {
+    Bytes key = key(fields, FIELDS, encoding);
+    if (!fields.hasBytes("value")) {
+      throw new IllegalArgumentException(
+          "expected either value or value_base64, but the key "
+              + Encoding.UTF8.cell(key)
+              + " has no value; list the keys without --keys or --keys-only");
+    }
+    fields.requireString("lease");
+    long lease = fields.number("lease", 16, 1, Long.MAX_VALUE);
+    long ttl = fields.number("ttl_ms", 10, 1, TimeToLive.LONGEST.toMillis());
     require(lease == 0 || ttl > 0, "lease requires ttl_ms");
-    long created = number(fields, "create_revision", 10, Long.MAX_VALUE);
-    return new KeyRecord(key, bytes(fields, "value"), Duration.ofMillis(ttl), lease, created);
+    long created = fields.number("create_revision", 10, 1, Long.MAX_VALUE);
+    return new KeyRecord(
+        key, fields.bytes("value", encoding), Duration.ofMillis(ttl), lease, created);
   }
 
-  private static Map<String, String> fields(String line) {
-    Map<String, String> fields = new HashMap<>();
-    try (JsonReader json = new JsonReader(new StringReader(line))) {
-      json.setStrictness(Strictness.STRICT);
-      json.beginObject();
-      while (json.hasNext()) {
-        String name = json.nextName();
-        if (STRINGS.contains(name)) {
-          require(json.peek() == JsonToken.STRING, name + " must be a string");
-        } else if (NUMBERS.contains(name)) {
-          require(json.peek() == JsonToken.NUMBER, name + " must be a number");
-        } else {
-          throw new IllegalArgumentException(
-              "unknown field %s; expected %s, %s"
-                  .formatted(
-                      Json.of(name), String.join(", ", STRINGS), String.join(", ", NUMBERS)));
-        }
-        require(fields.put(name, json.nextString()) == null, name + " appears twice");
-      }
-      json.endObject();
-      require(json.peek() == JsonToken.END_DOCUMENT, "text follows the object");
-      return fields;
-    } catch (IOException | IllegalStateException e) {
-      throw new IllegalArgumentException("expected one valid JSON object per line", e);
-    }
+  /// Parses a key in etcd's form, which is Base64 and omits an empty value. Ignores its lease.
+  static KeyRecord parseEtcd(JsonFields fields) {
+    Bytes value = fields.hasBytes("value") ? fields.bytes("value", Encoding.BASE64) : Bytes.EMPTY;
+    return new KeyRecord(key(fields, ETCD_FIELDS, Encoding.BASE64), value, Duration.ZERO, 0, 0);
   }
 
-  private static Bytes bytes(Map<String, String> fields, String name) {
-    String text = fields.get(name);
-    String base64 = fields.get(name + "_base64");
-    if (text != null && base64 == null) {
-      return Bytes.of(text);
-    }
-    if (text != null || base64 == null) {
-      throw new IllegalArgumentException("expected either " + name + " or " + name + "_base64");
-    }
-    try {
-      return Bytes.wrap(Base64.getDecoder().decode(base64));
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(name + "_base64 is not valid Base64", e);
-    }
+  /// Whether this could be one of etcd's keys that `jq` took out of its list. The fields have the
+  /// same names as ours, but we write the value before the revisions.
+  static boolean resemblesEtcd(JsonFields fields) {
+    return fields.has("mod_revision")
+        && ETCD_FIELDS.containsAll(fields.names())
+        && fields.names().indexOf("value") != 1
+        && isBase64(fields.text("key"))
+        && isBase64(fields.text("value"));
   }
 
-  /// Returns 0 if the field is absent.
-  private static long number(Map<String, String> fields, String name, int radix, long max) {
-    String text = fields.get(name);
-    if (text == null) {
-      return 0;
-    }
-    String expected = name + " must be an integer from 1 to " + Long.toString(max, radix);
-    try {
-      long number = Long.parseLong(text, radix);
-      require(number >= 1 && number <= max, expected);
-      return number;
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(expected, e);
-    }
+  private static boolean isBase64(String text) {
+    return text.length() % 4 == 0 && text.matches("[A-Za-z0-9+/]*+={0,2}");
   }
 
-  private static void require(boolean condition, String problem) {
-    if (!condition) {
-      throw new IllegalArgumentException(problem);
-    }
+  private static Bytes key(JsonFields fields, List<String> known, Encoding encoding) {
+    fields.requireOnly(known);
+    Bytes key = fields.bytes("key", encoding);
+    require(key.length() > 0, "the key is empty");
+    return key;
   }
 }

@@ -45,6 +45,7 @@ public final class KeyImport {
   private final Client client;
   private final Source source;
   private final boolean replace;
+  private final Consumer<String> warnings;
 
   /// Maps lease ids in the source to those in the target.
   private final Map<Long, Long> granted = new TreeMap<>();
@@ -57,10 +58,11 @@ public final class KeyImport {
   private int keys;
 
   /// Prepares an import that either replaces existing keys or stops at the first one.
-  public KeyImport(Client client, Source source, boolean replace) {
+  public KeyImport(Client client, Source source, boolean replace, Consumer<String> warnings) {
     this.client = client;
     this.source = source;
     this.replace = replace;
+    this.warnings = warnings;
   }
 
   /// Imports all keys, and returns the numbers of keys and leases for printing.
@@ -160,40 +162,42 @@ public final class KeyImport {
   }
 
   /// Keeps the id, so that the holder can still renew it, unless an unrelated lease has that id.
-  private long leaseFor(KeyRecord found) {
-    Optional<LeaseStatus> existing = client.leases().status(found.lease());
-    if (existing.isEmpty()) {
-      return grantWithSameId(found);
-    }
-    boolean generated = found.lease() > 1L << 32; // such ids are random, so they do not collide
-    boolean same =
-        source.uniqueLeaseIds()
-            || (generated && existing.get().timeToLive().equals(found.ttl()))
-            || existing.get().keys().contains(found.key());
-    return same ? found.lease() : client.leases().grant(found.ttl()).id();
-  }
-
+  ///
   /// The client does not retry a grant with a chosen id, so a stall of a few seconds leaves its
   /// outcome unknown, whatever the timeout. A retry is rejected if that grant has arrived late.
-  private long grantWithSameId(KeyRecord found) {
-    for (int attempt = 1; ; attempt++) {
+  private long leaseFor(KeyRecord found) {
+    Optional<LeaseStatus> existing = client.leases().status(found.lease());
+    boolean mayHaveGranted = false;
+    for (int attempt = 1; existing.isEmpty(); attempt++) {
       try {
         return client.leases().grant(found.lease(), found.ttl()).id();
       } catch (OutcomeUnknownException | InvalidRequestException failure) {
-        Optional<LeaseStatus> existing = client.leases().status(found.lease());
-        if (existing.isPresent()) {
-          // Another client may have taken the id in the meantime.
-          boolean same =
-              source.uniqueLeaseIds()
-                  || (existing.get().timeToLive().equals(found.ttl())
-                      && existing.get().keys().isEmpty());
-          return same ? found.lease() : client.leases().grant(found.ttl()).id();
-        }
-        if (attempt == MAX_GRANT_ATTEMPTS || failure instanceof InvalidRequestException) {
+        boolean unknown = failure instanceof OutcomeUnknownException;
+        mayHaveGranted |= unknown;
+        existing = client.leases().status(found.lease());
+        if (existing.isEmpty() && (!unknown || attempt == MAX_GRANT_ATTEMPTS)) {
           throw failure;
         }
       }
     }
+    if (isSameLease(existing.get(), found, mayHaveGranted)) {
+      return found.lease();
+    }
+    long id = client.leases().grant(found.ttl()).id();
+    warnings.accept(
+        ("lease %x is in use in this cluster, so its keys get lease %x. Restart its holder, because"
+                + " renewing the old id does not keep these keys alive")
+            .formatted(found.lease(), id));
+    return id;
+  }
+
+  /// Whether a lease in the target is the source's lease, and not another one with the same id.
+  private boolean isSameLease(LeaseStatus existing, KeyRecord found, boolean mayHaveGranted) {
+    boolean generated = found.lease() > 1L << 32; // such ids are random, so they do not collide
+    boolean ownGrant = mayHaveGranted && existing.keys().isEmpty();
+    return source.uniqueLeaseIds()
+        || existing.keys().contains(found.key())
+        || ((generated || ownGrant) && existing.timeToLive().equals(found.ttl()));
   }
 
   private void write() {

@@ -6,6 +6,7 @@ import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -79,6 +80,10 @@ public final class FormatOptions {
     object.put("create_revision", entry.createRevision());
     object.put("mod_revision", entry.modRevision());
     object.put("version", entry.version());
+    if (encoding != Encoding.UTF8) {
+      // Otherwise 'import' would store the encoded text.
+      object.put("encoding", encoding.name().toLowerCase(Locale.ROOT));
+    }
     return object;
   }
 

@@ -55,6 +55,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A snapshot that etcd 3.7.4 wrote, copied into a server. It has 300 keys below `many/`, of which
 /// every third was written again and every tenth deleted, a large one, one of bytes, one that was
@@ -348,8 +350,9 @@ final class ImportCommandTest {
     assertThat(client().leases().status(0x4711).orElseThrow().keys()).hasSize(2);
   }
 
-  @Test
-  void aLeaseIdThatAnotherClientTakesInTheMeantimeIsNotAdopted() throws IOException {
+  @ParameterizedTest
+  @ValueSource(ints = {10, 60})
+  void aLeaseIdThatAnotherClientTakesInTheMeantimeIsNotAdopted(int minutes) throws IOException {
     String line = "{\"key\":\"a\",\"value\":\"1\",\"ttl_ms\":600000,\"lease\":\"7\"}";
     Path export = Files.writeString(folder.resolve("keys.jsonl"), line);
     AtomicInteger leaseCalls = new AtomicInteger();
@@ -361,7 +364,7 @@ final class ImportCommandTest {
                 (method, result) -> {
                   // The first call looks the lease up, and the second grants it.
                   if (method.equals("leases") && leaseCalls.incrementAndGet() == 2) {
-                    client().leases().grant(7, Duration.ofHours(1));
+                    client().leases().grant(7, Duration.ofMinutes(minutes));
                   }
                   return result;
                 }));
@@ -370,6 +373,7 @@ final class ImportCommandTest {
 
     assertThat(text("a")).isEqualTo("1");
     assertThat(client().leases().status(7).orElseThrow().keys()).isEmpty();
+    assertThat(shell.err).contains("warning: lease 7 is in use", "reset stored fencing tokens");
   }
 
   private static Connector connectingTo(Client client) {
@@ -405,7 +409,7 @@ final class ImportCommandTest {
     assertThat(runImport(snapshot)).isEqualTo(74);
     assertThat(shell.err).contains(snapshot.toString(), "its checksum is wrong", "make-mirror");
 
-    Files.writeString(snapshot, "many/1=1\n");
+    Files.writeString(snapshot, "\0".repeat(100));
     assertThat(runImport(snapshot)).isEqualTo(74);
     assertThat(shell.err).contains("does not start with the header of an etcd database");
 

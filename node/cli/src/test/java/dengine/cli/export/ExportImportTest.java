@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -112,20 +113,67 @@ final class ExportImportTest {
   }
 
   @Test
+  void theJsonOutputOfEveryReadCommandCanBeImported() {
+    client.put("a", "größe");
+    for (String command :
+        List.of(
+            "scan",
+            "scan --reverse",
+            "get a",
+            "txn",
+            "scan --encoding=hex",
+            "get YQ== --encoding=base64")) {
+      shell.input = "then\r\nget a\r\n".getBytes(StandardCharsets.UTF_16LE);
+      assertThat(shell.run((command + " -ojson -t1m").split(" "))).as(shell.err).isZero();
+      client.delete("a");
+
+      assertThat(importText(shell.out)).as(shell.err).isZero();
+
+      assertThat(client.get("a").orElseThrow().text()).as(command).isEqualTo("größe");
+      assertThat(shell.err).contains("does not record TTLs");
+    }
+  }
+
+  @Test
+  void aScanWithoutAllKeysOrValuesReplacesNothing() {
+    client.put("a", "1");
+    long revision = client.put("b", "2");
+    Map.of(
+            "--keys",
+            "has no value",
+            "--count",
+            "only a count",
+            "-l1",
+            "truncated",
+            "-l1 --end=z",
+            "truncated")
+        .forEach(
+            (options, reason) -> {
+              assertThat(shell.run(("scan -ojson -t1m " + options).split(" "))).isZero();
+              shell.input = shell.outBytes;
+
+              assertThat(shell.run("import", "-", "--replace", "-t1m")).isEqualTo(74);
+              assertThat(shell.err).contains(reason);
+            });
+
+    assertThat(client.get("a").orElseThrow().modRevision()).isLessThan(revision);
+  }
+
+  @Test
   void aBadLineIsNamedAndNothingIsImported() {
-    rejects("{'key':'b','val", "expected one valid JSON object");
-    rejects("{'key':'b','value':''} {}", "expected one valid JSON object");
-    rejects("[]", "expected one valid JSON object");
+    rejects("{'key':'b','val", "the input ends in the middle");
+    rejects("{'key':'b','value':''} {}", "expected either key or key_base64");
+    rejects("[1]", "expected a JSON object");
     rejects("{'key':'b'}", "expected either value or value_base64");
     rejects("{'key':'b','key':'c'}", "key appears twice");
     rejects("{'key':'','value':''}", "the key is empty");
     rejects("{'key':'b','value':{}}", "value must be a string");
-    rejects("{'key':'b','value':'\\ud800'}", "expected one valid JSON object");
+    rejects("{'key':'b','value':'\\ud800'}", "not valid JSON");
     rejects("{'key_base64':'!','value':''}", "key_base64 is not valid Base64");
     rejects("{'key':'b','value':'','ttl':5}", "unknown field \"ttl\"");
     rejects("{'key':'b','value':'','ttl_ms':0}", "ttl_ms must be an integer from 1 to");
     rejects("{'key':'b','value':'','lease':'f'}", "lease requires ttl_ms");
-    rejects(GOOD, "duplicate key a");
+    rejects("{'key':'a','value':'2'}", "duplicate key a");
     assertThat(importText("")).isEqualTo(74);
     assertThat(shell.err).contains("standard input is empty");
 

@@ -7,11 +7,13 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.jetbrains.annotations.ApiStatus;
 
-/// Reads text files in UTF-8, with or without a byte-order mark, or in UTF-16, which some editors
-/// call Unicode. It accepts the line endings of any operating system.
+/// Reads text files in UTF-8, UTF-16 (which some editors call Unicode) or UTF-32, with or without a
+/// byte-order mark. It accepts the line endings of any operating system.
 ///
 /// @hidden
 @ApiStatus.Internal
@@ -38,12 +40,19 @@ public final class TextFile {
     return MARKS.matcher(text).replaceFirst("").replace("\r\n", "\n").replace('\r', '\n');
   }
 
-  private static Charset charset(byte[] bytes) {
-    if (bytes.length >= 2 && bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe) {
-      return StandardCharsets.UTF_16LE;
+  /// Detects the encoding from the first four bytes of a file. UTF-16 and UTF-32 must start with a
+  /// byte-order mark or an ASCII character.
+  public static Charset charset(byte[] bytes) {
+    for (String name : List.of("UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE")) {
+      Charset charset = Charset.forName(name);
+      byte[] mark = "\uFEFF".getBytes(charset);
+      if (bytes.length >= mark.length) {
+        byte[] first = Arrays.copyOf(bytes, mark.length);
+        if (Arrays.equals(first, mark) || new String(first, charset).matches("[\\s\\p{Print}]")) {
+          return charset;
+        }
+      }
     }
-    return bytes.length >= 2 && bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff
-        ? StandardCharsets.UTF_16BE
-        : StandardCharsets.UTF_8;
+    return StandardCharsets.UTF_8;
   }
 }

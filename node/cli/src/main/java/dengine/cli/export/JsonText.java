@@ -1,0 +1,135 @@
+package dengine.cli.export;
+
+import dengine.kv.Limits;
+import dengine.server.config.TextFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Reader;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
+
+/// Decodes a sequence of JSON documents, and counts its lines. Not thread-safe.
+///
+/// A strict parser reads only one document. Each read therefore stops after a closing bracket or a
+/// line, so that the parser never buffers the next document, and an error has the right line.
+final class JsonText extends Reader {
+  private static final int BUFFER_SIZE = 8192;
+
+  /// Fits the largest possible value in Base64.
+  private static final int MAX_OBJECT_CHARS = 2 * Limits.LONGEST_VALUE;
+
+  private final InputStream in;
+  private final CharsetDecoder decoder;
+  private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER_SIZE);
+  private final CharBuffer chars = CharBuffer.allocate(BUFFER_SIZE).flip();
+  private long line = 1;
+  private char previous;
+  private int objectChars;
+  private boolean ascii = true;
+  private boolean truncated;
+
+  JsonText(InputStream in) throws IOException {
+    this.in = in;
+    byte[] start = in.readNBytes(4);
+    decoder = TextFile.charset(start).newDecoder();
+    bytes.put(start);
+  }
+
+  Charset charset() {
+    return decoder.charset();
+  }
+
+  /// The line of the last character that was read.
+  long line() {
+    return line;
+  }
+
+  /// Whether the documents so far had only ASCII characters.
+  boolean isAscii() {
+    return ascii;
+  }
+
+  /// Whether the parser has asked for more text than there is.
+  boolean isTruncated() {
+    return truncated;
+  }
+
+  /// Restarts the size limit, which applies to each key of a list.
+  void startObject() {
+    objectChars = 0;
+  }
+
+  /// Skips whitespace and byte-order marks. Returns the first character of the next document
+  /// without consuming it, or -1 at the end.
+  int nextDocument() throws IOException {
+    while (fill()) {
+      char next = take();
+      if (next != '\uFEFF' && !Character.isWhitespace(next)) {
+        chars.position(chars.position() - 1);
+        return next;
+      }
+    }
+    return -1;
+  }
+
+  @Override
+  public int read(char[] into, int offset, int length) throws IOException {
+    int count = 0;
+    while (count < length && fill()) {
+      char next = take();
+      into[offset + count++] = next;
+      ascii &= next < 0x80;
+      if (next == '}' || next == ']' || next == '\n' || next == '\r') {
+        break;
+      }
+    }
+    objectChars += count;
+    if (objectChars > MAX_OBJECT_CHARS) {
+      throw new IllegalArgumentException("longer than " + (MAX_OBJECT_CHARS >> 20) + " MiB");
+    }
+    truncated = count == 0 && length > 0;
+    return truncated ? -1 : count;
+  }
+
+  private char take() {
+    char next = chars.get();
+    if (previous == '\n' || (previous == '\r' && next != '\n')) {
+      line++;
+    }
+    previous = next;
+    if (next == 0) {
+      throw new IllegalArgumentException(
+          "found a zero byte, so the file is binary or mixes encodings. Windows PowerShell's > and"
+              + " >> convert output to UTF-16; pass the file name to the command instead");
+    }
+    return next;
+  }
+
+  /// Unlike an `InputStreamReader`, this returns the text before an invalid byte first.
+  private boolean fill() throws IOException {
+    if (!chars.hasRemaining()) {
+      bytes.put(in.readNBytes(bytes.remaining())).flip();
+      CoderResult result = decoder.decode(bytes, chars.clear(), false);
+      bytes.compact();
+      if (!chars.flip().hasRemaining() && bytes.position() > 0) {
+        line += previous == '\n' ? 1 : 0;
+        throw new IllegalArgumentException(
+            result.isError()
+                ? "not valid "
+                    + charset()
+                    + "; save the file as UTF-8, and use key_base64 or"
+                    + " value_base64 for binary data"
+                : "the input ends in the middle of a character; save it again");
+      }
+    }
+    return chars.hasRemaining();
+  }
+
+  @Override
+  public void close() throws IOException {
+    in.close();
+  }
+}
