@@ -570,6 +570,10 @@
                     <property name="max" value="50"/>
                   </module>
                   <module name="AvoidStarImport"/>
+                  <module name="IllegalToken">
+                    <property name="tokens" value="LITERAL_ASSERT"/>
+                    <message key="illegal.token" value="Assertions are off in production. Throw IllegalStateException instead."/>
+                  </module>
                 </module>
               </module>
             </checkstyleRules>

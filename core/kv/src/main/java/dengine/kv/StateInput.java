@@ -226,7 +226,9 @@ public final class StateInput {
   ///
   /// @param record the stream between the [#position] before and after [#next] read it
   public void reread(byte[] record) throws IOException {
-    assert ended;
+    if (!ended) {
+      throw new IllegalStateException("a record was reread before the end of the stream");
+    }
     in = new ByteArrayInputStream(record);
     from = upTo;
     readRecord();

@@ -94,11 +94,20 @@ final class ApplyQueue {
   }
 
   private void handOut(List<Entry> entries, boolean fromMemory) {
+    long first = entries.getFirst().index();
+    long last = entries.getLast().index();
+    Invariant.check(
+        first == handedOut + 1, "entry %d would be applied after entry %d", first, handedOut);
+    Invariant.check(
+        last <= state.commit(),
+        "entry %d would be applied, but only %d is committed",
+        last,
+        state.commit());
     long bytes = 0;
     for (Entry entry : entries) {
       bytes += entry.size();
     }
-    handedOut = entries.getLast().index();
+    handedOut = last;
     outstandingBytes += bytes;
     outstanding.add(new Batch(handedOut, bytes, fromMemory));
     state.emit(new Effect.Apply(entries));

@@ -164,6 +164,12 @@ final class Durability {
     while (!writes.isEmpty() && writes.peek().sequence <= upTo) {
       durableIndex = Math.max(durableIndex, writes.remove().lastIndex);
     }
+    long last = state.log().lastIndex();
+    Invariant.check(
+        durableIndex <= last,
+        "entry %d counts as durable, but the log ends at %d",
+        durableIndex,
+        last);
     while (!held.isEmpty() && held.peek().sequence <= upTo) {
       Held next = held.remove();
       if (isStillRelevant(next.message)) {

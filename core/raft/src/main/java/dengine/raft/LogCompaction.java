@@ -46,6 +46,15 @@ final class LogCompaction {
   }
 
   void onSnapshotTaken(SnapshotPoint point, long keepFrom) {
+    Position position = point.position();
+    // After a repair, the state can be ahead of the commit index.
+    boolean inLog =
+        position.index() >= state.log().base().index() && position.index() <= state.commit();
+    Invariant.check(
+        !inLog || state.log().holds(position),
+        "snapshot %d has term %d, unlike the committed entry",
+        position.index(),
+        position.term());
     long covered = Math.min(point.position().index(), state.applied());
     compactableTo = Math.max(compactableTo, Math.min(covered, keepFrom - 1));
     deferrals = isPeerAwaitingSnapshot() ? deferrals + 1 : 0;

@@ -60,8 +60,11 @@ final class MembershipState {
   }
 
   void append(Entry entry) {
-    assert entry.index() > effectiveIndex()
-        : entry + " after the configuration of " + effectiveIndex();
+    Invariant.check(
+        entry.index() > effectiveIndex(),
+        "configuration %d would follow configuration %d",
+        entry.index(),
+        effectiveIndex());
     configurations.add(new Configuration(entry.index(), Membership.decode(entry.payload())));
   }
 

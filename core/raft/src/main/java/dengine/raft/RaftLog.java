@@ -276,8 +276,9 @@ final class RaftLog {
     }
 
     void append(long index, long term) {
-      assert index == last + 1 : index + " after " + last;
-      assert size == 0 ? term >= base.term() : term >= terms[size - 1];
+      long lastTerm = size == 0 ? base.term() : terms[size - 1];
+      Invariant.check(index == last + 1, "entry %d would follow entry %d", index, last);
+      Invariant.check(term >= lastTerm, "an entry of term %d would follow term %d", term, lastTerm);
       if (size == 0 || terms[size - 1] != term) {
         push(index, term);
       }
@@ -285,7 +286,7 @@ final class RaftLog {
     }
 
     void truncateFrom(long index) {
-      assert index > base.index() && index <= last;
+      checkContains(index);
       while (size > 0 && starts[size - 1] >= index) {
         size--;
       }
@@ -294,7 +295,7 @@ final class RaftLog {
 
     /// Drops everything up to `index`, which becomes the base.
     void compactTo(long index) {
-      assert index > base.index() && index <= last;
+      checkContains(index);
       int run = runOf(index);
       base = new Position(index, terms[run]);
       boolean continues = run + 1 < size ? starts[run + 1] > index + 1 : last > index;
@@ -335,6 +336,15 @@ final class RaftLog {
       return java.util.stream.IntStream.range(0, size)
           .mapToObj(i -> new RecoveredLog.TermRun(starts[i], terms[i]))
           .toList();
+    }
+
+    private void checkContains(long index) {
+      Invariant.check(
+          index > base.index(),
+          "entry %d is not in the log, which starts after %d",
+          index,
+          base.index());
+      Invariant.check(index <= last, "entry %d is not in the log, which ends at %d", index, last);
     }
 
     private int runOf(long index) {

@@ -283,6 +283,12 @@ final class RaftState {
     if (next.term() < hardState.term()) {
       throw new IllegalStateException("term would go back from " + hardState + " to " + next);
     }
+    int vote = next.term() == term() ? hardState.vote() : 0;
+    Invariant.check(
+        vote == 0 || vote == next.vote(),
+        "the vote for node %d in term %d would change",
+        vote,
+        term());
     hardState = next;
     durability.persistHardState();
   }
@@ -306,12 +312,22 @@ final class RaftState {
     long indexBefore = membershipState.effectiveIndex();
     Membership before = membership();
     if (truncateFrom > 0) {
+      Invariant.check(
+          truncateFrom > commit,
+          "entry %d would be truncated, but %d is committed",
+          truncateFrom,
+          commit);
       unappliedBytes -= log.truncateFrom(truncateFrom);
       membershipState.truncateFrom(truncateFrom);
     }
     log.append(entries);
     lastTimeAt = now;
     for (Entry entry : entries) {
+      Invariant.check(
+          entry.term() <= term(),
+          "an entry of term %d would be appended in term %d",
+          entry.term(),
+          term());
       unappliedBytes += entry.size();
       if (entry.kind() == Entry.Kind.MEMBERSHIP) {
         membershipState.append(entry);
@@ -329,6 +345,9 @@ final class RaftState {
   ///
   /// @param handedOut index of the last entry that the state machine was given
   void reset(SnapshotPoint point, long handedOut) {
+    long index = point.position().index();
+    Invariant.check(
+        index > commit, "snapshot %d would replace a log that is committed to %d", index, commit);
     unappliedBytes -= log.reset(point, handedOut);
     lastTimeAt = now;
     // The backup from which a cluster was restored names no disks, and the founders' agreement
@@ -338,7 +357,7 @@ final class RaftState {
     Membership known = membershipState.committed().withVersion(point.membership().version());
     membershipState.reset(point.membershipIndex(), namesNoDisk ? known : point.membership());
     durability.persistReset(point);
-    commit = point.position().index();
+    commit = index;
     membershipTookEffect();
     membershipCommitted();
   }
@@ -358,6 +377,8 @@ final class RaftState {
   ///
   /// @param bytesFromMemory bytes of the newly applied entries that did not come from the disk
   void markApplied(long index, long bytesFromMemory) {
+    Invariant.check(
+        index <= commit, "entry %d was applied, but only %d is committed", index, commit);
     applied = Math.max(applied, index);
     unappliedBytes -= bytesFromMemory;
   }
@@ -369,6 +390,11 @@ final class RaftState {
 
   void commitTo(long index) {
     if (index > commit) {
+      Invariant.check(
+          index <= log.lastIndex(),
+          "entry %d would be committed, but the log ends at %d",
+          index,
+          log.lastIndex());
       commit = index;
       if (membershipState.commitTo(index)) {
         membershipChanged = true;

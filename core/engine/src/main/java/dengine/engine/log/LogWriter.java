@@ -51,6 +51,7 @@ public final class LogWriter {
   private boolean unsynced;
   private boolean failed;
   private long syncDue;
+  private long lastSequence;
 
   public LogWriter(
       String name,
@@ -192,6 +193,13 @@ public final class LogWriter {
     // A callback that ran on this thread may have left its interrupt flag set.
     Thread.interrupted();
     for (Effect.Persist change : batch) {
+      // Reporting a change as persisted also vouches for all earlier ones.
+      if (change.sequence() <= lastSequence) {
+        throw new IllegalStateException(
+            "invariant violated: change %d would be persisted after change %d"
+                .formatted(change.sequence(), lastSequence));
+      }
+      lastSequence = change.sequence();
       ClusterVersion version = SupportedVersions.versionIn(change);
       if (!version.equals(ClusterVersion.OLDEST)) {
         meta.recordVersion(version);

@@ -95,7 +95,9 @@ public final class BoltWriter {
     }
     out.write(bytesOf(newPage(FREE_LIST_PAGE, PageFormat.FREE_LIST, 0)));
     long written = new Pass(out).allBuckets();
-    assert written == root : "a bucket has changed since the layout";
+    if (written != root) {
+      throw new IllegalStateException("a bucket has changed since the layout");
+    }
   }
 
   /// A page without elements, which overflows into the given number of further pages.

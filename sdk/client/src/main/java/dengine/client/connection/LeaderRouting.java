@@ -102,7 +102,10 @@ public final class LeaderRouting {
     endpoints.remove(endpoint);
     avoid(endpoint);
     List<PendingCall<?>> left = endpoint.close();
-    assert left.isEmpty();
+    if (!left.isEmpty()) {
+      throw new IllegalStateException(
+          "a server was removed with " + left.size() + " calls in flight");
+    }
   }
 
   /// Why servers cannot be reached at present, as text; empty if all can.

@@ -63,7 +63,9 @@ public final class BoundedNemesis implements AutoCloseable {
 
   /// Returns when no fault is under way: a fault holds this monitor until it is over.
   private synchronized void awaitPresentFault() {
-    assert Thread.holdsLock(this);
+    if (!Thread.holdsLock(this)) {
+      throw new IllegalStateException("the caller must hold the lock");
+    }
   }
 
   /// The nodes that did not recover from a fault.
