@@ -1,10 +1,15 @@
 package dengine.chaos;
 
+import dengine.api.DEngineException;
+import dengine.chaos.cluster.Await;
+import dengine.chaos.cluster.DataDirectory;
 import dengine.chaos.cluster.ProcessCluster;
+import dengine.chaos.cluster.ServerLog;
 import dengine.chaos.cluster.TestClient;
 import dengine.chaos.machine.LoopDisk;
 import dengine.chaos.workload.SetWorkload;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -26,6 +31,9 @@ import picocli.CommandLine.Option;
 /// again on what was kept. So every acknowledgement that a client ever sees was sent before the
 /// cut, and each node's disk is as it was at one point in time after its last message. Some cuts
 /// come a moment after such a start, during recovery and election.
+///
+/// Two nodes use RocksDB, and one the in-memory store. In the end, each node must have exactly the
+/// writes that the cluster has.
 ///
 /// The next cut goes on from there. With `--expect-loss yes` the nodes acknowledge before they sync
 /// (`MemFirst`), and the run passes only if cuts lose acknowledged writes: it proves that the check
@@ -53,6 +61,19 @@ final class PowerCutCommand implements Callable<Integer> {
       retained_log_entries = 20
       """;
 
+  /// Part of the snapshot settings. It makes a transfer last long enough to be interrupted.
+  private static final String SLOW_TRANSFERS = "max_bandwidth_mbps = 32\n";
+
+  private static final String SMALL_WRITE_BUFFERS =
+      """
+
+      [storage]
+      rocksdb_memory = "16MiB"
+      """;
+
+  private static final List<Integer> ON_ROCKSDB = List.of(1, 2);
+  private static final int RECEIVER = 1;
+  private static final int LARGE_VALUE_BYTES = 8 << 10;
   private static final long DISK_BYTES = 1L << 30;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CLIENTS = 16;
@@ -84,6 +105,16 @@ final class PowerCutCommand implements Callable<Integer> {
               + "Default: no.")
   ChaosMain.YesNo expectLoss = ChaosMain.YesNo.NO;
 
+  @Option(
+      names = "--during-transfer",
+      paramLabel = "yes|no",
+      arity = "1",
+      showDefaultValue = Help.Visibility.NEVER,
+      description =
+          "Cut the power alternately while a follower on RocksDB receives a snapshot, and just "
+              + "after it has received one. Default: no.")
+  ChaosMain.YesNo duringTransfer = ChaosMain.YesNo.NO;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     Optional<String> whyNot = LoopDisk.whyNot();
@@ -93,14 +124,20 @@ final class PowerCutCommand implements Callable<Integer> {
     }
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties();
     System.out.println("power cut: seed " + seed + ", data and logs in " + setup.directory());
-    String strategy = expectLoss.isYes() ? ACKNOWLEDGE_BEFORE_SYNC : "";
+    String settings =
+        setup.settings()
+            + SMALL_WRITE_BUFFERS
+            + SMALL_SNAPSHOTS
+            + (duringTransfer.isYes() ? SLOW_TRANSFERS : "")
+            + (expectLoss.isYes() ? ACKNOWLEDGE_BEFORE_SYNC : "");
     List<LoopDisk> disks = new ArrayList<>();
     try {
       for (int node = 1; node <= setup.size(); node++) {
         disks.add(LoopDisk.create(setup.directory().resolve("node-" + node), DISK_BYTES));
       }
-      try (ProcessCluster cluster =
-          ProcessCluster.start(setup.withSettings(setup.settings() + SMALL_SNAPSHOTS + strategy))) {
+      try (ProcessCluster cluster = ProcessCluster.create(setup.withSettings(settings))) {
+        ON_ROCKSDB.forEach(cluster::storeOnRocksDb);
+        cluster.nodes().forEach(cluster::start);
         new Run(cluster, disks).run();
       }
     } finally {
@@ -117,6 +154,8 @@ final class PowerCutCommand implements Callable<Integer> {
     private final Random random = new Random(seed);
     private int done;
     private int duringStarts;
+    private int duringTransfers;
+    private int afterTransfers;
     private int lost;
     private int checksWithLoss;
 
@@ -129,9 +168,14 @@ final class PowerCutCommand implements Callable<Integer> {
       cluster.awaitServing(PATIENCE);
       try (SetWorkload.Clients _ = writes.startClients(cluster, CLIENTS);
           TestClient reader = cluster.connect()) {
-        while (done < cuts || stillAwaitsLoss()) {
+        while (done < cuts || needsExtraCut()) {
           writes.awaitAcknowledged(WRITES_BEFORE_CUT, PATIENCE);
-          TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_LOAD_MILLIS));
+          awaitFlush();
+          if (duringTransfer.isYes()) {
+            freezeInTransfer();
+          } else {
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_LOAD_MILLIS));
+          }
           cutPower();
           if (random.nextInt(SECOND_CUT_EVERY) == 0 && done < cuts) {
             TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_MILLIS_INTO_START));
@@ -142,13 +186,11 @@ final class PowerCutCommand implements Callable<Integer> {
           check(reader);
         }
       }
-      // If a majority has lost committed entries, a node that still has them stops.
-      List<String> failures = expectLoss.isYes() ? List.of() : cluster.failures();
-      for (int node : expectLoss.isYes() ? List.<Integer>of() : cluster.nodes()) {
-        try (TestClient client = cluster.connect(node)) {
-          writes.awaitEverythingOn(client, PATIENCE);
-        }
+      try (TestClient reader = cluster.connect()) {
+        check(reader);
       }
+      cluster.nodes().forEach(this::awaitAgreement);
+      List<String> failures = expectLoss.isYes() ? List.of() : cluster.failures();
       System.out.printf(
           "%d power cuts of the whole cluster, %d of them during a start; %d writes tried, %d"
               + " acknowledged and there, %d acknowledged and lost (in %d checks)%n",
@@ -156,14 +198,87 @@ final class PowerCutCommand implements Callable<Integer> {
       if (!failures.isEmpty()) {
         throw new IllegalStateException("not by a power cut: " + failures);
       }
+      if (lacksTransferCut()) {
+        throw new IllegalStateException("the cuts missed the snapshot transfers");
+      }
       if (expectLoss.isYes() && lost == 0) {
         throw new IllegalStateException("nothing was lost although nothing was synced");
       }
     }
 
-    /// A cut right after a sync loses nothing, so a few cuts may not be enough.
-    private boolean stillAwaitsLoss() {
-      return expectLoss.isYes() && lost == 0 && done < cuts + EXTRA_CUTS;
+    /// A cut right after a sync loses nothing, and a transfer may end before the cut.
+    private boolean needsExtraCut() {
+      return ((expectLoss.isYes() && lost == 0) || lacksTransferCut()) && done < cuts + EXTRA_CUTS;
+    }
+
+    private boolean lacksTransferCut() {
+      return duringTransfer.isYes() && (duringTransfers == 0 || afterTransfers == 0);
+    }
+
+    /// Writes large values until RocksDB creates a table file. Otherwise its whole state would stay
+    /// in the write buffer, and a cut would test only the log and the snapshots.
+    private void awaitFlush() {
+      List<Path> before = tableFiles();
+      writes.padValuesTo(LARGE_VALUE_BYTES);
+      Await.await("RocksDB to flush", PATIENCE).until(() -> !before.containsAll(tableFiles()));
+      writes.padValuesTo(0);
+    }
+
+    private List<Path> tableFiles() {
+      return ON_ROCKSDB.stream()
+          .flatMap(node -> new DataDirectory(cluster.data(node)).tableFiles().stream())
+          .toList();
+    }
+
+    private void freezeInTransfer() throws IOException {
+      cluster.kill(RECEIVER);
+      List<ServerLog> senders = new ArrayList<>();
+      for (int node : cluster.nodes()) {
+        if (node != RECEIVER) {
+          senders.add(ServerLog.fromNow(cluster.log(node)));
+        }
+      }
+      for (ServerLog sender : senders) {
+        Await.await("the log to be compacted", PATIENCE)
+            .until(() -> sender.events("snapshot-taken").size() >= 3);
+      }
+      ServerLog log = ServerLog.fromNow(cluster.log(RECEIVER));
+      DataDirectory data = new DataDirectory(cluster.data(RECEIVER));
+      boolean midway = duringTransfers <= afterTransfers;
+      cluster.start(RECEIVER);
+      Await.await("a snapshot transfer", PATIENCE)
+          .until(
+              () ->
+                  !log.events("snapshot-fetched").isEmpty()
+                      || (midway
+                          && !log.events("snapshot-fetch").isEmpty()
+                          && data.receivedBytes() > 0));
+      cluster.freezeAll();
+      if (log.events("snapshot-fetched").isEmpty()) {
+        duringTransfers++;
+        System.out.printf("cut after %d bytes of a snapshot%n", data.receivedBytes());
+      } else {
+        afterTransfers++;
+        System.out.println("cut just after a snapshot arrived");
+      }
+    }
+
+    private void awaitAgreement(int node) {
+      try (TestClient one = cluster.connect(node);
+          TestClient all = cluster.connect()) {
+        Await.await("node " + node + " to agree with the cluster", PATIENCE)
+            .ignoreExceptionsInstanceOf(DEngineException.class)
+            .until(() -> stoppedOverLoss(node) || writes.isSameOn(one, all));
+      }
+    }
+
+    /// If a majority has lost committed entries, a node that still has them stops and says so.
+    private boolean stoppedOverLoss(int node) throws IOException {
+      return expectLoss.isYes()
+          && !cluster.isRunning(node)
+          && new ServerLog(cluster.log(node), 0)
+              .lines().stream()
+                  .anyMatch(line -> line.contains("level=ERROR") && line.contains("committed"));
     }
 
     private void cutPower() throws IOException {

@@ -43,6 +43,15 @@ public record DataDirectory(Path path) {
     return files(".snap").stream().max(Comparator.comparingLong(DataDirectory::size));
   }
 
+  /// The table files of RocksDB.
+  public List<Path> tableFiles() {
+    return new DataDirectory(path.resolve("state"))
+        .files("").stream()
+            .filter(Files::isDirectory)
+            .flatMap(database -> new DataDirectory(database).files(".sst").stream())
+            .toList();
+  }
+
   private List<Path> files(String extension) {
     try (Stream<Path> all = Files.list(path)) {
       return all.filter(file -> file.getFileName().toString().endsWith(extension))

@@ -166,6 +166,14 @@ public final class SetWorkload {
             });
   }
 
+  /// Whether one node has exactly the writes that a linearizable read returns, with their values.
+  public boolean isSameOn(TestClient node, TestClient cluster) {
+    List<String> wrong = new ArrayList<>();
+    return read(cluster, ReadPolicy.LINEARIZABLE, wrong)
+            .equals(read(node, ReadPolicy.EVENTUAL, wrong))
+        && wrong.isEmpty();
+  }
+
   private Comparison compareNow(TestClient client) {
     BitSet missing = copy(acknowledged);
     final int checked = missing.cardinality();
