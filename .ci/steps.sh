@@ -215,9 +215,7 @@ kubernetes() {
 
 # etcd's Go client keeps its watches and sessions, whatever makes a node end a stream or a connection.
 go-client() {
-  PATH=$PATH:$tools/go/go/bin
-  # The check reports the skip if Go is still missing.
-  command -v go >/dev/null || conda_install go 'go>=1.26' || true
+  provide_go
   testing/etcd-clients/check-go-client
 }
 
@@ -230,6 +228,18 @@ image() {
 # Real processes, real faults, clients that record what they saw, and the checkers.
 chaos() {
   testing/chaos/run chaos --seconds 40 --min-events 3000 --max-seconds 600 --seed 1
+}
+
+# An independent checker must accept the history of another chaos run, and reject it after one read has been corrupted.
+porcupine() {
+  local source=testing/chaos/porcupine history=$PWD/target/ci/chaos-history.csv
+  provide_go
+  export CGO_ENABLED=0
+  [ -z "$("$(go env GOROOT)/bin/gofmt" -l $source)" ] || fail "run gofmt -w $source"
+  go -C $source vet .
+  mkdir -p target/ci
+  testing/chaos/run chaos --seconds 40 --min-events 3000 --max-seconds 600 --seed 2 --history "$history"
+  go -C $source run . "$history"
 }
 
 # Greedy clients that want more memory than the nodes have, beside one that must be served.
@@ -311,9 +321,14 @@ disk-faults() {
   testing/chaos/run disk-faults --rounds 3 --seed 1
 }
 
-# Power cuts of a whole cluster. Ends with 77 where loop devices or root are missing.
+# Power cuts of a whole cluster, with both stores. Ends with 77 where loop devices or root are missing.
 power-cut() {
   testing/chaos/run power-cut --cuts 2 --seed 1
+}
+
+# Power cuts while a follower receives a snapshot, and while it installs one.
+power-cut-transfer() {
+  testing/chaos/run power-cut --cuts 2 --seed 1 --during-transfer yes
 }
 
 # The proof that `power-cut` can fail: with deferred syncs, the cuts must lose something.
@@ -338,6 +353,13 @@ provide_archive() {
   local archive
   archive=$(compgen -G 'dist/target/dengine-*-linux-*64.tar.gz') || archive=
   [ -n "$archive" ] && [ -z "$(find node/cli/target -name 'dengine-cli-*.jar' -newer "$archive")" ] || dist/build
+}
+
+# Lanes take turns, because two of them may need Go at once.
+provide_go() {
+  PATH=$PATH:$tools/go/go/bin
+  mkdir -p "$tools"
+  (flock 9 && { command -v go >/dev/null || conda_install go 'go>=1.26'; }) 9>"$tools/go.lock" || skip "no Go"
 }
 
 provide_java21() {

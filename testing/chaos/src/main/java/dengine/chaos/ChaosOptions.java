@@ -4,6 +4,7 @@ import dengine.chaos.workload.Anomaly;
 import dengine.chaos.workload.HistoryBudget;
 import dengine.chaos.workload.RegisterWorkload;
 import dengine.embedded.EngineConfig;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
@@ -111,6 +112,13 @@ final class ChaosOptions {
           "Watches record so many events, and stop then. Clients wait before there are more than "
               + "the elapsed time allows. Each takes some 600 bytes. Default: 600000 a minute.")
   Optional<Integer> maxEvents = Optional.empty();
+
+  @Option(
+      names = "--history",
+      paramLabel = "FILE",
+      showDefaultValue = Help.Visibility.NEVER,
+      description = "Save the history of reads and writes, for testing/chaos/porcupine.")
+  Optional<Path> history = Optional.empty();
 
   @Option(names = "--keys", paramLabel = "N", description = "Keys that clients work on at a time.")
   int keys = RegisterWorkload.DEFAULT_KEYS;

@@ -14,6 +14,7 @@ import dengine.chaos.nemesis.Nemesis;
 import dengine.chaos.watch.WatchVerdict;
 import dengine.chaos.watch.WatcherFleet;
 import dengine.chaos.workload.HistoryBudget;
+import dengine.chaos.workload.HistoryFile;
 import dengine.chaos.workload.RegisterWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +96,7 @@ final class ChaosRun {
       greedy.ifPresent(GreedyClient::close);
       connections.forEach(TestClient::close);
     }
+    options.history.ifPresent(file -> HistoryFile.write(workload, file));
     List<String> failures = new ArrayList<>(cluster.failures());
     difference.ifPresent(failures::add);
     failures.addAll(coordination.missing(options.minKills));
