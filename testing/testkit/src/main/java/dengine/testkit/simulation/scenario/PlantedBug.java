@@ -165,8 +165,6 @@ public enum PlantedBug {
   COMPACTION_IS_TOO_EAGER,
   /// Followers drop changes without a compaction entry.
   FOLLOWERS_TRIM_THEIR_HISTORY,
-  /// A watch ends as compacted although the history has the events that it needs.
-  WATCH_IS_COMPACTED_TOO_EARLY,
 
   // What nodes tell of themselves.
 
@@ -202,8 +200,6 @@ public enum PlantedBug {
   RENEWAL_IS_DEFERRED_TOO_LONG,
   /// A lock is given although somebody holds it.
   LOCK_IS_GIVEN_TWICE,
-  /// A failed `Lock` call deletes its key, even if another call has been granted the lock with it.
-  LOCK_CLEANUP_IS_UNCONDITIONAL,
 
   // Numbered writes.
 
@@ -291,7 +287,6 @@ public enum PlantedBug {
         || this == HISTORY_HAS_WRONG_VALUES
         || this == AUTOMATIC_COMPACTION_IS_IGNORED
         || this == COMPACTION_IS_TOO_EAGER
-        || this == WATCH_IS_COMPACTED_TOO_EARLY
         || this == FOLLOWERS_TRIM_THEIR_HISTORY;
   }
 
