@@ -91,7 +91,9 @@ public final class KvStore implements KeyValueStore {
   }
 
   private long limitBytes() {
-    return limits.maxDataBytes() == 0 ? MemoryShare.DATA.of(memory) : limits.maxDataBytes();
+    return limits.maxDataBytes() == 0
+        ? MemoryShare.DATA.of(memory)
+        : Math.min(limits.maxDataBytes(), MemoryShare.maxDataBytes());
   }
 
   /// Returns true, because reads and writes access only memory.
@@ -131,7 +133,8 @@ public final class KvStore implements KeyValueStore {
   }
 
   /// The size of all current records and of the indexes. Superseded records do not count up to half
-  /// of the limit. Any excess counts while an open view keeps it in memory.
+  /// of the limit, if the heap can spare that. Any excess counts while an open view keeps it in
+  /// memory.
   @Override
   public Capacity capacity() {
     MvccState now = state;
@@ -148,7 +151,7 @@ public final class KvStore implements KeyValueStore {
   /// count: only further batches free them, so they must not cause writes to be rejected.
   private long excess(MvccState now, Footprint size) {
     long superseded = now.hasOpenView() ? size.heldBytes() - size.liveBytes() : 0;
-    return Math.max(0, superseded - limitBytes() / 2 - SUPERSEDED_BYTES);
+    return Math.max(0, superseded - MemoryShare.supersededBytes(limitBytes()) - SUPERSEDED_BYTES);
   }
 
   @Override

@@ -237,7 +237,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
     /// EmbeddedEngine first = EmbeddedEngine.builder(config).memory(each).start();
     /// ```
     ///
-    /// Limits that the configuration sets explicitly, such as `maxDataBytes`, are not reduced.
+    /// Limits that the configuration sets explicitly, such as `maxDataBytes`, are not reduced
+    /// to fit the budget. Only the whole heap limits the quota of the in-memory store.
     /// A custom [#store] must implement [KeyValueStore#setMemoryBudget], or [#start] throws an
     /// `IllegalArgumentException`. The budget does not apply to a custom [#transport].
     public Builder memory(MemoryBudget budget) {
