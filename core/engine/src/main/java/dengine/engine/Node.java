@@ -192,6 +192,16 @@ public final class Node implements AutoCloseable {
         .or(() -> readiness.problem(appliedIndex(), clock.nanoTime()));
   }
 
+  /// The index up to which the state was correct when the latest repair began; [Long#MAX_VALUE] if
+  /// it was only unreadable.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public long trustedIndex() {
+    return loop.replicas().trustedIndex();
+  }
+
   /// This node's id within the cluster.
   public int id() {
     return identity.nodeId();

@@ -53,6 +53,7 @@ final class Repair {
   private final Successors successors;
   private final boolean enabled;
 
+  private volatile long trustedIndex;
   private long neededIndex;
   private int repairs;
   private long repairedAt;
@@ -106,6 +107,11 @@ final class Repair {
     return corruption != null;
   }
 
+  /// Any thread.
+  long trustedIndex() {
+    return trustedIndex;
+  }
+
   int repairs() {
     return repairs;
   }
@@ -137,6 +143,7 @@ final class Repair {
   void begin(long now) {
     String reason = own.reason();
     Optional<String> obstacle = obstacle(now);
+    trustedIndex = own.agreedIndex();
     leaveService(reason);
     loop.components()
         .applier()
@@ -170,6 +177,8 @@ final class Repair {
       loop.fail(cause);
       return;
     }
+    trustedIndex =
+        own.health().isSound() && !own.hasOpenDispute() ? Long.MAX_VALUE : own.agreedIndex();
     leaveService(reason);
     loop.components()
         .applier()

@@ -170,6 +170,11 @@ public final class ReplicaMonitor {
     return outOfService;
   }
 
+  /// See [dengine.engine.Node#trustedIndex]. Any thread.
+  public long trustedIndex() {
+    return repair.trustedIndex();
+  }
+
   /// The status for readers and subscribers on any thread.
   public ReplicaFeed feed() {
     return feed;
