@@ -1,8 +1,10 @@
 package dengine.raft;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /// Admits nodes with new disks, both when a cluster is bootstrapped and when a node rejoins after
 /// losing its disk (rule L16).
@@ -24,6 +26,15 @@ import java.util.TreeSet;
 /// an empty one. Raft assumes that what a snapshot covers is the same on all nodes, so an initial
 /// member stops if it hears from one that starts from another backup, or from none.
 ///
+/// **Resuming a bootstrap.** A restored directory gets a new incarnation at each start until it has
+/// persisted the list, because it cannot tell a restart from a copy that was put back. If a
+/// minority has persisted the list and the others restart, the listed disks cannot elect a leader
+/// that would admit the new ones. A restarted member then takes over its incarnation from the list,
+/// so there is still only one list. It needs *all* other members to confirm the same current disks,
+/// each with the log and term of the backup. At one moment, then, the earlier disks were gone and
+/// no current one had seen an election. A candidate persists its term before it asks for votes, so
+/// no current disk relies on anything that an earlier one has promised.
+///
 /// **Joining later.** A member responds to an introduction based on its committed configuration,
 /// which cannot be rolled back. The new node adopts the term of the response. A leader without that
 /// configuration has an earlier term, so it cannot count the new node.
@@ -43,6 +54,9 @@ final class DiskBootstrap {
 
   /// The list of incarnations that each founder reported.
   private final TreeMap<Integer, Map<Integer, Long>> reported = new TreeMap<>();
+
+  /// The lists without this disk that founders have persisted who have seen no election yet.
+  private final TreeMap<Integer, Map<Integer, Long>> persisted = new TreeMap<>();
 
   /// Whether the cluster exists and knows another disk of this node. The node then waits until a
   /// leader adds it.
@@ -70,9 +84,26 @@ final class DiskBootstrap {
     if (log.lastIndex() == 0) {
       return 0;
     }
-    long odd = 0x9e3779b97f4a7c15L;
-    long mixed = ((log.lastIndex() * odd + log.base().term()) * odd + log.lastTime()) * odd;
+    return fingerprint(LongStream.of(log.lastIndex(), log.base().term(), log.lastTime()));
+  }
+
+  private static long fingerprint(Map<Integer, Long> incarnations) {
+    return fingerprint(incarnations.values().stream().mapToLong(Long::longValue));
+  }
+
+  private static long fingerprint(LongStream values) {
+    long mixed = values.reduce(0, (sum, value) -> (sum + value) * 0x9e3779b97f4a7c15L);
     return Math.max(1, mixed >>> 1);
+  }
+
+  /// A fingerprint of log and term. It is the same on all members that were restored from one
+  /// backup, until they see an election. 0 with an empty log or after a vote.
+  private long startingPoint() {
+    Position last = state.log().last();
+    return last.index() == 0 || state.hardState().vote() != 0
+        ? 0
+        : fingerprint(
+            LongStream.of(last.index(), last.term(), state.log().lastTime(), state.term()));
   }
 
   /// When [#onTick] is due.
@@ -104,29 +135,67 @@ final class DiskBootstrap {
       return; // an answer could confirm another list than the one that is being written down
     }
     boolean knowsThisDisk = containsThisDisk(message.heard());
-    if (message.founded()) {
-      if (knowsThisDisk) {
-        foundWith(message.heard());
-      } else {
-        awaitAddition();
+    if (!message.founded()) {
+      requireSameBackup(from, message.term());
+      if (!noteDisk(from, message.incarnation()) && !knowsThisDisk) {
+        introduceTo(from);
       }
+      reported.put(from, message.heard());
+      foundIfAllAgree();
+    } else if (knowsThisDisk) {
+      foundWith(message.heard());
+    } else if (message.term() != 0 && message.term() == startingPoint()) {
+      onInterruptedBootstrap(from, message);
+    } else {
+      awaitAddition();
+    }
+  }
+
+  /// Records a founder's disk. Returns whether it is new, in which case all founders are told.
+  private boolean noteDisk(int founder, long incarnation) {
+    Long before = heard.put(founder, incarnation);
+    if (before != null && before == incarnation) {
+      return false;
+    }
+    if (before != null) {
+      reported.clear(); // those lists may contain the disk that is gone
+      persisted.clear();
+    }
+    introduceToFounders();
+    return true;
+  }
+
+  /// The sender has persisted a list with an earlier disk of this node, and done nothing since.
+  private void onInterruptedBootstrap(int from, Message.Introduce message) {
+    noteDisk(from, message.heard().getOrDefault(from, 0L));
+    persisted.put(from, message.heard());
+    reported.remove(from);
+    if (message.incarnation() == fingerprint(heard)) { // otherwise the response is outdated
+      reported.put(from, new TreeMap<>(heard));
+      foundIfAllAgree();
+    }
+  }
+
+  private void foundIfAllAgree() {
+    boolean complete = heard.size() == founders.members().size();
+    if (!complete || !founders.members().stream().allMatch(this::agrees)) {
       return;
     }
-    requireSameBackup(from, message.term());
-    Long before = heard.put(from, message.incarnation());
-    if (before != null && before != message.incarnation()) {
-      reported.clear(); // those lists may contain the disk that is gone
-    }
-    reported.put(from, message.heard());
-    if (before == null || before != message.incarnation()) {
-      introduceToFounders();
-    } else if (!knowsThisDisk) {
-      introduceTo(from);
-    }
-    boolean complete = heard.size() == founders.members().size();
-    if (complete && founders.members().stream().allMatch(this::agrees)) {
+    if (persisted.isEmpty()) {
       foundWith(heard);
+    } else if (!canElect(persisted.firstEntry().getValue())) {
+      foundWith(persisted.firstEntry().getValue());
     }
+  }
+
+  /// Whether enough disks of a list are left to elect a leader, which then adds this one.
+  private boolean canElect(Map<Integer, Long> list) {
+    return Quorum.won(
+        founders,
+        id ->
+            Objects.equals(list.get(id), heard.get(id))
+                ? Quorum.Answer.GRANTED
+                : Quorum.Answer.DENIED);
   }
 
   private void requireSameBackup(int other, long its) {
@@ -229,12 +298,15 @@ final class DiskBootstrap {
 
   /// The founding configuration is durable.
   void onFounded() {
+    if (state.membership().isMember(state.id())) {
+      state.setIncarnation(state.membership().member(state.id()).incarnation());
+    }
     state.emit(new Effect.Configured(0, state.membership(), true));
     state.recognise();
     // The other founders may be waiting for this message only.
     for (int other : founders.members()) {
       if (other != state.id()) {
-        state.send(other, foundedIntroduction());
+        state.send(other, foundedIntroduction(Map.of()));
       }
     }
   }
@@ -243,7 +315,7 @@ final class DiskBootstrap {
   void answerIntroduction(int from, Message.Introduce message) {
     MembershipState known = state.membershipState();
     if (known.committedIndex() == 0 && !message.heard().isEmpty()) {
-      state.send(from, foundedIntroduction());
+      state.send(from, foundedIntroduction(message.heard()));
       return;
     }
     Membership committed = known.committed();
@@ -280,14 +352,15 @@ final class DiskBootstrap {
     }
   }
 
-  private Message foundedIntroduction() {
+  /// @param asked the list in the introduction that this one responds to
+  private Message foundedIntroduction(Map<Integer, Long> asked) {
     TreeMap<Integer, Long> incarnations = new TreeMap<>();
     state
         .membershipState()
         .committed()
         .details()
         .forEach((id, member) -> incarnations.put(id, member.incarnation()));
-    return new Message.Introduce(0, state.incarnation(), incarnations, true, address);
+    return new Message.Introduce(startingPoint(), fingerprint(asked), incarnations, true, address);
   }
 
   private void introduceToFounders() {

@@ -88,6 +88,9 @@ public sealed interface Effect {
 
   /// Bootstrap the cluster: write the initial configuration to disk. The response is
   /// [Event.Founded].
+  ///
+  /// On a restored node that restarted during the bootstrap, the configuration may list an earlier
+  /// incarnation of this node. The host first stores that as the incarnation of its disk.
   record Found(Membership membership) implements Effect {}
 
   /// An invariant is broken or the log failed, and the node must stop. Later requests are rejected.

@@ -102,8 +102,10 @@ public sealed interface Message {
   /// cluster also report which disks they have heard of.
   ///
   /// @param term not a term: the fingerprint of the backup that an initial member was restored
-  ///     from, and otherwise 0. Earlier releases ignore it
-  /// @param incarnation the random number of the sender's disk
+  ///     from, and otherwise 0. With `founded`, a fingerprint of the sender's log and term, or 0.
+  ///     Earlier releases ignore it
+  /// @param incarnation the random number of the sender's disk. With `founded`, `heard` contains
+  ///     that, and this is a fingerprint of the list that the sender responds to
   /// @param heard incarnations of the initial members that the sender knows, with its own; empty if
   ///     it joins an existing cluster
   /// @param founded whether the cluster is bootstrapped, in which case `heard` is final

@@ -268,6 +268,15 @@ public final class Raft {
     return state.membershipState().effectiveIndex();
   }
 
+  /// The incarnation of this node's disk, which can change with [Event.Founded].
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public long incarnation() {
+    return state.incarnation();
+  }
+
   /// Whether the cluster knows this node's disk. Until then the node neither votes nor replicates.
   public boolean isRecognised() {
     return state.isRecognised();

@@ -15,13 +15,13 @@ import java.util.random.RandomGenerator;
 final class RaftState {
 
   private final int id;
-  private final long incarnation;
   private final RaftOptions options;
   private final RandomGenerator random;
   private final RaftLog log;
   private final Durability durability;
   private final MembershipState membershipState;
   private final ArrayDeque<Message> messagesToSelf = new ArrayDeque<>();
+  private long incarnation;
   private HardState hardState;
   private Role role;
   private long commit;
@@ -107,6 +107,11 @@ final class RaftState {
 
   long incarnation() {
     return incarnation;
+  }
+
+  /// See [Effect.Found].
+  void setIncarnation(long listed) {
+    incarnation = listed;
   }
 
   /// The cluster time of the state machine's next deadline, [Long#MAX_VALUE] for none.

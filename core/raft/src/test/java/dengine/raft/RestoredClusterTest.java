@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.raft.simulation.Scenario;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// A cluster that was restored from a backup: its members agree on their disks before they take
 /// part, so a disk that is lost later is noticed, also when the backup is restored on the new one
@@ -15,8 +18,12 @@ final class RestoredClusterTest {
 
   private static final Duration TIMEOUT = RaftOptions.DEFAULT.electionTimeout();
 
-  private final Scenario s = Scenario.founded(3).elects(1).proposes(1, "a").deliversAll().beats(1);
+  private Scenario s = original(3);
   private final SnapshotPoint backup = s.node(1).point().orElseThrow();
+
+  private static Scenario original(int size) {
+    return Scenario.founded(size).elects(1).proposes(1, "a").deliversAll().beats(1);
+  }
 
   /// A new disk with the backup on it.
   private void restores(int id) {
@@ -41,6 +48,82 @@ final class RestoredClusterTest {
     for (int i = 0; i < 12; i++) {
       s.beats(1);
     }
+  }
+
+  /// Only the first members have stored the list of disks when the others restart.
+  private void interruptsBootstrap(int size, int survivors) {
+    s = original(size);
+    IntStream.rangeClosed(1, size).forEach(this::restores);
+    s.losesAll().founds();
+    IntStream.rangeClosed(survivors + 1, size).forEach(this::restores);
+  }
+
+  private void introduces() {
+    for (int i = 0; i < 4; i++) {
+      s.passes(TIMEOUT.dividedBy(2)).founds();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,1", "3,1", "4,1", "4,2", "5,1", "5,2"})
+  void aClusterFormsAlthoughAMajorityRestartedDuringTheBootstrap(int size, int survivors) {
+    interruptsBootstrap(size, survivors);
+
+    introduces();
+    introduces();
+
+    assertThat(s.raft(1).commit()).isGreaterThan(backup.position().index());
+  }
+
+  @Test
+  void aBootstrapDoesNotResumeWhileAMemberIsMissing() {
+    interruptsBootstrap(5, 1);
+    s.crashes(5);
+
+    introduces();
+
+    assertThat(List.of(2, 3, 4)).noneMatch(id -> s.raft(id).isRecognised());
+  }
+
+  @Test
+  void aBootstrapDoesNotResumeWithAnotherBackup() {
+    interruptsBootstrap(2, 1);
+    var other = new SnapshotPoint(new Position(1, 1), backup.time(), backup.membership(), 0);
+    s.crashes(2).node(2).restore(other, 29);
+    s.starts(2);
+
+    introduces();
+
+    assertThat(s.raft(2).isRecognised()).isFalse();
+  }
+
+  @Test
+  void aMinorityThatRestartedKeepsItsNewDisks() {
+    interruptsBootstrap(3, 2);
+
+    introduces();
+
+    assertThat(s.raft(3).incarnation()).isEqualTo(32);
+  }
+
+  @Test
+  @DisplayName("L16: a majority that is restored again after an election does not vote")
+  void aBootstrapDoesNotResumeAfterAnElectionEvenWithDelayedResponses() {
+    // given: n1's responses from before the election are still in flight
+    interruptsBootstrap(2, 1);
+    s.looksAtClock(2).delivers(2, 1).delivers(1, 2).delivers(2, 1);
+    List<Message> delayed = List.copyOf(s.inFlight(1, 2));
+    s.deliversAll().elects(1).proposes(1, "b").deliversAll();
+    assertThat(s.raft(1).commit()).isEqualTo(4);
+
+    // when
+    s.crashes(2).node(2).restore(backup, 29);
+    s.starts(2);
+    delayed.forEach(message -> s.arrives(1, 2, message));
+    introduces();
+
+    // then
+    assertThat(s.raft(2).isRecognised()).isFalse();
   }
 
   @Test

@@ -16,6 +16,7 @@ import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Membership;
 import dengine.raft.Position;
+import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,8 @@ import java.util.function.Consumer;
 ///
 /// No code may interrupt this thread: an interrupt during a write closes the file (`FileChannel`).
 public final class LogWriter {
+
+  private static final Logger LOG = System.getLogger(LogWriter.class.getName());
 
   private record AfterSync(Runnable action, Consumer<Throwable> otherwise) {}
 
@@ -235,10 +238,28 @@ public final class LogWriter {
       }
       case Effect.Found(Membership founders) -> {
         queue.remove();
+        if (meta.restored().isPresent()) {
+          adoptListedIncarnation(founders);
+        }
         meta.found(founders);
         loop.post(new Event.Founded(), false);
       }
       case null, default -> {}
+    }
+  }
+
+  /// See [Effect.Found]. After a crash before the members are stored, the directory gets a new
+  /// incarnation again.
+  private void adoptListedIncarnation(Membership founders) {
+    int self = meta.identity().orElseThrow().nodeId();
+    long listed = founders.member(self).incarnation();
+    if (listed != 0 && listed != meta.incarnation()) {
+      meta.reincarnate(listed);
+      LOG.log(
+          Logger.Level.WARNING,
+          ("node=%d event=bootstrap-resumed detail=\"restored members restarted before the cluster"
+                  + " had formed; no member has seen an election, so it starts from the backup\"")
+              .formatted(self));
     }
   }
 

@@ -404,6 +404,9 @@ public final class Scenario {
         case Effect.Install(SnapshotPoint point) ->
             snapshots.install(node(id), point).ifPresent(then::add);
         case Effect.Found(Membership founders) -> {
+          if (founders.isMember(id)) {
+            node(id).incarnate(founders.member(id).incarnation());
+          }
           node(id).disk().found(founders);
           then.add(new Event.Founded());
         }
