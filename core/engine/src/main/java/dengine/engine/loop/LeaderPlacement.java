@@ -8,8 +8,11 @@ import dengine.raft.Raft;
 import dengine.raft.Raft.PeerProgress;
 import java.lang.System.Logger;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -28,23 +31,24 @@ public final class LeaderPlacement {
 
   private static final int STALLED_TICKS = 2;
 
-  /// Earlier offers are forgotten once the peer, or one of at least its rank, has led
+  /// Earlier failures are forgotten once the peer, or one of at least its rank, has led
   /// for this many ticks.
   private static final int PROVEN_TICKS = 60;
 
-  private static final long MAX_BACKOFF = 300 * SECOND;
   private static final long MAX_URGENT_BACKOFF = 15 * SECOND;
   private static final long URGENT_RETRY = SECOND / 50;
-
-  /// The last time that a peer was offered the leadership, and the wait until the next offer.
-  private record Offer(long time, long backoff) {}
 
   private final int self;
   private final Raft raft;
   private final EventLoop loop;
   private final Successors successors;
   private final Placement placement;
-  private final Map<Integer, Offer> offers = new HashMap<>();
+  private final LeadershipBackoff backoff;
+
+  /// The peers that a new drain has not tried yet. It tries each once in spite of the backoff.
+  private final Set<Integer> untried = new HashSet<>();
+
+  private int lastLeader;
   private Map<Integer, Integer> readyTicks = Map.of();
   private CompletableFuture<Void> transfer = CompletableFuture.allOf();
   private long nextUrgentAttempt = Long.MIN_VALUE;
@@ -62,6 +66,7 @@ public final class LeaderPlacement {
     this.loop = loop;
     this.successors = successors;
     this.placement = placement;
+    this.backoff = successors.backoff();
   }
 
   /// Continues a drain from before a restart. Called before the first turn.
@@ -96,7 +101,8 @@ public final class LeaderPlacement {
     loop.run(
         () -> {
           if (changes) {
-            offers.clear();
+            untried.clear();
+            untried.addAll(out ? raft.membership().voters() : List.of());
             LOG.log(Logger.Level.INFO, "node=%d event=drain drained=%b".formatted(self, out));
           }
           loop.components()
@@ -130,9 +136,9 @@ public final class LeaderPlacement {
     term = raft.hardState().term();
     int leader = loop.leadership().role().leader();
     if (ticksInTerm >= PROVEN_TICKS && leader != 0 && leader != self) {
-      offers.keySet().removeIf(peer -> successors.rank(peer) <= successors.rank(leader));
+      backoff.reset(peer -> successors.lastRank(peer) <= successors.rank(leader));
     }
-    offers.values().removeIf(offer -> now - offer.time > 3 * MAX_BACKOFF);
+    backoff.expire(now);
     Map<Integer, Integer> ready = new HashMap<>();
     for (PeerProgress peer : successors.responsive()) {
       if (successors.isReady(peer)) {
@@ -141,20 +147,37 @@ public final class LeaderPlacement {
     }
     readyTicks = ready;
     handOverIfStalled();
-    offer(peer -> ready.getOrDefault(peer.id(), 0) == STEADY_TICKS, MAX_BACKOFF, now);
+    offer(
+        peer -> ready.getOrDefault(peer.id(), 0) == STEADY_TICKS, LeadershipBackoff.MAX_DELAY, now);
   }
 
   /// A node that should not lead at all does not wait for a peer to prove itself.
   void endTurn(long now) {
+    observeLeader(now);
     if (rank() <= 0 && now >= nextUrgentAttempt) {
       nextUrgentAttempt = now + URGENT_RETRY;
       offer(successors::isReady, MAX_URGENT_BACKOFF, now);
     }
   }
 
-  /// A peer is drained or stopping, so losing the leadership was not its fault.
+  /// A peer that is succeeded by a node with a lower rank would get the leadership back.
+  private void observeLeader(long now) {
+    int leader = loop.leadership().role().leader();
+    if (leader == 0 || leader == lastLeader) {
+      return;
+    }
+    int rank = leader == self ? rank() : successors.lastRank(leader);
+    if (successors.lastRank(lastLeader) < rank) {
+      declined(lastLeader);
+    } else if (lastLeader != 0 && lastLeader != self && successors.lastRank(lastLeader) > rank) {
+      backoff.lostLeadership(lastLeader, now);
+    }
+    lastLeader = leader;
+  }
+
+  /// A peer is drained, stopping or outranked, so losing the leadership was not its fault.
   void declined(int peer) {
-    offers.remove(peer);
+    backoff.reset(id -> id == peer);
   }
 
   private int rank() {
@@ -166,17 +189,13 @@ public final class LeaderPlacement {
       return;
     }
     Predicate<PeerProgress> isDue =
-        peer -> {
-          Offer last = offers.get(peer.id());
-          return last == null || now - last.time >= Math.min(last.backoff, maxBackoff);
-        };
+        peer -> untried.contains(peer.id()) || backoff.isOver(peer.id(), maxBackoff, now);
     successors
         .best(suits.and(isDue).and(peer -> successors.rank(peer.id()) > rank()))
         .ifPresent(
             peer -> {
-              Offer last = offers.get(peer.id());
-              long backoff = last == null ? 2 * SECOND : Math.min(MAX_BACKOFF, 3 * last.backoff);
-              offers.put(peer.id(), new Offer(now, backoff));
+              untried.remove(peer.id());
+              backoff.offered(peer.id(), now);
               String reason = drained ? "drained" : "priority";
               handOver(peer, Logger.Level.INFO, "leader-placement reason=" + reason);
             });

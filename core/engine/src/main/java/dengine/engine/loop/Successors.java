@@ -24,6 +24,8 @@ final class Successors {
   private final long electionNanos;
   private final Raft raft;
   private final PeerReports reports;
+  private final LeadershipBackoff backoff = new LeadershipBackoff();
+  private long lastTurn;
   private Map<Integer, Long> appliedAtLastTick = Map.of();
   private Set<Integer> stalled = Set.of();
   private long lastCommit;
@@ -46,7 +48,12 @@ final class Successors {
     this.reports = reports;
   }
 
+  LeadershipBackoff backoff() {
+    return backoff;
+  }
+
   void endTurn(long now) {
+    lastTurn = now;
     if (now >= nextSample) {
       nextSample = now + electionNanos / 3;
       recentCommit = sampledCommit;
@@ -95,9 +102,15 @@ final class Successors {
         .max(
             Comparator.comparing(this::isReady)
                 .thenComparing(this::isHealthy)
+                .thenComparing(this::isDependable)
                 .thenComparingInt(peer -> rank(peer.id()))
                 .thenComparingLong(PeerProgress::match)
                 .thenComparingLong(PeerProgress::lastContact));
+  }
+
+  /// Whether a peer is willing to lead, and has not recently failed to.
+  private boolean isDependable(PeerProgress peer) {
+    return rank(peer.id()) > 0 && backoff.isOver(peer.id(), LeadershipBackoff.MAX_DELAY, lastTurn);
   }
 
   /// Whether a peer keeps up with the log, applies it, and has a sound state.
@@ -117,8 +130,16 @@ final class Successors {
   }
 
   int rank(int peer) {
-    return reports
-        .current(peer)
+    return rankIn(reports.current(peer));
+  }
+
+  /// The rank that a peer reported last, even if it has been silent since.
+  int lastRank(int peer) {
+    return rankIn(reports.last(peer));
+  }
+
+  private static int rankIn(Optional<PeerReport> report) {
+    return report
         .map(PeerReport::candidacy)
         .map(it -> it.drained() ? DRAINED : it.placement().priority())
         .orElse(Placement.DEFAULT.priority());

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Simulates leader placement. All times are simulated, and in milliseconds.
 final class PlacementSimulationTest {
@@ -99,19 +100,49 @@ final class PlacementSimulationTest {
   @MethodSource("seeds")
   @Tag("slow")
   void aPreferredNodeThatFreezesWheneverItLeadsIsTriedLessAndLessOften(long seed) {
-    var cluster = new PlacedCluster(seed, 9, 1, 1);
-    int[] timesLed = new int[2];
+    var cluster = new PlacedCluster(seed, 9, 1, 1, 1, 1);
+    cluster.await(6000, () -> cluster.leader() == 1);
 
-    for (int second = 0; second < 240; second++) {
-      if (cluster.leader() == 1) {
-        timesLed[second / 120]++;
-        cluster.machine(1).pause(500_000_000);
-      }
-      cluster.run(1000);
+    for (int backoff : List.of(2000, 6000, 18_000, 54_000)) {
+      freezeNode1(cluster);
+
+      assertThat(cluster.await(backoff + 5000, () -> cluster.leader() == 1))
+          .isGreaterThan(backoff - 500);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("slow")
+  void aLeaderThatIsDrainedOrStoppedPassesOverANodeThatKeepsFreezing(boolean drains) {
+    var cluster = new PlacedCluster(TestSeed.get(), 9, 1, 1);
+    for (int i = 0; i < 3; i++) {
+      cluster.await(12_000, () -> cluster.leader() == 1);
+      freezeNode1(cluster);
+    }
+    cluster.run(4000);
+    int leader = cluster.leader();
+
+    if (drains) {
+      cluster.setDrained(leader, true);
+    } else {
+      cluster.machine(leader).stop();
     }
 
-    assertThat(timesLed[0]).isBetween(2, 12);
-    assertThat(timesLed[1]).isLessThanOrEqualTo(4);
+    cluster.await(500, () -> cluster.leader() == 5 - leader);
+    assertNoElection(cluster);
+  }
+
+  /// Returns shortly after another node has taken over.
+  private static void freezeNode1(PlacedCluster cluster) {
+    cluster.run(100);
+    cluster.machine(1).pause(2_000_000_000);
+    cluster.await(
+        2000,
+        () ->
+            cluster.simulated.ids().stream().anyMatch(id -> id > 1 && cluster.machine(id).leads()));
+    cluster.machine(1).goOn();
+    cluster.await(300, () -> cluster.leader() > 1);
   }
 
   @ParameterizedTest
