@@ -103,17 +103,22 @@ record EmbeddedAdmin(
 
   @Override
   public long add(NewMember member) {
-    publishOwnAddress();
-    return change(
+    AdminRetries call = retries();
+    publishOwnAddress(call);
+    MembershipChange add =
         new MembershipChange.Add(
             member.id(),
             new Membership.Member(
-                member.address(), member.incarnation(), member.readOnly(), member.replaces())));
+                member.address(), member.incarnation(), member.readOnly(), member.replaces()));
+    // A node that joins retries on its own, and logs why it has to.
+    boolean joins = member.incarnation() != 0;
+    return errors.call(
+        () -> joins ? node.changeMembership(add, deadline) : call.changeMembership(add));
   }
 
   /// A single node may have moved since its address was written to the log, or never had one. A
   /// joining node needs the present address.
-  private void publishOwnAddress() {
+  private void publishOwnAddress(AdminRetries call) {
     Optional<String> moved = cluster.movedAlone();
     if (moved.isPresent()) {
       if (moved.get().isEmpty()) {
@@ -121,7 +126,8 @@ record EmbeddedAdmin(
             "this node has no address at which other members could reach it: restart it"
                 + " with an address");
       }
-      var unused = change(new MembershipChange.Readdress(node().id(), moved.get()));
+      MembershipChange readdress = new MembershipChange.Readdress(node().id(), moved.get());
+      var unused = errors.call(() -> call.changeMembership(readdress));
     }
   }
 
@@ -155,17 +161,21 @@ record EmbeddedAdmin(
   }
 
   private long change(MembershipChange change) {
-    return errors.call(() -> node().changeMembership(change, deadline));
+    return errors.call(() -> retries().changeMembership(change));
+  }
+
+  private AdminRetries retries() {
+    return new AdminRetries(node, deadline);
   }
 
   @Override
   public void transferLeadership(int to) {
-    errors.run(() -> node().transferLeadership(to, deadline));
+    errors.run(() -> retries().transferLeadership(to));
   }
 
   @Override
   public String upgrade() {
-    return errors.call(() -> node().upgrade(deadline).toString());
+    return errors.call(() -> retries().upgrade().toString());
   }
 
   @Override

@@ -8,8 +8,6 @@ import dengine.api.ClusterMember.Standing;
 import dengine.api.ClusterMembership;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
-import dengine.api.MembershipChangeRefusedException;
-import dengine.api.MembershipChangeRefusedException.Reason;
 import dengine.api.NotLeaderException;
 import dengine.api.ReadPolicy;
 import dengine.api.Replacement;
@@ -84,7 +82,7 @@ final class MembershipTest {
     assertThat(listed.leader()).isEqualTo(1);
     assertThat(listed.members()).allMatch(member -> member.lag().isPresent());
 
-    long index = removeOnceMembersAnswer(first, 2, 3);
+    long index = patient(first).remove(List.of(2, 3));
 
     assertThat(voters(await(seen, m -> m.index() >= index && !m.isJoint()))).containsExactly(1);
     first.client().put("k", "x");
@@ -223,7 +221,7 @@ final class MembershipTest {
     second.waitReady(LONG);
     BlockingQueue<ClusterMembership> seenBySecond = watch(second);
 
-    removeOnceMembersAnswer(second, 2);
+    patient(second).remove(List.of(2));
     var unused4 = await(seenBySecond, m -> m.member(2).isEmpty());
     second.close();
 
@@ -318,22 +316,6 @@ final class MembershipTest {
 
   private static void awaitThat(Callable<Boolean> condition) {
     Awaitility.await().until(condition);
-  }
-
-  /// A leader that was just elected refuses changes until it knows which members answer.
-  private static long removeOnceMembersAnswer(EmbeddedEngine leader, Integer... ids) {
-    return Awaitility.await()
-        .until(() -> removeIfReady(leader, ids), OptionalLong::isPresent)
-        .orElseThrow();
-  }
-
-  private static OptionalLong removeIfReady(EmbeddedEngine leader, Integer... ids) {
-    try {
-      return OptionalLong.of(patient(leader).remove(List.of(ids)));
-    } catch (MembershipChangeRefusedException busy) {
-      assertThat(busy.reason()).isEqualTo(Reason.CHANGE_IN_PROGRESS);
-      return OptionalLong.empty();
-    }
   }
 
   private static Admin patient(EmbeddedEngine engine) {

@@ -19,7 +19,9 @@ import java.util.function.Consumer;
 /// node.
 ///
 /// **Deadlines.** Every call ends within [#deadline]; [#saveSnapshot] ends when no data arrives for
-/// that long.
+/// that long. Membership changes, leadership transfers and upgrades wait for temporary conditions,
+/// such as another change or a member that is behind or not responding. If the condition persists,
+/// they are rejected shortly before the deadline.
 public interface Admin {
 
   /// Returns a view of this admin with a different deadline for each call.
