@@ -1,8 +1,8 @@
 package dengine.testkit.simulation;
 
-import dengine.raft.Membership;
 import dengine.testkit.simulation.fault.FaultInjector;
 import dengine.testkit.simulation.fault.MembershipOperators;
+import dengine.testkit.simulation.fault.PersistentFaults;
 import dengine.testkit.simulation.machine.InvariantChecker;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -13,7 +13,6 @@ import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +22,9 @@ import java.util.random.RandomGenerator;
 
 /// One seeded simulation of a cluster of real nodes under network, disk, clock and process faults.
 ///
-/// Trouble comes first. Then a random majority is healed while the rest stays as broken as it is
-/// for ever, and must make progress. Then all are healed, must come to agree, and must show every
-/// acknowledged write, once more after all of them lost power at once.
+/// Random faults come first. Then a connected majority must commit while [PersistentFaults] keeps
+/// the other nodes faulty. Then all are healed, must converge, and must have every acknowledged
+/// write, also after all of them have lost power at once.
 final class Simulation {
 
   /// What a run was.
@@ -51,12 +50,14 @@ final class Simulation {
   private static final int PATIENCE_TIMEOUTS = 200;
   private static final int TRANSFER_TIMEOUTS = 5 * PATIENCE_TIMEOUTS;
 
+  /// Long enough for a leader to hand over to a preferred node, which takes three seconds.
+  private static final long PERSISTENCE_NANOS = 4500 * RunParameters.MILLI;
+
   private final RunPlan plan;
   private final EventScheduler scheduler = new EventScheduler();
   private final RandomGenerator random;
   private final RunParameters parameters;
   private final InvariantChecker checker;
-  private final SimulatedNetwork network;
   private final Coverage coverage = new Coverage();
   private final SimulatedCluster cluster;
   private final SystemUnderTest.Workload workload;
@@ -72,7 +73,7 @@ final class Simulation {
     if (!plan.looksAtDisks()) {
       checker.ignoreDisks();
     }
-    this.network = new SimulatedNetwork(scheduler, random, parameters);
+    SimulatedNetwork network = new SimulatedNetwork(scheduler, random, parameters);
     this.cluster =
         new SimulatedCluster(
             plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
@@ -130,34 +131,9 @@ final class Simulation {
   /// A second, shorter run with the same founders and faults, whose members do not change.
   private void runRestored(SystemUnderTest restored) {
     RunPlan shorter = plan.horizon(plan.horizon() / 4).without(FaultKind.CHANGES);
-    Simulation second = new Simulation(shorter, restored);
-    try {
-      Outcome outcome = second.run();
-      coverage.addAll(outcome.marks());
-      checker.mix(outcome.trace());
-    } catch (Violation failure) {
-      if (!second.mustBeRestoredAgain()) {
-        throw failure;
-      }
-      coverage.hit("restored cluster lost a majority while it formed");
-    }
-  }
-
-  /// Whether one member has formed the cluster and a majority restarted before they had. Each start
-  /// makes a restored directory another disk, so that cluster can never elect its first leader.
-  private boolean mustBeRestoredAgain() {
-    return checker.elections() == 0
-        && machines().stream()
-            .filter(SimulatedMachine::takesPart)
-            .map(SimulatedMachine::membership)
-            .anyMatch(formed -> !hasMajority(formed.voters(), withOtherDisks(formed)));
-  }
-
-  private List<Integer> withOtherDisks(Membership formed) {
-    return formed.voters().stream()
-        .filter(id -> formed.member(id).incarnation() != 0)
-        .filter(id -> formed.member(id).incarnation() != cluster.machine(id).incarnation())
-        .toList();
+    Outcome outcome = new Simulation(shorter, restored).run();
+    coverage.addAll(outcome.marks());
+    checker.mix(outcome.trace());
   }
 
   private void simulate() {
@@ -170,9 +146,7 @@ final class Simulation {
     // Membership changes under way are decided before any machine is left broken for good.
     scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
     healing = true;
-    healMajority();
-    awaitService("after a majority was healed");
-    healAll();
+    requireProgressWhileFaultsPersist();
     awaitService("after all nodes were healed");
     scheduler.runUntil(scheduler.now() + 2 * parameters.electionTimeout());
     // In the middle of the clients' work, so that there is something to lose.
@@ -189,67 +163,19 @@ final class Simulation {
     return List.copyOf(cluster.machines().values());
   }
 
-  /// Only so many that they can go on are healed; the others stay cut off, dead or paused, and what
-  /// they still send arrives, or what is sent to them.
-  private void healMajority() {
-    network.heal();
-    network.use(parameters.healed());
-    List<SimulatedMachine> shuffled = new ArrayList<>(machines());
-    Collections.shuffle(shuffled, new Random(random.nextLong()));
-    List<Membership> all = new ArrayList<>(List.of(checker.memberships().last()));
-    machines().forEach(machine -> all.add(machine.membership()));
-    all.removeIf(membership -> membership.voters().isEmpty());
-    // Founding a cluster needs all its members.
-    boolean founded =
-        machines().stream()
-            .filter(machine -> all.stream().anyMatch(it -> it.isMember(machine.id())))
-            .allMatch(SimulatedMachine::takesPart);
-    List<Integer> broken = new ArrayList<>();
-    for (SimulatedMachine machine : shuffled) {
-      broken.add(machine.id());
-      if (founded && isDispensable(machine, broken, all)) {
-        boolean deaf = random.nextBoolean();
-        for (int other : cluster.ids()) {
-          network.cut(deaf ? other : machine.id(), deaf ? machine.id() : other);
-        }
-      } else {
-        broken.removeLast();
-        heal(machine);
+  private void requireProgressWhileFaultsPersist() {
+    PersistentFaults faults = new PersistentFaults(cluster, workload, membershipOperators);
+    boolean persist = faults.begin();
+    awaitService("after a majority was healed");
+    if (persist && plan.hasPriorities()) {
+      long end = scheduler.now() + PERSISTENCE_NANOS;
+      while (scheduler.now() < end) {
+        scheduler.runUntil(scheduler.now() + 4 * parameters.electionTimeout());
+        awaitService("while faults persist outside of a connected majority");
       }
+      coverage.hit("progress while faults persist");
     }
-  }
-
-  /// Whether the cluster goes on without a machine and those that are broken already, whichever of
-  /// the configurations counts. A learner that breaks just when it is promoted takes the cluster
-  /// with it, and so does a majority one of which has lost its disk.
-  private boolean isDispensable(
-      SimulatedMachine machine, List<Integer> broken, List<Membership> all) {
-    List<Integer> without = new ArrayList<>(broken);
-    if (membershipOperators.wiped() != 0) {
-      without.add(membershipOperators.wiped());
-    }
-    return all.stream()
-        .allMatch(
-            it ->
-                !it.learners().contains(machine.id())
-                    && hasMajority(it.voters(), without)
-                    && (it.outgoing().isEmpty() || hasMajority(it.outgoing(), without)));
-  }
-
-  private static boolean hasMajority(List<Integer> voters, List<Integer> without) {
-    return 2 * voters.stream().filter(id -> !without.contains(id)).count() > voters.size();
-  }
-
-  private void healAll() {
-    network.heal();
-    machines().forEach(this::heal);
-  }
-
-  private void heal(SimulatedMachine machine) {
-    workload.heal();
-    machine.use(parameters.healed());
-    machine.goOn();
-    machine.start();
+    faults.end();
   }
 
   private void awaitService(String when) {

@@ -114,9 +114,16 @@ public final class FaultInjector {
       default -> membershipOperators.ask(kind, machine, random);
     }
     if (random.nextBoolean()) {
-      scheduler.in(random.nextLong(5 * timeout), network::heal);
+      scheduler.in(random.nextLong(5 * timeout), this::healNetwork);
     }
     startLater(machine, random);
+  }
+
+  /// After the fault phase, [PersistentFaults] decides what is healed.
+  private void healNetwork() {
+    if (!over) {
+      network.heal();
+    }
   }
 
   private static void damageDisk(SimulatedMachine machine) {

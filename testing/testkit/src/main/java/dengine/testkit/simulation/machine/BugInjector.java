@@ -23,12 +23,17 @@ public final class BugInjector {
   /// A message, and the node that the receiver takes for its sender.
   record Heard(int from, Message message) {}
 
+  private static final long BLOCKED_AFTER_NANOS = 3_000_000_000L;
+
   private final PlantedBug bug;
   private final NodeProcess process;
   private final BuggyMembership members;
 
   /// What each follower has acknowledged in the present term.
   private final Map<Integer, Long> matched = new HashMap<>();
+
+  /// When each peer was sent the first heartbeat since its last message.
+  private final Map<Integer, Long> silentSince = new HashMap<>();
 
   private Optional<BuggyLog> log = Optional.empty();
   private Position last = Position.ORIGIN;
@@ -109,7 +114,18 @@ public final class BugInjector {
 
   /// What the node says instead; null for nothing.
   @Nullable Message sent(int to, Message message) {
-    return members.sent(to, message) ? said(message) : null;
+    return members.sent(to, message) && !isBlocked(to, message) ? said(message) : null;
+  }
+
+  /// As if all peers shared a send buffer, which a silent one fills up.
+  private boolean isBlocked(int to, Message message) {
+    if (bug == PlantedBug.SILENT_PEER_BLOCKS_REPLICATION && message instanceof Message.Heartbeat) {
+      silentSince.putIfAbsent(to, process.nanoTime());
+    }
+    return message instanceof Message.Replicate
+        && silentSince.entrySet().stream()
+            .filter(it -> process.machine().membership().isMember(it.getKey()))
+            .anyMatch(it -> process.nanoTime() - it.getValue() > BLOCKED_AFTER_NANOS);
   }
 
   private Message said(Message message) {
@@ -164,6 +180,7 @@ public final class BugInjector {
 
   /// What the node hears instead.
   List<Heard> received(int from, Message message) {
+    silentSince.remove(from);
     List<Heard> all = new ArrayList<>();
     heard(from, message).forEach(each -> all.add(new Heard(from, each)));
     all.addAll(members.besides(from, message));

@@ -216,7 +216,12 @@ public final class SimulatedNetwork {
   }
 
   public void heal() {
-    cut.clear();
+    healAllBut(List.of());
+  }
+
+  /// Links to and from these nodes stay cut if they are.
+  public void healAllBut(List<Integer> ids) {
+    cut.removeIf(link -> !ids.contains(link.from) && !ids.contains(link.to));
     clogged.clear();
     slowed.clear();
   }

@@ -1,10 +1,12 @@
 package dengine.testkit.simulation.scenario;
 
+import dengine.engine.spi.Placement;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /// The specification of a run: its seed, and any restrictions that make the run smaller.
@@ -75,6 +77,18 @@ public record RunPlan(
 
   public boolean has(FaultKind kind) {
     return !without.contains(kind);
+  }
+
+  /// A quarter of the runs has priorities, which makes leaders hand over in the midst of faults.
+  public boolean hasPriorities() {
+    return (bug == PlantedBug.NONE || bug == PlantedBug.SILENT_PEER_BLOCKS_REPLICATION)
+        && new SplittableRandom(~seed * 67).nextInt(4) == 0;
+  }
+
+  public Placement placement(int node) {
+    return hasPriorities()
+        ? new Placement(new SplittableRandom(~seed * 71 + node).nextInt(3), "")
+        : Placement.DEFAULT;
   }
 
   /// The same plan with these flags, as [#flags] writes them.

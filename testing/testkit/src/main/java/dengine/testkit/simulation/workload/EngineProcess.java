@@ -6,7 +6,6 @@ import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
 import dengine.engine.spi.Clock;
-import dengine.engine.spi.Placement;
 import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
@@ -18,12 +17,9 @@ import dengine.raft.Membership;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.scenario.PlantedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
-import dengine.testkit.simulation.scenario.RunPlan;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /// A simulated process that runs the key-value engine and serves remote clients.
@@ -59,19 +55,11 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             .clock(new CallerClock(parts.process()))
             .execution(parts.process())
             .random(random)
-            .placement(placement(cluster.plan(), parts.id()))
+            .placement(cluster.plan().placement(parts.id()))
             .addedByOthers()
             .start();
     offerServices(engine, parts, random);
     return new EngineProcess(engine);
-  }
-
-  /// A quarter of the runs has priorities, which makes leaders hand over in the midst of faults.
-  private static Placement placement(RunPlan plan, int id) {
-    RandomGenerator random = new SplittableRandom(~plan.seed() * 67);
-    return plan.bug() == PlantedBug.NONE && random.nextInt(4) == 0
-        ? new Placement(new SplittableRandom(random.nextLong() + id).nextInt(3), "")
-        : Placement.DEFAULT;
   }
 
   private static void offerServices(

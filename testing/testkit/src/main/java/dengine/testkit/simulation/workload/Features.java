@@ -7,6 +7,7 @@ import static dengine.testkit.simulation.scenario.PlantedBug.KEEP_LEAVES_ITS_LEA
 import static dengine.testkit.simulation.scenario.PlantedBug.QUOTA_IGNORES_FOLLOWERS;
 import static dengine.testkit.simulation.scenario.PlantedBug.QUOTA_IGNORES_TOUCH;
 import static dengine.testkit.simulation.scenario.PlantedBug.READY_WHILE_BEHIND;
+import static dengine.testkit.simulation.scenario.PlantedBug.RESTORED_MEMBERS_NEVER_RESUME;
 import static dengine.testkit.simulation.scenario.PlantedBug.RESTORE_REUSES_REVISIONS;
 import static dengine.testkit.simulation.scenario.PlantedBug.ROLE_CHANGE_FROM_A_STALE_READ;
 
@@ -56,7 +57,13 @@ record Features(
     boolean small = pick(bug, random, 3, ENTRY_TOO_LARGE_TO_REPLICATE);
     boolean rolling = pick(bug, random, 6, READY_WHILE_BEHIND);
     boolean restore =
-        pick(bug, random, 6, RESTORE_REUSES_REVISIONS, DIFFERENT_BACKUPS_ARE_ACCEPTED);
+        pick(
+            bug,
+            random,
+            6,
+            RESTORE_REUSES_REVISIONS,
+            DIFFERENT_BACKUPS_ARE_ACCEPTED,
+            RESTORED_MEMBERS_NEVER_RESUME);
     boolean mixed = pick(bug, random, 3, DIFFERENT_BACKUPS_ARE_ACCEPTED);
     return new Features(
         model,

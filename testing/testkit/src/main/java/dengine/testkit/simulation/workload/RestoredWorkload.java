@@ -48,6 +48,7 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
   private final NodeLimits limits;
   private final LeaderVisits visits;
   private final long gap;
+  private final Optional<InterruptedBootstrap> interruption;
 
   /// The fingerprint of each node's own backup, for an injected bug.
   private final Map<Integer, Long> fingerprints = new HashMap<>();
@@ -64,6 +65,10 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
     this.limits = new NodeLimits(cluster, features);
     this.visits = new LeaderVisits(cluster, cluster.random(), this::act);
     this.gap = cluster.plan().bug() == PlantedBug.RESTORE_REUSES_REVISIONS ? 0 : GAP;
+    this.interruption =
+        old.other.isEmpty() && cluster.plan().seed() % 2 != 0
+            ? Optional.of(new InterruptedBootstrap(cluster))
+            : Optional.empty();
     this.highestToken = old.lastRevision;
     cluster.checker().committed().startAfter(old.other.orElse(old.backup).revision() + gap);
   }
@@ -90,7 +95,11 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
     return EngineProcess.start(
         cluster,
         new SystemUnderTest.Parts(
-            parts.machine(), parts.directory(), parts.storage(), network, parts.process()),
+            parts.machine(),
+            parts.directory(),
+            parts.storage(),
+            interruption.map(it -> it.around(network)).orElse(network),
+            parts.process()),
         ledger,
         limits,
         features);
@@ -104,6 +113,11 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
   @Override
   public void end() {
     visits.end();
+  }
+
+  @Override
+  public void heal() {
+    interruption.ifPresent(InterruptedBootstrap::heal);
   }
 
   private void act(EmbeddedEngine engine) {
