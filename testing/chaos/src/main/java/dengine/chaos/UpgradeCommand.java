@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
@@ -39,7 +40,12 @@ import picocli.CommandLine.Option;
 final class UpgradeCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final String NEW_VERSION = "2.3";
+  private static final String NEW_VERSION = "2.4";
+
+  /// Release 0.2.0 cannot read the identity file. Later releases find the cluster version in it.
+  private static final Pattern TOO_NEW =
+      Pattern.compile("IDENTITY|cluster version is " + Pattern.quote(NEW_VERSION));
+
   private static final int ON_ROCKSDB = 1;
 
   /// Few, because the clients compete for the CPU with the servers that are starting.
@@ -254,7 +260,7 @@ final class UpgradeCommand implements Callable<Integer> {
       start(node, Release.OLD);
       int code = cluster.awaitEnd(node, PATIENCE);
       List<String> output = log.lines();
-      if (code == 0 || output.stream().noneMatch(line -> line.contains("IDENTITY"))) {
+      if (code == 0 || output.stream().noneMatch(TOO_NEW.asPredicate())) {
         throw new IllegalStateException(
             "the old release did not reject the directory: exit code " + code + ", " + output);
       }
