@@ -326,7 +326,7 @@ power-cut() {
   testing/chaos/run power-cut --cuts 2 --seed 1
 }
 
-# Power cuts while a follower receives a snapshot, and while it installs one.
+# Power cuts while a follower receives a snapshot, and just afterwards.
 power-cut-transfer() {
   testing/chaos/run power-cut --cuts 2 --seed 1 --during-transfer yes
 }

@@ -68,14 +68,14 @@ final class CrowdCommand implements Callable<Integer> {
 
   @Option(
       names = "--lie",
-      description = "Plant a fault: a quota beyond the heap. The run must fail.")
+      description = "Inject a fault: a watch buffer larger than the heap. The run must fail.")
   boolean lie;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties().withoutProxies();
     if (lie) {
-      setup = setup.withSettings("[limits]\nmax_data_size = \"" + 2 * heap + "MiB\"\n");
+      setup = setup.withSettings("[raft.watch]\nevent_queue_bytes = \"" + 2 * heap + "MiB\"\n");
     }
     System.out.println("crowd: data and logs in " + setup.directory());
     try (ProcessCluster cluster = ProcessCluster.start(setup.withJvmOptions("-Xmx" + heap + "m"));

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
@@ -72,6 +73,8 @@ final class PowerCutCommand implements Callable<Integer> {
       """;
 
   private static final List<Integer> ON_ROCKSDB = List.of(1, 2);
+  private static final Pattern LOSS = Pattern.compile("contradicts the committed entry|rule L5");
+  private static final Pattern VIOLATION = Pattern.compile("invariant violated");
   private static final int RECEIVER = 1;
   private static final int LARGE_VALUE_BYTES = 8 << 10;
   private static final long DISK_BYTES = 1L << 30;
@@ -170,7 +173,7 @@ final class PowerCutCommand implements Callable<Integer> {
           TestClient reader = cluster.connect()) {
         while (done < cuts || needsExtraCut()) {
           writes.awaitAcknowledged(WRITES_BEFORE_CUT, PATIENCE);
-          awaitFlush();
+          awaitTableFiles();
           if (duringTransfer.isYes()) {
             freezeInTransfer();
           } else {
@@ -189,7 +192,9 @@ final class PowerCutCommand implements Callable<Integer> {
       try (TestClient reader = cluster.connect()) {
         check(reader);
       }
-      cluster.nodes().forEach(this::awaitAgreement);
+      for (int node : cluster.nodes()) {
+        awaitAgreement(node);
+      }
       List<String> failures = expectLoss.isYes() ? List.of() : cluster.failures();
       System.out.printf(
           "%d power cuts of the whole cluster, %d of them during a start; %d writes tried, %d"
@@ -217,17 +222,15 @@ final class PowerCutCommand implements Callable<Integer> {
 
     /// Writes large values until RocksDB creates a table file. Otherwise its whole state would stay
     /// in the write buffer, and a cut would test only the log and the snapshots.
-    private void awaitFlush() {
-      List<Path> before = tableFiles();
+    private void awaitTableFiles() {
       writes.padValuesTo(LARGE_VALUE_BYTES);
-      Await.await("RocksDB to flush", PATIENCE).until(() -> !before.containsAll(tableFiles()));
+      for (int node : ON_ROCKSDB) {
+        DataDirectory data = new DataDirectory(cluster.data(node));
+        List<Path> before = data.tableFiles();
+        Await.await("a new table file on node " + node, PATIENCE)
+            .until(() -> !before.containsAll(data.tableFiles()) || stoppedOverLoss(node));
+      }
       writes.padValuesTo(0);
-    }
-
-    private List<Path> tableFiles() {
-      return ON_ROCKSDB.stream()
-          .flatMap(node -> new DataDirectory(cluster.data(node)).tableFiles().stream())
-          .toList();
     }
 
     private void freezeInTransfer() throws IOException {
@@ -263,7 +266,10 @@ final class PowerCutCommand implements Callable<Integer> {
       }
     }
 
-    private void awaitAgreement(int node) {
+    private void awaitAgreement(int node) throws IOException {
+      if (hasLogged(node, VIOLATION)) {
+        throw new IllegalStateException("an invariant was violated; see " + cluster.log(node));
+      }
       try (TestClient one = cluster.connect(node);
           TestClient all = cluster.connect()) {
         Await.await("node " + node + " to agree with the cluster", PATIENCE)
@@ -274,11 +280,11 @@ final class PowerCutCommand implements Callable<Integer> {
 
     /// If a majority has lost committed entries, a node that still has them stops and says so.
     private boolean stoppedOverLoss(int node) throws IOException {
-      return expectLoss.isYes()
-          && !cluster.isRunning(node)
-          && new ServerLog(cluster.log(node), 0)
-              .lines().stream()
-                  .anyMatch(line -> line.contains("level=ERROR") && line.contains("committed"));
+      return expectLoss.isYes() && !cluster.isRunning(node) && hasLogged(node, LOSS);
+    }
+
+    private boolean hasLogged(int node, Pattern message) throws IOException {
+      return new ServerLog(cluster.log(node), 0).lines().stream().anyMatch(message.asPredicate());
     }
 
     private void cutPower() throws IOException {

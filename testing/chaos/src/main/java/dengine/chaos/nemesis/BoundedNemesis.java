@@ -63,9 +63,7 @@ public final class BoundedNemesis implements AutoCloseable {
 
   /// Returns when no fault is under way: a fault holds this monitor until it is over.
   private synchronized void awaitPresentFault() {
-    if (!Thread.holdsLock(this)) {
-      throw new IllegalStateException("the caller must hold the lock");
-    }
+    // Acquiring the monitor is the wait.
   }
 
   /// The nodes that did not recover from a fault.
