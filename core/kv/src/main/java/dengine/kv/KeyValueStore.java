@@ -80,8 +80,9 @@ public interface KeyValueStore extends StateMachine {
 
   /// Returns 2, unless the store has a durable history. Version 1 has puts, deletes and swaps of
   /// single keys, with or without a time to live. Version 2 adds all other commands of clients.
-  /// Version 3, which the built-in stores return, makes the [VersionHistory] durable. A wrapper
-  /// must forward this method and [#setVersion] to support it.
+  /// Version 3 makes the [VersionHistory] durable. Version 4, which the built-in stores return,
+  /// checks all lease permissions in the log. A wrapper must forward this method and [#setVersion]
+  /// to support those two.
   @Override
   default int newestVersion() {
     return 2;
@@ -174,6 +175,14 @@ public interface KeyValueStore extends StateMachine {
   /// The number of keys attached to a lease; 0 if there is no such lease.
   default int keysOfLease(long id) {
     return lease(id).map(lease -> lease.keys().size()).orElse(0);
+  }
+
+  /// The first key of a lease, in ascending order, that is not before `from`.
+  default Optional<Bytes> firstKeyOfLease(long id, Bytes from) {
+    return lease(id).stream()
+        .flatMap(lease -> lease.keys().stream())
+        .filter(key -> key.compareTo(from) >= 0)
+        .findFirst();
   }
 
   /// A lease with its keys.

@@ -118,7 +118,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return VersionHistory.DURABLE_VERSION;
+    return LeaseTable.PERMISSIONS_VERSION;
   }
 
   @Override
@@ -320,6 +320,11 @@ public final class KvStore implements KeyValueStore {
   @Override
   public Optional<LeaseTable.Stored> leaseTimes(long id) {
     return present().leases().times(id);
+  }
+
+  @Override
+  public Optional<Bytes> firstKeyOfLease(long id, Bytes from) {
+    return present().leases().firstKey(id, from);
   }
 
   @Override

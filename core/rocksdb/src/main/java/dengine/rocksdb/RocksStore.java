@@ -323,7 +323,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return VersionHistory.DURABLE_VERSION;
+    return LeaseTable.PERMISSIONS_VERSION;
   }
 
   @Override
@@ -551,6 +551,11 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public Optional<LeaseTable.Stored> leaseTimes(long id) {
     return leases.times(id);
+  }
+
+  @Override
+  public Optional<Bytes> firstKeyOfLease(long id, Bytes from) {
+    return leases.firstKey(id, from);
   }
 
   @Override

@@ -258,6 +258,7 @@ record AuthorizedStore(
     if (asking == null) {
       return plain;
     }
+    store.checkLeasesUntilUpgraded(asking, plain);
     AccessRules rules = store.rules();
     if (route == Route.VIA_LEADER) {
       // This node may know old rules, or none. Where the command is applied, the present ones hold.

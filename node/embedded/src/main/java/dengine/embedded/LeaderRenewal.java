@@ -4,6 +4,7 @@ import dengine.api.LeaseStatus;
 import dengine.engine.Node;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
+import dengine.kv.access.LeasePermissions;
 import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.raft.Renewal;
@@ -21,7 +22,7 @@ record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
   private record Found(Renewal renewal, List<LeaseStatus> renewed) {}
 
   /// Completes with the renewed leases, or with nothing if the request must go through the log.
-  /// That is the case if a lease is missing or about to expire, or if the caller is unknown.
+  /// That is the case if a lease is missing or about to expire, or if the caller lacks permission.
   CompletableFuture<Optional<List<LeaseStatus>>> start(Duration timeout) {
     return store
         .node()
@@ -51,7 +52,8 @@ record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
     }
     AccessRules rules = store.store().rules();
     Caller caller = store.caller();
-    if (caller != null && !rules.isAdministrator(caller) && !rules.knows(caller)) {
+    if (caller != null
+        && LeasePermissions.forbidden(store.store(), rules, caller, ids).isPresent()) {
       return Optional.empty();
     }
     Node node = store.node();

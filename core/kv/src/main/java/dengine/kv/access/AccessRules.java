@@ -131,6 +131,14 @@ public final class AccessRules {
     return may(caller, one -> one.access().writes() && one.includes(key));
   }
 
+  /// The range of a permission that lets a known user write this key. Ignores built-in roles.
+  Optional<KeyRange> writableRange(Caller caller, Bytes key) {
+    return permissions.getOrDefault(caller.user(), List.of()).stream()
+        .filter(one -> one.access().writes() && one.includes(key))
+        .map(Permission::range)
+        .findFirst();
+  }
+
   /// Whether the caller may read every key of a range.
   public boolean mayReadAll(Caller caller, KeyRange keys) {
     return mayAll(caller, keys, Permission.Access::reads);

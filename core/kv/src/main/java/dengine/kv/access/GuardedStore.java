@@ -62,6 +62,7 @@ public final class GuardedStore implements KeyValueStore {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile AccessRules rules;
   private volatile boolean hasRules;
+  private volatile boolean checksLeasesInLog;
 
   /// The store's revision when the current restore began; negative if there is none. Readers may
   /// see the snapshot's data before [#rules] is replaced.
@@ -108,6 +109,22 @@ public final class GuardedStore implements KeyValueStore {
     listeners.add(task);
   }
 
+  /// Checks lease permissions before a command is proposed, if the cluster version is too old to
+  /// check them in the log. This uses the node's own state, which may be behind.
+  ///
+  /// @param command without its caller
+  /// @throws dengine.api.PermissionDeniedException if the caller may not use one of its leases
+  public void checkLeasesUntilUpgraded(Caller caller, byte[] command) {
+    AccessRules current = rules();
+    if (!checksLeasesInLog && !current.isAdministrator(caller)) {
+      Optional<String> denied =
+          LeasePermissions.forbidden(inner, current, caller, LeasePermissions.usedBy(command));
+      if (denied.isPresent()) {
+        throw current.refusal(caller, denied.get());
+      }
+    }
+  }
+
   private void changed() {
     rules = readRules();
     listeners.forEach(Runnable::run);
@@ -142,15 +159,22 @@ public final class GuardedStore implements KeyValueStore {
   private void applyGuarded(Batch batch) {
     Part part = new Part(batch, 0);
     for (int i = 0; i < batch.size(); i++) {
-      if (part.size > 0 && batch.isCommand(i) && endsLease(batch.command(i))) {
-        // Which keys that removes depends on what comes before.
+      CallerCommand asked =
+          batch.isCommand(i) && CallerCommand.is(batch.command(i))
+              ? CallerCommand.decode(batch.command(i))
+              : null;
+      List<Long> leases = leasesToCheck(asked);
+      if (part.size > 0
+          && batch.isCommand(i)
+          && (!leases.isEmpty() || endsLease(batch.command(i)))) {
+        // The keys of a lease depend on the earlier entries.
         inner.apply(part);
         if (i >= batch.size()) {
           return; // the store has ended the batch
         }
         part = new Part(batch, i);
       }
-      if (part.add(rules)) {
+      if (part.add(rules, asked, leases)) {
         inner.apply(part);
         if (i >= batch.size()) {
           return;
@@ -162,6 +186,12 @@ public final class GuardedStore implements KeyValueStore {
     if (part.size > 0) {
       inner.apply(part);
     }
+  }
+
+  private List<Long> leasesToCheck(@Nullable CallerCommand asked) {
+    return asked != null && checksLeasesInLog && !rules.isAdministrator(asked.caller())
+        ? LeasePermissions.usedBy(asked.command())
+        : List.of();
   }
 
   private static boolean endsLease(byte[] command) {
@@ -191,15 +221,18 @@ public final class GuardedStore implements KeyValueStore {
 
     /// Adds the next entry.
     ///
+    /// @param asked its command, if that has a caller
+    /// @param leases those that the caller must be permitted to use
     /// @return whether it may change the rules
-    boolean add(AccessRules rules) {
+    boolean add(AccessRules rules, @Nullable CallerCommand asked, List<Long> leases) {
       int i = from + size;
       byte[] command = whole.isCommand(i) ? whole.command(i) : null;
       boolean changes = false;
-      if (command != null && CallerCommand.is(command)) {
-        CallerCommand asked = CallerCommand.decode(command);
+      if (asked != null) {
         command = asked.command();
-        Optional<String> refused = refusal(rules, asked);
+        Optional<String> refused =
+            refusal(rules, asked)
+                .or(() -> LeasePermissions.forbidden(inner, rules, asked.caller(), leases));
         if (refused.isPresent()) {
           whole.complete(i, rules.refusal(asked.caller(), refused.get()));
           command = null;
@@ -281,14 +314,7 @@ public final class GuardedStore implements KeyValueStore {
         return Optional.of("use leases");
       }
       return request instanceof LeaseRequest.Revoke(long id)
-          ? inner.lease(id).map(LeaseStatus::keys).orElse(List.of()).stream()
-              .filter(key -> !rules.mayWrite(caller, key))
-              .map(
-                  key ->
-                      rules.mayRead(caller, key)
-                          ? "write " + key + ", which is attached to the lease"
-                          : "write all keys that are attached to the lease")
-              .findFirst()
+          ? LeasePermissions.forbidden(inner, rules, caller, List.of(id))
           : Optional.empty();
     }
 
@@ -446,6 +472,7 @@ public final class GuardedStore implements KeyValueStore {
 
   @Override
   public void setVersion(int version) {
+    checksLeasesInLog = version >= LeaseTable.PERMISSIONS_VERSION;
     inner.setVersion(version);
   }
 
@@ -537,6 +564,11 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public Optional<LeaseTable.Stored> leaseTimes(long id) {
     return inner.leaseTimes(id);
+  }
+
+  @Override
+  public Optional<Bytes> firstKeyOfLease(long id, Bytes from) {
+    return inner.firstKeyOfLease(id, from);
   }
 
   @Override

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,6 +32,10 @@ import org.jspecify.annotations.Nullable;
 /// The thread that applies entries writes it; any thread may read.
 public final class LeaseTable {
 
+  /// From this store version on, the permission to attach a key to a lease or to renew it is
+  /// checked when the entry is applied.
+  public static final int PERMISSIONS_VERSION = 4;
+
   /// Bytes of memory for a lease.
   public static final int LEASE_BYTES = 240;
 
@@ -41,7 +46,7 @@ public final class LeaseTable {
   /// The memory overhead of each leased key, in bytes.
   private static final int KEY_BYTES = 96;
 
-  /// Inspecting a lease with more keys than this omits the keys: every node would sort them while
+  /// Inspecting a lease with more keys than this omits the keys: every node would copy them while
   /// writes wait. [#status] has them.
   private static final int FEW_KEYS = 256;
 
@@ -94,7 +99,7 @@ public final class LeaseTable {
     volatile long deadline;
 
     /// Guarded by the lease.
-    final Set<Bytes> keys = new HashSet<>(2);
+    final NavigableSet<Bytes> keys = new TreeSet<>();
 
     /// Of a client's session. Other threads may only ask for their size.
     volatile @Nullable DeduplicationCache answers;
@@ -121,14 +126,12 @@ public final class LeaseTable {
       return Long.hashCode(id);
     }
 
-    List<Bytes> sortedKeys() {
-      List<Bytes> sorted;
-      synchronized (this) {
-        sorted = new ArrayList<>(keys);
-      }
-      // Not while the lock is held, for which the applying thread may wait.
-      sorted.sort(null);
-      return sorted;
+    synchronized List<Bytes> sortedKeys() {
+      return new ArrayList<>(keys);
+    }
+
+    synchronized @Nullable Bytes firstKey(Bytes from) {
+      return keys.ceiling(from);
     }
 
     LeaseStatus status(long time, boolean withKeys) {
@@ -523,6 +526,11 @@ public final class LeaseTable {
   public int keysOf(long id) {
     Lease lease = leases.get(id);
     return lease == null ? 0 : lease.keyCount();
+  }
+
+  /// The first key of a lease that is not before `from`. Any thread.
+  public Optional<Bytes> firstKey(long id, Bytes from) {
+    return Optional.ofNullable(leases.get(id)).map(lease -> lease.firstKey(from));
   }
 
   /// A lease with its keys. Any thread.

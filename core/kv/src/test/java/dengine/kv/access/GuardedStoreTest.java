@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dengine.api.Bytes;
+import dengine.api.Condition;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
@@ -39,6 +40,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 final class GuardedStoreTest {
 
@@ -184,6 +187,64 @@ final class GuardedStoreTest {
     assertThat(done.result(7)).isEqualTo(List.of());
   }
 
+  private static byte[] attach(String key) {
+    return new Command.Put(Bytes.of(key), VALUE, new Expiry.WithLease(7).encode()).encode();
+  }
+
+  private static List<byte[]> usesOfALease() {
+    Bytes key = Bytes.of("a/1");
+    Operation put = Operation.put(key, VALUE, TimeToLive.of(7));
+    Operation touch = new Operation.Touch(key, Optional.of(TimeToLive.of(7)));
+    Operation nested = new Operation.Nested(Transaction.when(Condition.absent(key)).otherwise(put));
+    return List.of(
+        attach("a/1"),
+        new NumberedCommand(8, 1, 0, attach("a/1")).encode(),
+        new Command.CompareAndSwap(key, Optional.of(VALUE), VALUE, new Expiry.WithLease(7).encode())
+            .encode(),
+        new TransactionCommand(Transaction.of(put)).encode(),
+        new TransactionCommand(Transaction.of(touch)).encode(),
+        new TransactionCommand(Transaction.of(nested)).encode(),
+        new LeaseCommand(new LeaseRequest.Renew(List.of(8L, 7L))).encode());
+  }
+
+  private void grantLeases(int version) {
+    store.setVersion(version);
+    apply(
+        change(rules()),
+        new LeaseCommand(new LeaseRequest.Grant(7, Duration.ofHours(1))).encode(),
+        new LeaseCommand(new LeaseRequest.Grant(8, Duration.ofHours(1))).encode(),
+        attach("a/1"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("usesOfALease")
+  void usingALeaseRequiresPermissionForTheKeysThatItHasAtThatEntry(byte[] use) {
+    grantLeases(4);
+    byte[] byAda = new CallerCommand(ADA, use).encode();
+
+    // The keys just before and just after Ada's prefix.
+    for (String foreign : List.of("a.", "a0")) {
+      TestBatch done =
+          apply(attach(foreign), byAda, new Command.Delete(Bytes.of(foreign)).encode(), byAda);
+
+      assertThat(done.result(1)).isInstanceOf(PermissionDeniedException.class);
+      assertThat(done.result(3)).isNotInstanceOf(Exception.class);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("usesOfALease")
+  void beforeTheUpgradeLeasesAreCheckedOutsideTheLogAndOldEntriesStillApply(byte[] use) {
+    grantLeases(3);
+    store.checkLeasesUntilUpgraded(ADA, use);
+
+    TestBatch done = apply(attach("b"), new CallerCommand(ADA, use).encode());
+
+    assertThat(done.result(1)).isNotInstanceOf(Exception.class);
+    assertThatExceptionOfType(PermissionDeniedException.class)
+        .isThrownBy(() -> store.checkLeasesUntilUpgraded(ADA, use));
+  }
+
   private static List<Bytes> keysOfLease(Object result) {
     return ((LeaseStatus) ((List<?>) result).getFirst()).keys();
   }
@@ -310,7 +371,7 @@ final class GuardedStoreTest {
             new Command.CompareAndSwap(VALUE, Optional.empty(), VALUE, 255),
             new Command.CompareAndSwap(VALUE, Optional.of(VALUE), VALUE));
 
-    assertThat(store.newestVersion()).isEqualTo(3);
+    assertThat(store.newestVersion()).isEqualTo(4);
     assertThat(store.requiredVersion(CompactCommand.automatic(1))).isEqualTo(3);
     assertThat(known).allMatch(command -> store.requiredVersion(command.encode()) == 1);
     assertThat(commandsOfVersionTwo()).allMatch(command -> store.requiredVersion(command) == 2);
