@@ -2,6 +2,7 @@ package dengine.etcd;
 
 import static io.grpc.ServerInterceptors.intercept;
 
+import dengine.api.AsyncClient;
 import dengine.api.scope.RecipeScope;
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
@@ -21,7 +22,6 @@ import dengine.etcd.json.HealthChecks;
 import dengine.etcd.json.JsonGateway;
 import dengine.etcd.json.JsonRoutes;
 import dengine.etcd.kv.KvService;
-import dengine.etcd.lease.LeaseRights;
 import dengine.etcd.lease.LeaseService;
 import dengine.etcd.lock.BlockingCalls;
 import dengine.etcd.lock.ElectionService;
@@ -36,6 +36,7 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.request.RequestPipelines;
+import dengine.kv.access.Caller;
 import dengine.proto.etcd.AuthGrpc;
 import dengine.proto.etcd.ElectionGrpc;
 import dengine.proto.etcd.KVGrpc;
@@ -54,6 +55,7 @@ import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jetbrains.annotations.ApiStatus;
 
@@ -197,21 +199,21 @@ public final class EtcdServices implements AutoCloseable {
       GrpcTransport transport,
       Optional<String> ownPort) {
     boolean onePort = ownPort.isEmpty();
-    LeaseRights leases = new LeaseRights(context.store(), client::rules);
+    Function<Caller, AsyncClient> clients = caller -> RecipeScope.requests(client.as(caller));
     BlockingCalls blocking = new BlockingCalls(client::as, context.pipelines());
     ServerServiceDefinition members =
         new ClusterService(context, calls, client, ownPort.orElse(transport.address()), onePort)
             .withRoutes();
     return Stream.of(
-        KVGrpc.bindService(new KvService(context, leases)),
-        new LeaseService(context, leases, RecipeScope.requests(client)).bindService(),
+        KVGrpc.bindService(new KvService(context, client::rules)),
+        new LeaseService(context, clients).bindService(),
         onePort
             ? intercept(members, new LeaderForwarding(context.node(), transport, client::rules))
             : members,
         MaintenanceGrpc.bindService(new MaintenanceService(context, calls)),
         AuthGrpc.bindService(new EtcdAuthService(context, calls, client, transport.passwords())),
-        LockGrpc.bindService(new LockService(context, blocking, leases)),
-        ElectionGrpc.bindService(new ElectionService(context, blocking, leases)));
+        LockGrpc.bindService(new LockService(context, blocking, clients)),
+        ElectionGrpc.bindService(new ElectionService(context, blocking, clients)));
   }
 
   private static ScheduledFuture<?> every(

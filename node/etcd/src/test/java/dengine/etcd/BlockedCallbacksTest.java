@@ -1,6 +1,7 @@
 package dengine.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dengine.embedded.EmbeddedEngine;
@@ -8,6 +9,9 @@ import dengine.embedded.EngineConfig;
 import dengine.engine.spi.Execution;
 import dengine.proto.etcd.LeaseGrpc;
 import dengine.proto.etcd.LeaseKeepAliveRequest;
+import dengine.proto.etcd.LockGrpc;
+import dengine.proto.etcd.LockRequest;
+import dengine.proto.etcd.UnlockRequest;
 import dengine.proto.etcd.WatchCreateRequest;
 import dengine.proto.etcd.WatchGrpc;
 import dengine.proto.etcd.WatchRequest;
@@ -72,6 +76,20 @@ final class BlockedCallbacksTest {
     blocked = true;
 
     assertThat(firstResponse(LeaseGrpc.getLeaseKeepAliveMethod(), request).getTTL()).isPositive();
+  }
+
+  @Test
+  void aLockPassesToItsWaiter() throws Exception {
+    var locks = LockGrpc.newFutureStub(channel);
+    var request = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("job")).build();
+    blocked = true;
+    ByteString key = locks.lock(request).get().getKey();
+    var waiter = locks.lock(request);
+    await().atMost(HANG).until(() -> engine.watchActivity().watchers() == 2);
+
+    locks.unlock(UnlockRequest.newBuilder().setKey(key).build()).get();
+
+    assertThat(waiter.get().getKey()).isNotEqualTo(key);
   }
 
   @Test

@@ -8,7 +8,6 @@ import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
-import dengine.etcd.lock.WaitingKeys;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
@@ -588,19 +587,6 @@ final class EtcdProtocolTest {
     for (int i = 0; i < 50; i++) {
       assertThat(seen.next().getKv().getVersion()).isEqualTo(i + 2);
     }
-  }
-
-  @Test
-  void aCandidateWhoseKeyWasMadeAnewHasLostItsPlace() {
-    WaitingKeys keys = new WaitingKeys(engine.client());
-    Bytes name = Bytes.of("job");
-    WaitingKeys.Place lost = keys.enter(name, 0, Bytes.EMPTY);
-
-    long unused = engine.client().delete(lost.key());
-    keys.awaitTurn(name, keys.enter(name, 0, Bytes.EMPTY));
-    var unused2 = keys.enter(name, lost.lease(), Bytes.EMPTY);
-
-    assertThatThrownBy(() -> keys.awaitTurn(name, lost)).hasMessageContaining("session is expired");
   }
 
   @Test

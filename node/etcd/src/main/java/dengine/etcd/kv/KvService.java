@@ -7,7 +7,6 @@ import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
-import dengine.etcd.lease.LeaseRights;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ResultSize;
@@ -15,6 +14,7 @@ import dengine.grpc.request.Metering;
 import dengine.grpc.request.Request;
 import dengine.grpc.request.RequestPipeline;
 import dengine.kv.Limits;
+import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.proto.etcd.CompactionRequest;
 import dengine.proto.etcd.CompactionResponse;
@@ -35,9 +35,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Implements etcd's KV service.
-public record KvService(EtcdContext context, LeaseRights leases) implements KVGrpc.AsyncService {
+public record KvService(EtcdContext context, Supplier<AccessRules> rules)
+    implements KVGrpc.AsyncService {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
@@ -82,27 +84,21 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
 
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> caller) {
-    Caller who = CallerInterceptor.ofThisCall();
     if (request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease()) {
       context.answer(
           caller,
           Metering.WRITE,
-          pipeline -> {
-            leases.check(who, request.getLease());
-            return pipeline.submit(
-                new Request.Commit(
-                    new Transaction(List.of(), TxnMessages.put(request), List.of())));
-          },
+          pipeline ->
+              pipeline.submit(
+                  new Request.Commit(
+                      new Transaction(List.of(), TxnMessages.put(request), List.of()))),
           result -> messages().put(context.header(result.revision()), request, result));
       return;
     }
     context.answer(
         caller,
         Metering.WRITE,
-        pipeline -> {
-          leases.check(who, request.getLease());
-          return pipeline.submit(plainPut(request));
-        },
+        pipeline -> pipeline.submit(plainPut(request)),
         revision -> PutResponse.newBuilder().setHeader(context.header(revision)).build());
   }
 
@@ -139,7 +135,6 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
         caller,
         barrier.isPresent() ? Metering.REQUEST : Metering.WRITE,
         pipeline -> {
-          leases.check(who, request);
           Function<Transaction, CompletableFuture<TransactionResult>> execute =
               all ->
                   barrier.isPresent()
@@ -191,7 +186,7 @@ public record KvService(EtcdContext context, LeaseRights leases) implements KVGr
         .thenCompose(
             now ->
                 // Both branches must be permitted. The commit reports and audits a denial.
-                now.revision() == 0 || leases.rules().get().forbidden(who, transaction).isPresent()
+                now.revision() == 0 || rules.get().forbidden(who, transaction).isPresent()
                     ? needsLog
                     : new ReadOnlyTxn(pipeline, now.revision())
                         .run(transaction)

@@ -5,9 +5,11 @@ import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.engine.spi.Execution;
 import dengine.grpc.call.WireError;
+import dengine.kv.access.Caller;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,11 +18,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /// Batches the lease renewals that arrive while others are in flight, so that hundreds of thousands
-/// of leases need only a few log entries per second. Thread-safe.
+/// of leases need only a few log entries per second. Each user's renewals form one request,
+/// because the store checks that user's permissions. Thread-safe.
 ///
 /// Renewing twice does no harm, so a renewal is retried after a lost leader or an overload.
 final class LeaseRenewals {
@@ -36,21 +40,22 @@ final class LeaseRenewals {
   private static final Executor AFTER_A_PAUSE =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS, Execution.THREADS::execute);
 
-  private record Waiting(long id, CompletableFuture<Long> seconds) {}
+  private record Waiting(Caller caller, long id, CompletableFuture<Long> seconds) {}
 
-  private final Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine;
+  private final BiFunction<Caller, LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine;
   private final LongSupplier nanoTime;
 
   // Guarded by `this`.
   private List<Waiting> waiting = new ArrayList<>();
   private boolean busy;
 
-  LeaseRenewals(Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine) {
+  LeaseRenewals(BiFunction<Caller, LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine) {
     this(engine, System::nanoTime);
   }
 
   LeaseRenewals(
-      Function<LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine, LongSupplier nanoTime) {
+      BiFunction<Caller, LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine,
+      LongSupplier nanoTime) {
     this.engine = engine;
     this.nanoTime = nanoTime;
   }
@@ -58,13 +63,13 @@ final class LeaseRenewals {
   /// Renews a lease.
   ///
   /// @return the seconds that it lasts from now on; 0 if it has ended
-  CompletableFuture<Long> renew(long id) {
+  CompletableFuture<Long> renew(Caller caller, long id) {
     if (id < 1) {
       return CompletableFuture.completedFuture(0L);
     }
     CompletableFuture<Long> seconds = new CompletableFuture<>();
     synchronized (this) {
-      waiting.add(new Waiting(id, seconds));
+      waiting.add(new Waiting(caller, id, seconds));
     }
     next();
     return seconds;
@@ -81,43 +86,75 @@ final class LeaseRenewals {
       batch = List.copyOf(waiting.subList(0, size));
       waiting = new ArrayList<>(waiting.subList(size, waiting.size()));
     }
-    CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
-    attempt(batch.stream().map(Waiting::id).toList(), nanoTime.getAsLong(), answer);
+    CompletableFuture<?>[] requests =
+        batch.stream().collect(Collectors.groupingBy(Waiting::caller)).values().stream()
+            .map(this::send)
+            .toArray(CompletableFuture<?>[]::new);
     AtomicBoolean returned = new AtomicBoolean();
     var unused =
-        answer.whenComplete(
-            (leases, failure) -> {
-              for (int i = 0; i < batch.size(); i++) {
-                if (failure == null) {
-                  batch.get(i).seconds.complete(leases.get(i).remaining().toSeconds());
-                } else {
-                  batch.get(i).seconds.completeExceptionally(failure);
-                }
-              }
-              synchronized (this) {
-                busy = false;
-                if (waiting.isEmpty()) {
-                  return;
-                }
-              }
-              if (returned.get()) {
-                next();
-              } else {
-                // A single node responds at once, and steady traffic would overflow the stack.
-                Execution.THREADS.execute(this::next);
-              }
-            });
+        CompletableFuture.allOf(requests)
+            .whenComplete(
+                (done, failure) -> {
+                  synchronized (this) {
+                    busy = false;
+                    if (waiting.isEmpty()) {
+                      return;
+                    }
+                  }
+                  if (returned.get()) {
+                    next();
+                  } else {
+                    // A single node responds at once, and steady traffic would overflow the stack.
+                    Execution.THREADS.execute(this::next);
+                  }
+                });
     returned.set(true);
   }
 
+  /// Sends the renewals of one user, and completes when that request has ended.
+  private CompletableFuture<?> send(List<Waiting> batch) {
+    CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
+    attempt(batch, nanoTime.getAsLong(), answer);
+    return answer
+        .thenAccept(
+            leases -> {
+              for (int i = 0; i < batch.size(); i++) {
+                batch.get(i).seconds.complete(leases.get(i).remaining().toSeconds());
+              }
+            })
+        .exceptionally(
+            failure -> {
+              splitOrFail(batch, WireError.unwrap(failure));
+              return null;
+            });
+  }
+
+  /// One forbidden lease fails the whole request, but the user's other leases must not expire. The
+  /// next batch does not wait for the halves.
+  private void splitOrFail(List<Waiting> batch, Throwable failure) {
+    if (batch.size() > 1
+        && failure instanceof PermissionDeniedException denied
+        && !denied.isSignInNeeded()) {
+      int middle = batch.size() / 2;
+      var unused = send(batch.subList(0, middle));
+      var unused2 = send(batch.subList(middle, batch.size()));
+    } else {
+      batch.forEach(renewal -> renewal.seconds.completeExceptionally(failure));
+    }
+  }
+
   /// The first attempt that succeeds gives the answer, even if it is slow.
-  private void attempt(List<Long> ids, long begun, CompletableFuture<List<LeaseStatus>> answer) {
+  private void attempt(
+      List<Waiting> batch, long begun, CompletableFuture<List<LeaseStatus>> answer) {
     if (answer.isDone()) {
       return;
     }
     CompletableFuture<List<LeaseStatus>> attempt;
     try {
-      attempt = engine.apply(new LeaseRequest.Renew(ids));
+      attempt =
+          engine.apply(
+              batch.getFirst().caller,
+              new LeaseRequest.Renew(batch.stream().map(Waiting::id).toList()));
     } catch (RuntimeException failure) {
       attempt = CompletableFuture.failedFuture(failure);
     }
@@ -129,13 +166,16 @@ final class LeaseRenewals {
             .whenComplete(
                 (result, failure) -> {
                   if (failure != null) {
-                    failed(ids, begun, answer, failure);
+                    failed(batch, begun, answer, failure);
                   }
                 });
   }
 
   private void failed(
-      List<Long> ids, long begun, CompletableFuture<List<LeaseStatus>> answer, Throwable failure) {
+      List<Waiting> batch,
+      long begun,
+      CompletableFuture<List<LeaseStatus>> answer,
+      Throwable failure) {
     Throwable cause = WireError.unwrap(failure);
     boolean silent = cause instanceof TimeoutException;
     boolean mayPass =
@@ -145,7 +185,7 @@ final class LeaseRenewals {
             || cause instanceof RateLimitedException
             || cause instanceof ClusterUnavailableException;
     if (mayPass && nanoTime.getAsLong() - begun < DEADLINE.toNanos()) {
-      AFTER_A_PAUSE.execute(() -> attempt(ids, begun, answer));
+      AFTER_A_PAUSE.execute(() -> attempt(batch, begun, answer));
     } else {
       answer.completeExceptionally(
           silent ? new OutcomeUnknownException("no leader responded in time") : failure);

@@ -4,7 +4,6 @@ import dengine.api.AsyncClient;
 import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
-import dengine.api.PermissionDeniedException;
 import dengine.api.TimeToLive;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
@@ -33,6 +32,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /// Implements etcd's Lease service.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
@@ -45,13 +45,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   private final EtcdContext context;
   private final LeaseRenewals renewals;
-  private final LeaseRights rights;
 
-  public LeaseService(EtcdContext context, LeaseRights rights, AsyncClient engine) {
+  /// @param clients returns a client with the caller's permissions
+  public LeaseService(EtcdContext context, Function<Caller, AsyncClient> clients) {
     this.context = context;
-    this.rights = rights;
-    // One entry has the renewals of many users, so their rights are checked before.
-    this.renewals = new LeaseRenewals(engine::lease);
+    this.renewals = new LeaseRenewals((caller, request) -> clients.apply(caller).lease(request));
   }
 
   @Override
@@ -121,13 +119,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private CompletableFuture<Long> renew(RequestPipeline pipeline, Caller who, long id) {
     Outcome outcome =
         pipeline.track(metering(id), "lease", () -> "keepalive " + Long.toHexString(id));
-    try {
-      rights.check(who, id);
-    } catch (PermissionDeniedException denied) {
-      outcome.report(denied);
-      return CompletableFuture.failedFuture(denied);
-    }
-    CompletableFuture<Long> seconds = renewals.renew(LeaseIds.stored(id));
+    CompletableFuture<Long> seconds = renewals.renew(who, LeaseIds.stored(id));
     var unused = seconds.whenComplete((result, failure) -> outcome.report(failure));
     return seconds;
   }

@@ -5,6 +5,7 @@ import dengine.api.Client;
 import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.Calls;
+import dengine.grpc.call.WireError;
 import dengine.grpc.request.Metering;
 import dengine.grpc.request.RequestPipeline.Outcome;
 import dengine.grpc.request.RequestPipelines;
@@ -12,13 +13,16 @@ import dengine.kv.access.Caller;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/// Runs calls that block, such as waiting for a lock. Each has its own virtual thread, which ends
-/// when the caller disconnects.
+/// Runs calls that may wait indefinitely, such as for a lock, and limits their number. A call ends
+/// when its caller disconnects.
 public final class BlockingCalls {
 
   /// Most calls that wait.
@@ -43,70 +47,79 @@ public final class BlockingCalls {
   ///
   /// @param action names the call in the audit log
   /// @param name of the lock or election
-  <R> void run(StreamObserver<R> caller, String action, Bytes name, Function<Client, R> operation) {
-    start(
-        caller,
-        pipelines.forCall().track(Metering.WAIT, action, name::toString),
-        (client, call) -> {
-          R response = operation.apply(client);
-          if (!call.isCancelled()) {
-            call.onNext(response);
-          }
-        });
+  /// @param operation must not block. Its argument completes when the call has ended
+  <R> void run(
+      StreamObserver<R> caller,
+      String action,
+      Bytes name,
+      Function<CompletableFuture<?>, CompletableFuture<R>> operation) {
+    ServerCallStreamObserver<R> call = Calls.serverSide(caller);
+    Outcome outcome = pipelines.forCall().track(Metering.WAIT, action, name::toString);
+    if (!admit(call, outcome)) {
+      return;
+    }
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    call.setOnCancelHandler(() -> ended.complete(null));
+    call.setOnCloseHandler(() -> ended.complete(null));
+    var unused =
+        operation
+            .apply(ended)
+            .thenAccept(
+                response -> {
+                  if (!call.isCancelled()) {
+                    call.onNext(response);
+                  }
+                })
+            .whenComplete((sent, failure) -> finish(call, outcome, failure));
   }
 
-  /// Like [#run], for a call with any number of responses. Like a watch, it is not counted.
+  /// Runs a call with any number of responses on its own virtual thread, which is interrupted when
+  /// the call ends. Like a watch, it is not counted.
   <R> void stream(
       StreamObserver<R> caller,
       String action,
       Bytes name,
       BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
-    start(caller, pipelines.forCall().track(Metering.NONE, action, name::toString), operation);
-  }
-
-  private <R> void start(
-      StreamObserver<R> caller,
-      Outcome outcome,
-      BiConsumer<Client, ServerCallStreamObserver<R>> operation) {
     ServerCallStreamObserver<R> call = Calls.serverSide(caller);
-    if (!permits.tryAcquire()) {
-      var rejection = EtcdErrors.error(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
-      outcome.report(rejection);
-      caller.onError(rejection);
+    Outcome outcome = pipelines.forCall().track(Metering.NONE, action, name::toString);
+    if (!admit(call, outcome)) {
       return;
     }
     Client client = clients.apply(CallerInterceptor.ofThisCall());
-    Thread thread =
-        Thread.ofVirtual()
-            .unstarted(
-                () -> {
-                  try {
-                    serve(call, outcome, () -> operation.accept(client, call));
-                  } finally {
-                    permits.release();
-                  }
-                });
-    call.setOnCancelHandler(thread::interrupt);
-    call.setOnCloseHandler(thread::interrupt);
-    call.setOnReadyHandler(() -> LockSupport.unpark(thread));
-    thread.start();
+    Executor ownThread =
+        task -> {
+          Thread thread = Thread.ofVirtual().unstarted(task);
+          call.setOnCancelHandler(thread::interrupt);
+          call.setOnCloseHandler(thread::interrupt);
+          call.setOnReadyHandler(() -> LockSupport.unpark(thread));
+          thread.start();
+        };
+    var unused =
+        CompletableFuture.runAsync(() -> operation.accept(client, call), ownThread)
+            .whenComplete((done, failure) -> finish(call, outcome, failure));
   }
 
-  private static void serve(ServerCallStreamObserver<?> call, Outcome outcome, Runnable operation) {
-    try {
-      operation.run();
-    } catch (RuntimeException failure) {
-      if (call.isCancelled()) {
-        outcome.report(Status.CANCELLED.asRuntimeException());
-      } else {
-        outcome.report(failure);
-        call.onError(EtcdErrors.of(failure));
-      }
-      return;
+  private boolean admit(StreamObserver<?> call, Outcome outcome) {
+    if (permits.tryAcquire()) {
+      return true;
     }
-    outcome.report(null);
-    if (!call.isCancelled()) {
+    var rejection = EtcdErrors.error(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+    outcome.report(rejection);
+    call.onError(rejection);
+    return false;
+  }
+
+  private void finish(
+      ServerCallStreamObserver<?> call, Outcome outcome, @Nullable Throwable failure) {
+    permits.release();
+    if (call.isCancelled()) {
+      outcome.report(failure == null ? null : Status.CANCELLED.asRuntimeException());
+    } else if (failure == null) {
+      outcome.report(null);
       call.onCompleted();
+    } else {
+      outcome.report(WireError.unwrap(failure));
+      call.onError(EtcdErrors.of(failure));
     }
   }
 

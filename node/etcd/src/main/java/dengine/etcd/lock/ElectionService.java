@@ -1,5 +1,6 @@
 package dengine.etcd.lock;
 
+import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.CompactedException;
@@ -19,8 +20,6 @@ import dengine.api.WatchOptions;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.kv.KvMessages;
-import dengine.etcd.lease.LeaseRights;
-import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.request.Metering;
@@ -40,9 +39,13 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Function;
 
 /// Implements etcd's Election service.
-public record ElectionService(EtcdContext context, BlockingCalls calls, LeaseRights leases)
+///
+/// @param clients returns a client with the caller's permissions
+public record ElectionService(
+    EtcdContext context, BlockingCalls calls, Function<Caller, AsyncClient> clients)
     implements ElectionGrpc.AsyncService {
 
   private static StatusRuntimeException notLeader() {
@@ -53,25 +56,27 @@ public record ElectionService(EtcdContext context, BlockingCalls calls, LeaseRig
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> caller) {
     Caller who = CallerInterceptor.ofThisCall();
     Bytes name = ProtoValues.bytes(request.getName());
+    Bytes value = ProtoValues.bytes(request.getValue());
     calls.run(
         caller,
         "campaign",
         name,
-        client -> {
-          leases.check(who, request.getLease());
-          WaitingKeys keys = new WaitingKeys(client);
-          Place place = keys.enter(name, request.getLease(), ProtoValues.bytes(request.getValue()));
-          keys.awaitTurn(name, place);
-          return CampaignResponse.newBuilder()
-              .setHeader(context.header())
-              .setLeader(
-                  LeaderKey.newBuilder()
-                      .setName(request.getName())
-                      .setKey(ProtoValues.byteString(place.key()))
-                      .setRev(place.created())
-                      .setLease(place.lease()))
-              .build();
-        });
+        ended ->
+            new Candidate(clients.apply(who), context.node()::execute, name, value)
+                .acquire(request.getLease(), ended)
+                .thenApply(this::elected));
+  }
+
+  private CampaignResponse elected(Place place) {
+    return CampaignResponse.newBuilder()
+        .setHeader(context.header())
+        .setLeader(
+            LeaderKey.newBuilder()
+                .setName(ProtoValues.byteString(place.name()))
+                .setKey(ProtoValues.byteString(place.key()))
+                .setRev(place.created())
+                .setLease(place.lease()))
+        .build();
   }
 
   @Override
@@ -120,7 +125,7 @@ public record ElectionService(EtcdContext context, BlockingCalls calls, LeaseRig
   }
 
   private static KeyRange candidates(LeaderRequest request) {
-    return KeyRange.prefix(WaitingKeys.below(ProtoValues.bytes(request.getName()), ""));
+    return Place.queue(ProtoValues.bytes(request.getName()));
   }
 
   private static RangeQuery oldest(LeaderRequest request) {

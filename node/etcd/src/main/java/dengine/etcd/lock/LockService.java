@@ -1,10 +1,9 @@
 package dengine.etcd.lock;
 
+import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.kv.KvMessages;
-import dengine.etcd.lease.LeaseRights;
-import dengine.etcd.lock.WaitingKeys.Place;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.request.Metering;
@@ -16,9 +15,13 @@ import dengine.proto.etcd.LockResponse;
 import dengine.proto.etcd.UnlockRequest;
 import dengine.proto.etcd.UnlockResponse;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Function;
 
 /// Implements etcd's Lock service.
-public record LockService(EtcdContext context, BlockingCalls calls, LeaseRights leases)
+///
+/// @param clients returns a client with the caller's permissions
+public record LockService(
+    EtcdContext context, BlockingCalls calls, Function<Caller, AsyncClient> clients)
     implements LockGrpc.AsyncService {
 
   @Override
@@ -29,16 +32,15 @@ public record LockService(EtcdContext context, BlockingCalls calls, LeaseRights 
         caller,
         "lock",
         name,
-        client -> {
-          leases.check(who, request.getLease());
-          WaitingKeys keys = new WaitingKeys(client);
-          Place place = keys.enter(name, request.getLease(), Bytes.EMPTY);
-          keys.awaitTurn(name, place);
-          return LockResponse.newBuilder()
-              .setHeader(context.header())
-              .setKey(ProtoValues.byteString(place.key()))
-              .build();
-        });
+        ended ->
+            new Candidate(clients.apply(who), context.node()::execute, name, Bytes.EMPTY)
+                .acquire(request.getLease(), ended)
+                .thenApply(
+                    place ->
+                        LockResponse.newBuilder()
+                            .setHeader(context.header())
+                            .setKey(ProtoValues.byteString(place.key()))
+                            .build()));
   }
 
   @Override

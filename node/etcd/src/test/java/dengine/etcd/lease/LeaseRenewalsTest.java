@@ -3,9 +3,12 @@ package dengine.etcd.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
+import dengine.kv.access.Caller;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -26,7 +29,7 @@ final class LeaseRenewalsTest {
   private final AtomicLong now = new AtomicLong();
   private final LeaseRenewals renewals =
       new LeaseRenewals(
-          unused -> {
+          (caller, request) -> {
             CompletableFuture<List<LeaseStatus>> attempt = new CompletableFuture<>();
             attempts.add(attempt);
             return attempt;
@@ -39,23 +42,23 @@ final class LeaseRenewalsTest {
     AtomicReference<LeaseRenewals> self = new AtomicReference<>();
     self.set(
         new LeaseRenewals(
-            request -> {
+            (caller, request) -> {
               rounds.countDown();
               if (rounds.getCount() > 0) {
-                var unused = self.get().renew(1);
+                var unused = self.get().renew(Caller.NOBODY, 1);
               }
               return CompletableFuture.completedFuture(
                   List.of(new LeaseStatus(1, Duration.ZERO, Duration.ZERO, List.of())));
             }));
 
-    var unused = self.get().renew(1);
+    var unused = self.get().renew(Caller.NOBODY, 1);
 
     assertThat(rounds.await(25, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
   void aRenewalIsSentAgainUntilItsDeadline() throws Exception {
-    CompletableFuture<Long> renewal = renewals.renew(1);
+    CompletableFuture<Long> renewal = renewals.renew(Caller.NOBODY, 1);
     attempts.take().completeExceptionally(new OutcomeUnknownException("first"));
     var second = attempts.take();
 
@@ -67,7 +70,7 @@ final class LeaseRenewalsTest {
 
   @Test
   void aSlowAttemptCountsAfterTheNextHasBegun() throws Exception {
-    CompletableFuture<Long> renewal = renewals.renew(1);
+    CompletableFuture<Long> renewal = renewals.renew(Caller.NOBODY, 1);
     var slow = attempts.take();
     var unused = attempts.take();
 
@@ -78,8 +81,40 @@ final class LeaseRenewalsTest {
   }
 
   @Test
+  void aForbiddenLeaseFailsNoOtherRenewalOfItsBatch() throws Exception {
+    Caller ada = new Caller("ada", 1);
+    Caller bob = new Caller("bob", 2);
+    Duration minute = Duration.ofMinutes(1);
+    CompletableFuture<Void> responding = new CompletableFuture<>();
+    LeaseRenewals shared =
+        new LeaseRenewals(
+            (caller, request) ->
+                responding.thenApply(
+                    unused -> {
+                      List<Long> ids = ((LeaseRequest.Renew) request).ids();
+                      if (caller.equals(bob) && ids.contains(7L)) {
+                        throw new PermissionDeniedException("lease 7");
+                      }
+                      return ids.stream()
+                          .map(id -> new LeaseStatus(id, minute, minute, List.of()))
+                          .toList();
+                    }));
+    var permitted =
+        List.of(
+            shared.renew(ada, 1), shared.renew(ada, 7), shared.renew(bob, 8), shared.renew(bob, 9));
+    var forbidden = shared.renew(bob, 7);
+
+    responding.complete(null);
+
+    assertThatThrownBy(forbidden::get).hasCauseInstanceOf(PermissionDeniedException.class);
+    for (var renewal : permitted) {
+      assertThat(renewal.get()).isEqualTo(60);
+    }
+  }
+
+  @Test
   void aRenewalOutlastsAnOverload() throws Exception {
-    CompletableFuture<Long> renewal = renewals.renew(1);
+    CompletableFuture<Long> renewal = renewals.renew(Caller.NOBODY, 1);
 
     attempts.take().completeExceptionally(new RateLimitedException("full", Duration.ZERO));
 

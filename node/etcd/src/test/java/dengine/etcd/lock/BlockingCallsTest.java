@@ -11,6 +11,7 @@ import dengine.grpc.request.RequestPipelines;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.lang.reflect.Proxy;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class BlockingCallsTest {
@@ -23,7 +24,7 @@ final class BlockingCallsTest {
     Call call = new Call();
 
     new BlockingCalls(ignored -> unused, pipelines, 0)
-        .run(call, "lock", Bytes.of("name"), ignored -> "done");
+        .run(call, "lock", Bytes.of("name"), ignored -> CompletableFuture.completedFuture("done"));
 
     assertThat(call.status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(counter.activity()).isEqualTo(new ServiceActivity(1, 0, 0, 0));

@@ -175,7 +175,11 @@ public final class BufferedWatch implements Watch {
 
   @Override
   public void listen(Consumer<? super WatchEvent> listener) {
-    if (!attach(new Listener(listener))) {
+    listen(listener, carrier);
+  }
+
+  void listen(Consumer<? super WatchEvent> listener, Executor executor) {
+    if (!attach(new Listener(listener), executor)) {
       throw takenAlready();
     }
   }
@@ -183,15 +187,15 @@ public final class BufferedWatch implements Watch {
   @Override
   public Flow.Publisher<WatchEvent> publisher() {
     return subscriber -> {
-      if (!attach(subscriber)) {
+      if (!attach(subscriber, carrier)) {
         subscriber.onSubscribe(new NoEvents());
         subscriber.onError(takenAlready());
       }
     };
   }
 
-  private boolean attach(Flow.Subscriber<? super WatchEvent> subscriber) {
-    EventSubscription begun = new EventSubscription(subscriber, buffer, this, carrier);
+  private boolean attach(Flow.Subscriber<? super WatchEvent> subscriber, Executor executor) {
+    EventSubscription begun = new EventSubscription(subscriber, buffer, this, executor);
     if (pulled || !subscription.compareAndSet(null, begun)) {
       return false;
     }

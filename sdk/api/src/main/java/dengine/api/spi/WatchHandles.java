@@ -10,9 +10,11 @@ import java.util.Iterator;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Detects and closes leaked watches. A watch is closed when its handle was garbage collected and
 /// it has neither listener nor subscriber. Otherwise an application that forgets to close its
@@ -35,6 +37,17 @@ public final class WatchHandles {
     Handle handle = new Handle(watch);
     lookouts.add(new Lookout(handle, collected, watch));
     return handle;
+  }
+
+  /// Like [Watch#listen], but on an executor that the application's callbacks cannot block.
+  ///
+  /// @param handle a result of [#handle]
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public static void listen(
+      Watch handle, Consumer<? super WatchEvent> listener, Executor executor) {
+    ((Handle) handle).watch.listen(listener, executor);
   }
 
   /// Closes the watches that were lost since the last call, and says so in the log.
