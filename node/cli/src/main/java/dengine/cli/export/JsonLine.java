@@ -76,12 +76,15 @@ final class JsonLine {
 
   /// Whether this could be one of etcd's keys that `jq` took out of its list. The fields have the
   /// same names as ours, but we write the value before the revisions.
-  static boolean resemblesEtcd(JsonFields fields) {
+  static boolean hasEtcdLayout(JsonFields fields) {
     return fields.has("mod_revision")
         && ETCD_FIELDS.containsAll(fields.names())
-        && fields.names().indexOf("value") != 1
-        && isBase64(fields.text("key"))
-        && isBase64(fields.text("value"));
+        && fields.names().indexOf("value") != 1;
+  }
+
+  /// Whether it has etcd's layout, and may not have been decoded yet.
+  static boolean resemblesEtcd(JsonFields fields) {
+    return hasEtcdLayout(fields) && isBase64(fields.text("key")) && isBase64(fields.text("value"));
   }
 
   private static boolean isBase64(String text) {

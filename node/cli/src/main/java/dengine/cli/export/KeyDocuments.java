@@ -47,7 +47,7 @@ final class KeyDocuments {
   private @Nullable Gap gap;
   private boolean lacksTtls;
 
-  // Keys with revisions that were taken out of their lists, and those that could be etcd's.
+  // Keys in etcd's layout that are not in a list, and those of them that could still be Base64.
   private long extracted;
   private long ambiguous;
 
@@ -128,7 +128,7 @@ final class KeyDocuments {
     require(
         !resemblesEtcd || (fields.has("value") && !fields.has("lease")),
         "this key has no value, or a lease without a TTL; " + SOURCES + ", unchanged");
-    extracted += fields.has("mod_revision") ? 1 : 0;
+    extracted += JsonLine.hasEtcdLayout(fields) ? 1 : 0;
     ambiguous += chosen == null && resemblesEtcd ? 1 : 0;
     accept(fields, false);
   }
@@ -166,8 +166,8 @@ final class KeyDocuments {
             "the key "
                 + Encoding.UTF8.cell(record.key())
                 + " has a lease whose TTL is not in the file, so it would never expire. Import a"
-                + " file from 'etcdctl snapshot save', or make such keys permanent with"
-                + " jq 'del(.kvs[].lease)'");
+                + " file from 'etcdctl snapshot save', or leave such keys out with"
+                + " jq 'del(.kvs[] | select(.lease))'");
       }
       lacksTtls |= !etcd && fields.has("mod_revision") && record.ttl().isZero();
       action.accept(record);
@@ -207,8 +207,9 @@ final class KeyDocuments {
     if (gap != null) {
       throw new IllegalArgumentException(
           ("the list that ends on line %d was truncated by a limit after %d of its keys. Use"
-                  + " 'dengine export', raise --limit, or append the list that"
-                  + " starts at the key %s")
+                  + " 'dengine export', raise --limit, or append the list that starts at the key"
+                  + " %s. If the input has all the keys that you want, pass it through"
+                  + " jq 'del(.more, .count, .next, .next_base64)'")
               .formatted(gap.line, gap.size, Encoding.UTF8.cell(gap.from)));
     }
   }

@@ -120,13 +120,13 @@ final class TransactionText {
 
   /// Returns the part that follows these empty lines and comments.
   ///
-  /// Two empty lines skip the success part. If a comment stands between them, it may be a heading,
-  /// or a success part that was commented out. Only a third part shows that it is a heading.
+  /// Two empty lines skip the success part, unless they only set off a comment. If that comment
+  /// could stand for an empty success part, only a third part shows that it does not.
   private int next(int part, List<String> gap, boolean conditional) {
     int empty = Collections.frequency(gap, "");
     if (empty >= 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty()) {
       empty = 1;
-      if (part == 0 && conditional) {
+      if (part == 0 && conditional && mayBeEmptyPart(gap)) {
         ambiguousLine = line;
       }
     }
@@ -135,6 +135,23 @@ final class TransactionText {
       throw unclearPart(line);
     }
     return part + empty;
+  }
+
+  private boolean mayBeEmptyPart(List<String> gap) {
+    return Collections.indexOfSubList(gap, List.of("", "")) >= 0
+        || gap.stream().map(it -> it.replaceFirst("^#+", "").strip()).anyMatch(this::isOperation);
+  }
+
+  private boolean isOperation(String content) {
+    if (content.isEmpty()) {
+      return false;
+    }
+    try {
+      var _ = operation(content);
+      return true;
+    } catch (CommandException prose) {
+      return false;
+    }
   }
 
   private static CommandException unclearPart(int line) {

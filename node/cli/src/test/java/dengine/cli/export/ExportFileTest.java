@@ -107,6 +107,7 @@ final class ExportFileTest {
   @Test
   void keysThatMayBeBase64NeedAnEncoding() throws IOException {
     rejects(ETCD_A, UTF_8, "--encoding base64");
+    rejects("{'key':'b','value':'','mod_revision':2}" + ETCD_A, UTF_8, "--encoding base64");
     assertThat(read("{'key':'name','value':'shop','mod_revision':2}", UTF_8))
         .containsExactly("name=shop");
 

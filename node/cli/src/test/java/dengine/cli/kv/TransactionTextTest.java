@@ -37,6 +37,12 @@ final class TransactionTextTest {
   }
 
   @Test
+  void aHeadingBetweenEmptyLinesDoesNotSkipTheSuccessPart() {
+    assertThat(TransactionText.parse("ver(a) = 0\n\n#\n# get the owner\n\nget a", Encoding.UTF8))
+        .isEqualTo(Transaction.when(Condition.absent("a")).then(Operation.get("a")));
+  }
+
+  @Test
   void escapesAndOptionsAreReadAsByEtcdctl() {
     String text =
         """

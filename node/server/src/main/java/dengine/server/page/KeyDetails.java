@@ -13,6 +13,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.grpc.request.Request;
 import dengine.kv.KeyValueStore;
+import dengine.kv.history.History;
 import dengine.kv.history.RemovedKey;
 import dengine.server.http.HttpPost;
 import dengine.server.http.HttpQuery;
@@ -60,6 +61,10 @@ record KeyDetails(KeyValueStore store) {
     JsonObject json = new JsonObject();
     JsonArray versions = new JsonArray();
     json.add("versions", versions);
+    long floor = store.history().floor();
+    if (floor != History.OFF) {
+      json.addProperty("oldestRevision", floor);
+    }
     try {
       for (int reads = 0; reads < PAGE_READS && versions.size() < PAGE_VERSIONS; reads++) {
         // This also checks the visitor's permission, so it must come before the index lookup.

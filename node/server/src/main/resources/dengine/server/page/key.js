@@ -20,7 +20,7 @@ function version(key, {version, modRevision, createRevision, readAt: revision}, 
 
 /** The versions at and before `revision`. `newer` is the version after them, if there is one. */
 async function history(key, revision, newer) {
-  const {versions, next} = newer && revision === 0 ? {versions: []}
+  const {versions, next, oldestRevision} = newer && revision === 0 ? {versions: [], oldestRevision: 0}
     : await get('history', {key: toWire(key), revision});
   const oldest = versions.at(-1) ?? newer;
   const loadMore = async () => {
@@ -29,7 +29,9 @@ async function history(key, revision, newer) {
   };
   const rest = h('div', next ? button('Older versions', loadMore) : h('p.quiet',
     oldest?.version === 1 && `Created at revision ${oldest.modRevision}. `,
-    'This node’s history has no earlier versions.'));
+    oldestRevision === undefined ? 'This node keeps no history; see storage.history.enable.'
+      : `No earlier versions are in this node’s history, which starts at revision ${
+        Math.max(1, oldestRevision)}.`));
   return [versions.map((one, i) => version(key, one, versions[i - 1] ?? newer)), rest];
 }
 

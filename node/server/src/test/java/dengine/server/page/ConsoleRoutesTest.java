@@ -152,6 +152,7 @@ final class ConsoleRoutesTest {
 
     assertThat(column(get("root", route), "versions", "version")).containsExactly("3", "2");
     assertThat(get("root", route).has("compacted")).isTrue();
+    assertThat(get("root", route).get("oldestRevision").getAsLong()).isEqualTo(second);
   }
 
   @Test
