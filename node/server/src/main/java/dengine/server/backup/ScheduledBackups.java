@@ -231,7 +231,8 @@ public final class ScheduledBackups implements AutoCloseable {
 
   private void failed(String event, String what, Path path, Exception cause) {
     if (isRunning()) {
-      failure = what + ": " + reason(path, cause);
+      String reason = reason(path, cause);
+      failure = what + ": " + reason;
       failures.incrementAndGet();
       LOG.log(
           Level.WARNING,
@@ -239,7 +240,7 @@ public final class ScheduledBackups implements AutoCloseable {
           event,
           String.valueOf(engine.nodeId()),
           path.toAbsolutePath(),
-          cause);
+          reason);
     }
   }
 
