@@ -64,8 +64,11 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
     Path folder = options.folder == null ? config.dataDir() : Path.of(options.folder);
     findings.addAll(new Doctor(folder, address).examine());
     askNode(address, findings);
-    for (String warning : LocalWarnings.of(config)) {
-      if (!findings.contains(ofSetting(warning))) {
+    // A server that reports its backups has also checked its own heap and permissions.
+    boolean reported = findings.stream().anyMatch(f -> f.subject().equals("backup"));
+    for (String warning : reported ? config.warnings() : LocalWarnings.of(config)) {
+      String withoutOrigin = warning.substring(warning.indexOf(": ") + 1);
+      if (findings.stream().noneMatch(f -> f.detail().endsWith(withoutOrigin))) {
         findings.add(ofSetting(warning));
       }
     }
@@ -145,7 +148,7 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
                 known.full()
                     + " of the limit used"
                     + (known.isNearlyFull()
-                        ? ": delete keys, or raise limits.max_data_size"
+                        ? ": delete keys, or raise limits.max_data_size and the heap or disk"
                         : "")));
         known
             .warnings()

@@ -11,15 +11,19 @@ import java.util.List;
 /// Predicts the warnings of a server that has this command's user, working directory and heap.
 final class LocalWarnings {
 
+  private static final String SAME_HEAP = "if the node has this command's heap, ";
+
   private LocalWarnings() {}
 
   static List<String> of(ServerConfig config) {
     List<String> warnings = new ArrayList<>(config.warnings());
     MemoryBudget heap = MemoryBudget.wholeHeap();
     if (config.stateMachine() == StateMachineKind.MEMORY) {
-      warnings.addAll(MemoryWarnings.ofStore(config.limits(), config.history(), heap));
+      MemoryWarnings.ofStore(config.limits(), config.history(), heap)
+          .forEach(warning -> warnings.add(SAME_HEAP + warning));
     }
-    warnings.addAll(MemoryWarnings.ofWatches(config.watch(), heap));
+    MemoryWarnings.ofWatches(config.watch(), heap)
+        .forEach(warning -> warnings.add(SAME_HEAP + warning));
     config
         .backupDirectory()
         .flatMap(PathMistakes::unwritable)

@@ -7,6 +7,7 @@ import dengine.server.config.HostPort;
 import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
+import dengine.server.config.check.PathMistakes;
 import dengine.storage.NewDirectory.Founding;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,7 +69,10 @@ final class StartInstructions {
     try {
       ServerConfig configured = load(file);
       HostPort member = HostPort.parse(address);
-      otherNode = replaces(configured, member) ? null : configured;
+      otherNode =
+          replaces(configured, member) || isConfiguredAddress(file, nodeId, member)
+              ? null
+              : configured;
       if (file.isPresent()) {
         listens = listensAt(configured, member);
         arguments.addAll(1, List.of("--config", file.get().toString()));
@@ -91,12 +95,18 @@ final class StartInstructions {
   StartInstructions withSeparateBackups() {
     if (otherNode != null && otherNode.backupDirectory().isPresent()) {
       Path own = directory.resolve("backups");
-      arguments.addAll(List.of("--set", "backup.directory=" + own));
+      require("--set", "backup.directory", own.toString());
       context.report(
           ("warning: this looks like a drill, because the directory or address differs from the"
                   + " configuration; start_with sets backup.directory to %s instead of %s. Remove"
                   + " that option if the new cluster is for production")
               .formatted(own, otherNode.backupDirectory().get()));
+    }
+    if (otherNode != null && otherNode.auditFile().isPresent()) {
+      context.report(
+          "warning: the new node appends to "
+              + otherNode.auditFile().get()
+              + "; for a drill, add --set security.audit_file=FILE");
     }
     return this;
   }
@@ -123,16 +133,36 @@ final class StartInstructions {
 
   /// The configuration with the new cluster's members, but with its own data directory.
   private ServerConfig load(Optional<Path> file) {
-    ServerConfigBuilder builder = ServerConfig.builder().environment(context.environment());
-    file.map(InputFiles.of(context)::seekable).ifPresent(builder::file);
+    ServerConfigBuilder builder = builder(file);
     Map<String, String> overrides = new LinkedHashMap<>(required);
     overrides.remove(DATA);
     overrides.forEach(builder::set);
     return builder.build();
   }
 
+  private ServerConfigBuilder builder(Optional<Path> file) {
+    ServerConfigBuilder builder = ServerConfig.builder().environment(context.environment());
+    file.map(InputFiles.of(context)::seekable).ifPresent(builder::file);
+    return builder;
+  }
+
+  /// A node at a production address cannot run alongside production, so it is not a drill.
+  private boolean isConfiguredAddress(Optional<Path> file, int nodeId, HostPort address) {
+    try {
+      return !isLoopback(address)
+          && builder(file)
+              .set("cluster.node_id", Integer.toString(nodeId))
+              .build()
+              .members()
+              .stream()
+              .anyMatch(member -> member.address().equals(address));
+    } catch (ConfigException notAMember) {
+      return false;
+    }
+  }
+
   private boolean replaces(ServerConfig config, HostPort member) {
-    return config.dataDir().toAbsolutePath().normalize().equals(directory)
+    return PathMistakes.resolved(config.dataDir()).equals(PathMistakes.resolved(directory))
         && (!isLoopback(member) || config.listenAddress().equals(member));
   }
 

@@ -191,6 +191,18 @@ final class FileCommandsTest {
   }
 
   @Test
+  void aRestoreAtTheConfiguredAddressKeepsTheBackupDirectory() {
+    shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
+    shell.environment.put("DENGINE__CLUSTER__INITIAL_CLUSTER", "1=a.test:1");
+    String disk = "--dir=" + folder.resolve("new");
+
+    assertThat(shell.run("snapshot", "restore", backup.toString(), disk, "--members=1=a.test:1"))
+        .isZero();
+
+    assertThat(shell.out + shell.err).doesNotContain("backup.directory");
+  }
+
+  @Test
   void aRestoreInPlaceKeepsTheBackupDirectory() {
     shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
     shell.environment.put("DENGINE__CLUSTER__DB_ROOT_DIR", folder.resolve("new").toString());

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Finds settings that are valid, but probably do not do what the user intended. Earlier releases
 /// accepted them, so they must not keep a node from starting.
@@ -95,15 +96,39 @@ final class SettingWarnings {
           setting,
           "is inside the data directory, so the backups would be lost with the data; choose a"
               + " directory on another disk");
+    } else if (values.get(Settings.DB_ROOT_DIR).isAbsolute()) {
+      // With a relative data directory, this is probably an experiment.
+      checkBackupLocation(directory, data);
     }
   }
 
-  private void checkUnusedSchedule() {
-    for (Setting<?> setting : List.of(Settings.BACKUP_INTERVAL, Settings.BACKUP_RETAIN)) {
-      if (values.givenText(setting).isPresent()) {
-        warn(setting, "has no effect: no backups are taken until backup.directory is set");
-      }
+  private void checkBackupLocation(Path directory, Path data) {
+    if (isTemporary(directory.normalize()) && !isTemporary(data)) {
+      warn(
+          Settings.BACKUP_DIRECTORY,
+          "is a temporary directory, which the system may clear; choose a permanent one");
+    } else if (!directory.isAbsolute() && PathMistakes.inSpelling(directory).isEmpty()) {
+      warn(
+          Settings.BACKUP_DIRECTORY,
+          "depends on the node's working directory; write the full path");
     }
+  }
+
+  private static boolean isTemporary(Path path) {
+    return Stream.of("/tmp", "/var/tmp", "/dev/shm", "/run").anyMatch(path::startsWith)
+        && !path.startsWith("/run/media");
+  }
+
+  private void checkUnusedSchedule() {
+    Stream.of(Settings.BACKUP_INTERVAL, Settings.BACKUP_RETAIN)
+        .filter(setting -> values.givenText(setting).isPresent())
+        .findFirst()
+        .ifPresent(
+            setting ->
+                warn(
+                    setting,
+                    "has no effect: no backups are taken without backup.directory; set it, or"
+                        + " remove backup.interval and backup.retain"));
   }
 
   private void warn(Setting<?> setting, String text) {

@@ -68,6 +68,18 @@ final class SettingWarningsTest {
     assertThatThrownBy(() -> with(key, "daily")).hasMessageContaining("\"1d\"");
   }
 
+  @ParameterizedTest
+  @CsvSource({"/tmp/x, temporary", "/dev/shm, temporary", "mnt/x, working directory"})
+  void aDeployedNodeNeedsAPermanentBackupDirectory(String path, String hint) {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.db_root_dir", "/data")
+            .set("backup.directory", path)
+            .build();
+
+    assertThat(config.warnings()).singleElement().asString().contains(hint);
+  }
+
   @Test
   void settingsThatDependOnAnotherOneCauseAWarningWithoutIt() {
     ServerConfig config =
@@ -78,7 +90,7 @@ final class SettingWarningsTest {
             .set("storage.history.max_age", "2h")
             .build();
 
-    assertThat(config.warnings()).hasSize(3).allMatch(line -> line.contains("has no effect"));
+    assertThat(config.warnings()).hasSize(2).allMatch(line -> line.contains("has no effect"));
   }
 
   private static ServerConfig with(String key, String value) {

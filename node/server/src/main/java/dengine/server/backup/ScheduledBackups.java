@@ -14,6 +14,7 @@ import io.micrometer.core.instrument.Tags;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,6 +31,7 @@ public final class ScheduledBackups implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ScheduledBackups.class.getName());
   private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
   private static final Duration MAX_QUORUM_WAIT = Duration.ofMinutes(1);
+  private static final Duration DIRECTORY_POLL = Duration.ofSeconds(10);
   private static final Duration QUORUM_POLL = Duration.ofMillis(200);
 
   /// A hung network mount must not keep the server from stopping.
@@ -113,12 +115,14 @@ public final class ScheduledBackups implements AutoCloseable {
 
   private void run(Path path) {
     try {
-      Thread.sleep(resume(path));
+      if (resume(path)) {
+        awaitNext(path);
+      }
       Duration retry = FIRST_RETRY;
       while (isRunning()) {
         if (attempt(path)) {
           retry = FIRST_RETRY;
-          Thread.sleep(interval.minus(age()));
+          awaitNext(path);
         } else if (isRunning()) {
           Thread.sleep(atMostInterval(retry));
           retry = atMostInterval(retry.multipliedBy(2));
@@ -129,21 +133,32 @@ public final class ScheduledBackups implements AutoCloseable {
     }
   }
 
-  /// Continues the schedule from before a restart, and returns the time until the next backup.
-  private Duration resume(Path path) {
+  /// Returns early if the directory is gone or unwritable, which would otherwise go unnoticed for a
+  /// whole interval. A missing file does not count, because operators move backups elsewhere.
+  private void awaitNext(Path path) throws InterruptedException {
+    while (age().compareTo(interval) < 0) {
+      Duration left = interval.minus(age());
+      Thread.sleep(left.compareTo(DIRECTORY_POLL) < 0 ? left : DIRECTORY_POLL);
+      if (!Files.isDirectory(path) || !Files.isWritable(path)) {
+        return;
+      }
+    }
+  }
+
+  /// Continues the schedule from before a restart, and returns whether there is an intact backup.
+  private boolean resume(Path path) {
     try {
       BackupDirectory directory = open(path);
       Optional<Instant> newest = directory.newestVerified(Instant.now());
       if (newest.isPresent()) {
         lastGoodNanos = System.nanoTime() - Duration.between(newest.get(), Instant.now()).toNanos();
         lastFile = directory.file(newest.get()).toString();
-        // Otherwise nobody would learn of the problem until the next backup is due.
-        return PathMistakes.unwritable(path).isPresent() ? Duration.ZERO : interval.minus(age());
+        return true;
       }
     } catch (IOException | RuntimeException e) {
       failed("backup-failed", "the backup failed", path, e);
     }
-    return Duration.ZERO;
+    return false;
   }
 
   private boolean attempt(Path path) throws InterruptedException {

@@ -21,7 +21,8 @@ function problems({hasLeader, alarms, members}) {
       `This node can reach ${reachable} of ${members.length} members.`],
     ...alarms.map(alarm => ['A replica differs', `${alarm}.`]),
     full.length > 0 && ['Quota nearly full',
-      `${full.join(', ')}. Delete keys, or raise limits.max_data_size on all nodes.`],
+      `${full.join(', ')}. Delete keys, or raise limits.max_data_size on all nodes. ` +
+      'The in-memory store may also need a larger heap.'],
     ...members.filter(member => member.backupProblem).map(({id, backupProblem}) =>
       ['Backup problem', `on node ${id}, ${backupProblem}.`]),
   ].filter(Boolean);

@@ -190,6 +190,20 @@ final class ScheduledBackupsTest {
     assertThat(files()).isEqualTo(before);
   }
 
+  @Test
+  @Tag("slow")
+  void aLostDirectoryIsNoticedBeforeTheNextBackupIsDue() throws IOException {
+    Path first = firstBackup();
+    var directory = new BackupDirectory(backups(), first.toString().replaceAll(".*Z-|\\.snap", ""));
+    Files.move(first, directory.file(Instant.now().minusSeconds(1800)));
+    StandaloneEngine server = start(config(1, "1d"));
+    await().atMost(LONG).until(() -> metric(server, "age_seconds") >= 1800);
+
+    Files.move(backups(), root.resolve("gone"));
+
+    await().atMost(LONG).until(() -> !files().isEmpty());
+  }
+
   private static void awaitFailure(StandaloneEngine server) {
     double before = metric(server, "failures_total");
     await().atMost(LONG).until(() -> metric(server, "failures_total") > before);

@@ -1,6 +1,7 @@
 package dengine.server.config.check;
 
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,6 +61,19 @@ public final class PathMistakes {
     return rule.pattern().matcher(path.toString()).find()
         ? Optional.of(rule.explanation())
         : Optional.empty();
+  }
+
+  /// The absolute path with symbolic links resolved, as far as it exists.
+  public static Path resolved(Path path) {
+    Path absolute = path.toAbsolutePath();
+    try {
+      return absolute.toRealPath();
+    } catch (IOException missing) {
+      Path parent = absolute.getParent();
+      return parent == null
+          ? absolute
+          : resolved(parent).resolve(absolute.getFileName()).normalize();
+    }
   }
 
   /// Why this process cannot create or write a directory. Blocks on a hung network mount.
