@@ -227,7 +227,7 @@ public final class KvStore implements KeyValueStore {
       revisionWithoutState = old.revision();
       capacityWithoutState = capacity();
       state = null;
-      history.restart(old.revision(), old.time());
+      history.dropRecords();
     }
   }
 

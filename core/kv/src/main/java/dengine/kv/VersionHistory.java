@@ -13,6 +13,8 @@ import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.encoding.StoredRecord;
 import dengine.kv.history.Compactions;
 import dengine.kv.history.History;
+import dengine.kv.history.HistoryLogger;
+import dengine.kv.history.HistoryLogger.Reason;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.history.Position;
@@ -40,7 +42,6 @@ public final class VersionHistory {
   public static final int DURABLE_VERSION = 3;
 
   private static final System.Logger LOG = System.getLogger(VersionHistory.class.getName());
-  private static final long MILLIS_BETWEEN_WARNINGS = 60_000;
 
   /// Automatic compaction frees this fraction of a bound, so that it is not needed again at once.
   private static final int SLACK = 8;
@@ -143,7 +144,7 @@ public final class VersionHistory {
   private long capacity;
 
   private long maxRevisionBytes;
-  private long nextWarningTime;
+  private final HistoryLogger logger = new HistoryLogger(LOG);
 
   /// A history that records nothing until it is switched on.
   public VersionHistory(Bounds bounds) {
@@ -165,7 +166,7 @@ public final class VersionHistory {
   /// @param quota the size and limit of the data, without the history
   public void setQuota(Capacity quota, MemoryBudget memory) {
     long free = Math.max(0, quota.limitBytes() - quota.usedBytes());
-    boolean isInMemory = current.log() instanceof MemoryChangeLog;
+    boolean isInMemory = current.isInMemory();
     if (isCharged()) {
       // A disk that fills up makes writes fail, but must not cost the history.
       capacity = isInMemory ? quota.limitBytes() : Long.MAX_VALUE;
@@ -227,6 +228,7 @@ public final class VersionHistory {
     } else if (!records && history.isOn()) {
       lastForgotten = revision - 1;
       history.stop();
+      logger.shortened(Reason.DISABLED, revision, 0);
     }
   }
 
@@ -239,6 +241,7 @@ public final class VersionHistory {
   ///
   /// @param leavesExpired whether keys may be left that have expired by its time
   public void end(long revision, long time, boolean leavesExpired) {
+    logger.advanceTo(time);
     if (leavesExpired && isOn()) {
       current.recordTime(revision, time);
     }
@@ -271,20 +274,15 @@ public final class VersionHistory {
       return 0;
     }
     latestTime = time;
+    long oldest = history.oldestChanges();
     long added = history.record(kind, revision, time, write, old, maxRevisionBytes);
-    if (added == 0) {
-      warnOfTruncation(maxRevisionBytes);
-    }
+    logIfShorter(oldest, Reason.LARGE_REVISION, maxRevisionBytes);
     return added;
   }
 
-  /// Reports, at most once a minute, that this node has dropped changes that no entry compacted.
-  private void warnOfTruncation(long limit) {
-    if (durable && latestTime >= nextWarningTime) {
-      nextWarningTime = latestTime + MILLIS_BETWEEN_WARNINGS;
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=history-truncated oldest_revision=" + floor() + " limit_bytes=" + limit);
+  private void logIfShorter(long oldestBefore, Reason reason, long limitBytes) {
+    if (oldestChanges() > oldestBefore) {
+      logger.shortened(reason, floor(), limitBytes);
     }
   }
 
@@ -315,11 +313,13 @@ public final class VersionHistory {
     published = revision;
     History history = current;
     history.collectGarbage();
+    long oldest = history.oldestChanges();
     if (!durable) {
       trim(history, bounds.versions, maxBytes(), latestTime - bounds.millis);
+      logIfShorter(oldest, Reason.LOCAL_RETENTION, 0);
     } else if (history.bytes() > emergencyBytes()) {
       trim(history, Long.MAX_VALUE, emergencyBytes() - emergencyBytes() / SLACK, Long.MIN_VALUE);
-      warnOfTruncation(emergencyBytes());
+      logIfShorter(oldest, Reason.NO_SPACE, emergencyBytes());
     }
     for (Runnable listener : listeners) {
       listener.run();
@@ -348,11 +348,13 @@ public final class VersionHistory {
   /// none is needed. Call this from a listener registered with [#whenPublished].
   public byte @Nullable [] dueCompaction() {
     History history = current;
-    long minTime = latestTime - bounds.millis;
-    if (!durable
-        || isManual
-        || !history.exceeds(
-            bounds.versions, maxBytes(), minTime < 0 ? minTime : minTime - bounds.millis / SLACK)) {
+    if (!durable || isManual || !history.isOn()) {
+      return null;
+    }
+    // Not the time of a restored snapshot: that would erase the history of an idle cluster.
+    long minTime = history.newestTime(published) - bounds.millis;
+    if (!history.exceeds(
+        bounds.versions, maxBytes(), minTime < 0 ? minTime : minTime - bounds.millis / SLACK)) {
       return null;
     }
     return CompactCommand.automatic(
@@ -411,7 +413,9 @@ public final class VersionHistory {
       compacted = revision;
     }
     lastForgotten = Math.max(lastForgotten, revision - 1);
+    long oldest = history.oldestChanges();
     history.dropBefore(revision);
+    logIfShorter(oldest, Reason.CLIENT, 0);
   }
 
   /// Applies a client's compaction that is the log entry at an index.
@@ -437,12 +441,24 @@ public final class VersionHistory {
       history.setCompactions(new Compactions(old.byClient(), revision + 1, old.started()));
     }
     lastForgotten = Math.max(lastForgotten, revision);
+    long oldest = history.oldestChanges();
     history.dropThrough(revision);
+    logIfShorter(oldest, Reason.RETENTION, 0);
   }
 
   /// The highest revision at which a client has compacted; 0 if none is known.
   public long compacted() {
     return Math.max(compacted, current.compactions().byClient());
+  }
+
+  /// Frees the records to make space for a snapshot. Until [#replace] is called, watches that need
+  /// them wait.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public void dropRecords() {
+    current = current.withoutRecords();
   }
 
   /// Restarts the history after a snapshot without one has replaced the store's state.
@@ -461,9 +477,22 @@ public final class VersionHistory {
     if (!restored.isOn() && bounds.versions > 0 && (wanted || restored.compactions().started())) {
       restored.start(revision, revision + 1, time);
     }
+    logger.advanceTo(time);
+    logReplacement(restored);
     continueWith(restored);
     published = revision;
     generation++;
+  }
+
+  private void logReplacement(History restored) {
+    // A node that has just started does not know how much history it had.
+    long oldestBefore = isOn() ? oldestChanges() : 1;
+    if (restored.wasCutWhileLoading()) {
+      logger.shortened(Reason.LARGE_SNAPSHOT, restored.floor(), emergencyBytes());
+    } else if (restored.isOn() && restored.oldestChanges() > oldestBefore) {
+      boolean isLoss = isOn() && restored.oldestChanges() > restored.compactions().oldestChanges();
+      logger.shortened(isLoss ? Reason.SHORT_SNAPSHOT : Reason.SNAPSHOT, restored.floor(), 0);
+    }
   }
 
   /// Continues with the history that the store keeps on disk.

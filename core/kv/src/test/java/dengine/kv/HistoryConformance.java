@@ -127,6 +127,38 @@ public abstract class HistoryConformance extends GrowthConformance {
   }
 
   @Test
+  void anIdleStoreKeepsItsHistoryBeyondTheMaximumAgeAfterARestore() {
+    Bounds bounds = new Bounds(1000, 1 << 20, 8);
+    KeyValueStore source = durable(bounds);
+    count(source, 3);
+    byte[] noChange = new Command.Delete(Bytes.of("missing")).encode();
+    while (source.revision() < 20) {
+      run(source, noChange);
+    }
+    KeyValueStore restored = durable(bounds);
+
+    Snapshots.restore(restored, Snapshots.take(source), source.revision());
+    run(restored, noChange);
+
+    assertThat(restored.history().dueCompaction()).isNull();
+    count(restored, 1);
+    assertThat(restored.history().dueCompaction()).isEqualTo(CompactCommand.automatic(3));
+  }
+
+  @Test
+  void aReopenedHistoryFindsTheTimeOfItsNewestChange() {
+    KeyValueStore store = durable(Bounds.DEFAULT);
+    count(store, 7);
+    run(store, new CompactCommand(2).encode());
+    History reopened = new History(store.history().current().log());
+
+    reopened.open(store.history().current().header());
+    reopened.collectGarbage();
+
+    assertThat(reopened.newestTime(store.revision())).isEqualTo(TestBatch.timeOf(7));
+  }
+
+  @Test
   void aViewKeepsTheHistoryThatIsCompactedWhileItIsOpen() {
     KeyValueStore store = durable(Bounds.DEFAULT);
     count(store, 500);

@@ -1,5 +1,6 @@
 package dengine.kv.history;
 
+import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredRecord;
@@ -22,7 +23,12 @@ public final class History {
 
   private static final int SWEPT_PER_ADDED = 16;
 
+  private static final long UNKNOWN = Long.MIN_VALUE;
+
   private final ChangeLog log;
+
+  /// Whether the records were dropped to make space for those of a snapshot.
+  private final boolean awaitsSnapshot;
 
   private volatile long floor = OFF;
   private volatile long oldestChanges = OFF;
@@ -50,6 +56,8 @@ public final class History {
   /// Where the sweep of the index continues; null if none is in progress.
   private @Nullable IndexEntry sweep;
 
+  private long newestTime = UNKNOWN;
+  private boolean wasCutWhileLoading;
   private boolean needsSweep;
   private int indexed;
 
@@ -61,11 +69,35 @@ public final class History {
 
   /// An empty history that is turned off.
   public History(ChangeLog log) {
-    this.log = log;
+    this(log, false);
   }
 
+  private History(ChangeLog log, boolean awaitsSnapshot) {
+    this.log = log;
+    this.awaitsSnapshot = awaitsSnapshot;
+  }
+
+  /// A placeholder for this history while a snapshot loads. It covers the same revisions, so that
+  /// readers are told to retry instead of being told that their revision was compacted.
+  public History withoutRecords() {
+    History placeholder = new History(new MemoryChangeLog(), true);
+    placeholder.open(header());
+    return placeholder;
+  }
+
+  /// The records.
+  ///
+  /// @throws ClusterUnavailableException if this is a [placeholder][#withoutRecords]
   public ChangeLog log() {
+    if (awaitsSnapshot) {
+      throw new ClusterUnavailableException(
+          "this node is installing a snapshot: use another node, or retry shortly");
+    }
     return log;
+  }
+
+  public boolean isInMemory() {
+    return log instanceof MemoryChangeLog;
   }
 
   public boolean isOn() {
@@ -133,7 +165,7 @@ public final class History {
 
   /// The cluster time of a revision at which expired keys awaited their removal, and otherwise 0.
   public long expiredUntil(long wanted) {
-    LoggedChange found = log.first(Position.endOf(wanted));
+    LoggedChange found = log().first(Position.endOf(wanted));
     return found != null && found.revision() == wanted ? found.time() : 0;
   }
 
@@ -201,6 +233,9 @@ public final class History {
     }
     if (head == null) {
       head = new Head(change);
+    }
+    if (change.kind() != LoggedChange.Kind.TIME) {
+      newestTime = change.time();
     }
     long weight = change.weight();
     totalChanges = change.earlierChanges() + (change.kind() == LoggedChange.Kind.TIME ? 0 : 1);
@@ -286,6 +321,19 @@ public final class History {
             || oldest.time < minTime);
   }
 
+  /// The cluster time of the newest change, if there is any.
+  ///
+  /// @param newest the revision of the store
+  public long newestTime(long newest) {
+    if (newestTime == UNKNOWN) {
+      // The history was opened from disk, and the log can only be read forwards.
+      LoggedChange last =
+          log.first(Position.startOf(cutFor(0, Long.MAX_VALUE, Long.MIN_VALUE, newest)));
+      newestTime = last == null ? 0 : last.time();
+    }
+    return newestTime;
+  }
+
   /// The lowest argument of [#dropThrough] after which [#exceeds] is false.
   ///
   /// @param newest the revision of the store
@@ -338,7 +386,13 @@ public final class History {
         && exceeds(Long.MAX_VALUE, maxBytes, Long.MIN_VALUE)) {
       dropThrough(cutFor(Long.MAX_VALUE, maxBytes - maxBytes / 8, Long.MIN_VALUE, revision));
       collectGarbage();
+      wasCutWhileLoading = true;
     }
     revision = copy.revision();
+  }
+
+  /// Whether [#load] has dropped records.
+  public boolean wasCutWhileLoading() {
+    return wasCutWhileLoading;
   }
 }
