@@ -10,8 +10,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Turns the history on with the first request of an etcd client, on nodes that are not configured
-/// to keep one. A compaction at revision 0 does that for the whole cluster.
+/// Turns the history on for the whole cluster with the first request of an etcd client, through a
+/// compaction at revision 0. A node that already keeps a history does so too, because the client
+/// may move to one that does not.
 public final class HistoryStart {
 
   private static final CompletableFuture<Long> BEGUN = CompletableFuture.completedFuture(0L);
@@ -19,7 +20,11 @@ public final class HistoryStart {
   private final Node node;
   private final VersionHistory history;
   private final AsyncClient client;
-  private volatile boolean wasOff;
+  private volatile boolean isRequested;
+
+  /// Whether the cluster could store the start when it was last proposed.
+  private boolean wasDurable;
+
   private CompletableFuture<Long> begun =
       CompletableFuture.failedFuture(new IllegalStateException());
 
@@ -29,16 +34,25 @@ public final class HistoryStart {
     this.client = client;
   }
 
-  /// Starts recording history. Does nothing if it is already on.
+  /// Starts recording history. Completes when this node records it.
   public CompletableFuture<Long> begin() {
-    return history.floor() == Long.MAX_VALUE ? beginOnce() : BEGUN;
+    if (!history.isOn()) {
+      return beginOnce();
+    }
+    if (!isStored()) {
+      var unused = beginOnce();
+    }
+    return BEGUN;
+  }
+
+  private boolean isStored() {
+    return history.current().compactions().started();
   }
 
   private synchronized CompletableFuture<Long> beginOnce() {
-    if (begun.isCompletedExceptionally()) {
-      if (!history.isOn()) {
-        wasOff = true;
-      }
+    if (begun.isCompletedExceptionally() || (history.isDurable() && !wasDurable)) {
+      isRequested = true;
+      wasDurable = history.isDurable();
       history.switchOn();
       begun = client.compact(0);
     }
@@ -53,7 +67,7 @@ public final class HistoryStart {
   /// Repeats the start until the cluster has stored it, which it cannot before an upgrade is
   /// finished. Until then, this turns the history on again on nodes that have restarted.
   public void spread() {
-    if (wasOff && !history.current().compactions().started()) {
+    if (isRequested && !isStored()) {
       var unused = client.compact(0);
     }
   }
