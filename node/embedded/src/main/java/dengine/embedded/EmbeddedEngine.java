@@ -79,7 +79,10 @@ public final class EmbeddedEngine extends EmbeddedNode {
     this.client = client(this::close);
     // However the node ends, watches get what was applied, and then their last event.
     node.beforeTermination(watches::close);
-    watches.endAfterRepair(() -> NodeReads.isRepairing(node));
+    watches.skipUnchangedKeysWith((key, from) -> UnchangedKeys.skip(store, key, from));
+    watches.suspendDuringRepair(
+        () -> !node.hasRegainedState() && NodeReads.isRepairing(node), node::trustedIndex);
+    var unused = node.watchReplicas(ignored -> watches.checkForRepair());
     ReleaseMarker.writeWhenNeeded(node, store);
     HistoryRetention.start(node, store.history());
   }

@@ -51,8 +51,8 @@ public sealed interface WatchEvent {
     BUFFER_OVERFLOW,
 
     /// The node's history no longer has the next changes, or not the previous values that were
-    /// requested: it installed a snapshot, or the revision was too old. Read the current state and
-    /// watch from there.
+    /// requested. The watch also ends with this reason if earlier events came from a state that
+    /// turned out to be wrong. Read the current state and watch from there.
     COMPACTED,
 
     /// The node stopped, or the client was closed.

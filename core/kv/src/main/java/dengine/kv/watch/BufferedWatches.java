@@ -24,6 +24,8 @@ final class BufferedWatches {
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final String FULL =
       "its buffer was full (raft.watch.watcher_buffer_size, EngineConfig.withWatch)";
 
@@ -41,6 +43,7 @@ final class BufferedWatches {
   private final Set<StoreWatcher> fallenBehind = new LinkedHashSet<>();
 
   private long nextProgress = Long.MAX_VALUE;
+  private long nextHeartbeat = Long.MAX_VALUE;
   private volatile long overflows;
 
   BufferedWatches(
@@ -135,7 +138,25 @@ final class BufferedWatches {
   /// @return when to call this again
   long maintain() {
     unread.enforce();
-    return Math.min(deliverProgress(), endUnread());
+    long retry = dispatcher.needsRetry() ? clock.nanoTime() + RETRY_NANOS : Long.MAX_VALUE;
+    return Math.min(Math.min(deliverProgress(), endUnread()), Math.min(retry, sendHeartbeats()));
+  }
+
+  /// Sends suspended watches a progress event every second. At that event, the network services
+  /// check the node, and send their clients to another one.
+  private long sendHeartbeats() {
+    if (!dispatcher.isSuspended() || all.isEmpty()) {
+      nextHeartbeat = Long.MAX_VALUE;
+    } else if (nextHeartbeat == Long.MAX_VALUE || nextHeartbeat - clock.nanoTime() <= 0) {
+      nextHeartbeat = clock.nanoTime() + RETRY_NANOS;
+      for (StoreWatcher watcher : all) {
+        if (watcher.watch.waiting().isEmpty()) {
+          long upTo = Math.min(dispatcher.revisionOf(watcher), dispatcher.revision());
+          watcher.watch.offer(new WatchEvent.Progress(upTo));
+        }
+      }
+    }
+    return nextHeartbeat;
   }
 
   private long endUnread() {
@@ -173,6 +194,7 @@ final class BufferedWatches {
       for (StoreWatcher watcher : all) {
         if (watcher.isSynced() && dispatcher.revisionOf(watcher) == progress.revision()) {
           watcher.watch.offer(progress);
+          watcher.reportedUpTo(progress.revision());
         }
       }
       nextProgress = progressAfter(now);

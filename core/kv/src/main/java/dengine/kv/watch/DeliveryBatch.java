@@ -45,6 +45,10 @@ final class DeliveryBatch {
   private int changes;
   private int matches;
   private long bytes;
+
+  /// The bytes of the leader's events in the last revision.
+  private long wholeBytes;
+
   private long maxWholeBytes = Long.MAX_VALUE;
 
   /// @param upTo the last revision to read
@@ -80,6 +84,9 @@ final class DeliveryBatch {
       end = change.position();
       return false;
     }
+    if (last != null && change.revision() != last.revision()) {
+      wholeBytes = 0;
+    }
     last = change;
     shared = null;
     changes++;
@@ -103,7 +110,7 @@ final class DeliveryBatch {
     if (!leader.needsWholeRevisions()) {
       return isTooLarge || isLeaderFull();
     }
-    if (bytes > maxWholeBytes) {
+    if (wholeBytes > maxWholeBytes) {
       throw new CompactedException(revision, revision + 1);
     }
     isExclusive |= isTooLarge;
@@ -118,6 +125,9 @@ final class DeliveryBatch {
     if (shared == null) {
       shared = new SharedChange(change, past);
       bytes += shared.bytes();
+    }
+    if (watcher.equals(leader)) {
+      wholeBytes += shared.bytes();
     }
     if (watcher.matched.isEmpty()) {
       watcher.matched = new ArrayList<>();

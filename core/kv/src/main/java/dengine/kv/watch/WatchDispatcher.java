@@ -1,16 +1,19 @@
 package dengine.kv.watch;
 
+import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.kv.history.History;
-import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.history.PastChanges;
 import dengine.kv.history.Position;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongBiFunction;
 
 /// Delivers changes to the watches of all protocols.
 ///
@@ -20,10 +23,15 @@ import java.util.function.Predicate;
 /// has the changes that it needs. Unsynced watches share scans, because thousands of them arrive at
 /// once when another node fails.
 ///
+/// While the node's state is being repaired, all watches are *suspended*: they stay unsynced, and
+/// later catch up from the new state's history.
+///
 /// Belongs to the worker that runs it; any thread may read the counters.
 final class WatchDispatcher {
 
   private static final System.Logger LOG = System.getLogger(WatchDispatcher.class.getName());
+
+  static final String REPAIRING = "this node is repairing its state";
 
   /// The watches that share a scan.
   enum Group {
@@ -43,6 +51,9 @@ final class WatchDispatcher {
   private final WatcherIndex synced = new WatcherIndex();
   private final WatcherIndex unsynced = new WatcherIndex();
   private volatile PastChanges past = PastChanges.none();
+  private volatile ToLongBiFunction<Bytes, Long> unchanged = (unused, from) -> from;
+  private volatile BooleanSupplier isRepairing = () -> false;
+  private volatile LongSupplier trustedRevision = () -> 0;
 
   /// The next recent change for the synced watches.
   private long sequence = 1;
@@ -56,7 +67,15 @@ final class WatchDispatcher {
   /// Whether a read has failed since the last successful delivery.
   private boolean isFailing;
 
-  /// The last repair for which the watches were ended.
+  /// Whether a read has failed in the last call of [#work].
+  private boolean needsRetry;
+
+  private boolean isSuspended;
+
+  /// Whether a watch was accepted just before a repair started, and has yet to be suspended.
+  private boolean hasLateWatch;
+
+  /// The last repair for which the watches were rewound.
   private long repairedAt;
 
   private volatile long delivered;
@@ -71,6 +90,29 @@ final class WatchDispatcher {
   void readPastFrom(PastChanges history) {
     past = history;
     recent.linkTo(history.history());
+  }
+
+  void skipUnchangedKeysWith(ToLongBiFunction<Bytes, Long> skip) {
+    unchanged = skip;
+  }
+
+  void suspendDuringRepair(BooleanSupplier test, LongSupplier trusted) {
+    trustedRevision = trusted;
+    isRepairing = test;
+  }
+
+  boolean isSuspended() {
+    return isSuspended;
+  }
+
+  /// Whether a watch waits for a read that has failed.
+  boolean needsRetry() {
+    return needsRetry;
+  }
+
+  /// The revision at which a watch can continue, if the history may not reach back to `from`.
+  long skipUnchanged(Watched what, long from) {
+    return what.prefix() || past.has(from) ? from : unchanged.applyAsLong(what.bytes(), from);
   }
 
   /// The number of changes delivered so far, counted once for each watch.
@@ -109,9 +151,14 @@ final class WatchDispatcher {
   }
 
   void add(Watcher watcher) {
-    endWatchesAfterRepair(recent.head()); // an idle dispatcher has not noticed it yet
+    RecentChanges.Head head = checkForRepair(); // an idle dispatcher has not noticed it yet
+    if (watcher.from - 1 <= head.revision()) {
+      watcher.reportedUpTo(watcher.from - 1); // the client may have read its keys here
+    }
     unsynced.add(watcher);
-    if (isUpToDate(watcher)) {
+    if (isSuspended) {
+      hasLateWatch = true;
+    } else if (isUpToDate(watcher)) {
       sync(watcher);
     }
   }
@@ -130,9 +177,8 @@ final class WatchDispatcher {
   ///
   /// @return whether there may be more
   boolean work() {
-    RecentChanges.Head head = recent.head();
-    endWatchesAfterRepair(head);
-    boolean more = dispatch(head);
+    needsRetry = false;
+    boolean more = dispatch(checkForRepair());
     recent.dispatched(sequence - 1);
     return catchUp() || more;
   }
@@ -248,28 +294,33 @@ final class WatchDispatcher {
       if (batch.isDeliverableTo(watcher)) {
         taken = watcher.accept(changes, batch.end().revision() - 1);
         delivered += taken;
+        watcher.reportedUpTo(taken == 0 ? 0 : changes.get(taken - 1).revision());
         isFailing = false;
       }
     } catch (CompactedException gone) {
       endCompacted(watcher, Math.max(gone.oldestRevision(), watcher.position.revision() + 1));
     } catch (RuntimeException unreadable) {
-      failed(unreadable);
+      failed(watcher, unreadable);
     }
     watcher.advanceTo(taken < changes.size() ? changes.get(taken).position() : batch.end());
     return taken == changes.size();
   }
 
-  /// The store is being replaced, is corrupt, or is closed. The next batch wakes the worker again.
-  private void failed(RuntimeException cause) {
-    if (!isFailing && !(cause instanceof ClusterUnavailableException)) {
-      LOG.log(System.Logger.Level.WARNING, "event=watch-history-unreadable", cause);
+  /// The store is being replaced, is corrupt, or is closed. The watch is retried later.
+  private void failed(Watcher watcher, RuntimeException cause) {
+    if (!(cause instanceof ClusterUnavailableException)) {
+      if (!isFailing) {
+        LOG.log(System.Logger.Level.WARNING, "event=watch-history-unreadable", cause);
+      }
+      watcher.suspended("this node cannot read its history");
     }
     isFailing = true;
+    needsRetry = true;
   }
 
   /// Lets the unsynced watches read on, starting with those that are furthest behind.
   private boolean catchUp() {
-    if (unsynced.isEmpty()) {
+    if (unsynced.isEmpty() || isSuspended) {
       return false;
     }
     List<Watcher> watchers = unsynced.list();
@@ -286,7 +337,7 @@ final class WatchDispatcher {
     } else if (watcher.position.revision() <= revision()) {
       Group group = recent.has(watcher.position) ? Group.RECENT : Group.OLD;
       if (group == Group.OLD && !past.has(watcher.position.revision())) {
-        endOvertaken(watcher);
+        skipOrEnd(watcher);
       } else if (watcher.isReady()) {
         watcher.group = group;
       }
@@ -322,10 +373,13 @@ final class WatchDispatcher {
       return !isFailing
           && (start.isBefore(leader.position) || !leader.isReady() || leader.group != group);
     } catch (CompactedException gone) {
-      endCompacted(leader, Math.max(gone.oldestRevision(), start.revision() + 1));
+      // After a compaction during the scan, the next round decides whether the watch can skip it.
+      if (group != Group.OLD || past.has(start.revision())) {
+        endCompacted(leader, Math.max(gone.oldestRevision(), start.revision() + 1));
+      }
       return true;
     } catch (RuntimeException unreadable) {
-      failed(unreadable);
+      failed(leader, unreadable);
       return false;
     } finally {
       batch.clear();
@@ -335,7 +389,7 @@ final class WatchDispatcher {
   private void read(DeliveryBatch batch, Group group, Position start) {
     if (group == Group.OLD) {
       History history = past.history().get();
-      if (!(history.log() instanceof MemoryChangeLog)) {
+      if (!history.isInMemory()) {
         batch.limitWholeRevisions(maxRevisionBytes);
       }
       history
@@ -352,6 +406,22 @@ final class WatchDispatcher {
     }
   }
 
+  /// The changes at a watch's position are gone, but it may not have needed any of them.
+  private void skipOrEnd(Watcher watcher) {
+    long needed = watcher.position.revision();
+    try {
+      watcher.advanceTo(Position.startOf(skipUnchanged(watcher.what, needed)));
+    } catch (RuntimeException unreadable) {
+      failed(watcher, unreadable);
+      return;
+    }
+    if (watcher.position.revision() > needed) {
+      assignGroup(watcher);
+    } else {
+      endOvertaken(watcher);
+    }
+  }
+
   /// Ends a watch whose next changes are gone.
   private void endOvertaken(Watcher watcher) {
     long replacedAt = recent.head().replacedAt();
@@ -362,7 +432,7 @@ final class WatchDispatcher {
           Reason.COMPACTED,
           "this node installed a snapshot of revision "
               + replacedAt
-              + " and has no history from before it; read the keys again and watch from the"
+              + " without the changes that the watch needs; read the keys again and watch from the"
               + " revision of that read, or ask another node");
     } else if (hasHistory()) {
       endCompacted(watcher, needed + 1);
@@ -376,25 +446,49 @@ final class WatchDispatcher {
     }
   }
 
-  private void endWatchesAfterRepair(RecentChanges.Head head) {
-    if (repairedAt != head.repairedAt()) {
+  /// Suspends the watches when a repair starts. Returns the head up to which to dispatch.
+  private RecentChanges.Head checkForRepair() {
+    boolean wasSuspended = isSuspended;
+    // In this order, so that the head includes the new state if the repair is over.
+    isSuspended = isRepairing.getAsBoolean();
+    RecentChanges.Head head = recent.head();
+    boolean hasStarted = (isSuspended && !wasSuspended) || hasLateWatch;
+    hasLateWatch = false;
+    if (hasStarted || repairedAt != head.repairedAt()) {
       repairedAt = head.repairedAt();
-      synced.list().forEach(this::endRepaired);
-      unsynced.list().forEach(this::endRepaired);
+      long trusted = trustedRevision.getAsLong();
+      unsyncAll(unused -> true);
+      unsynced.list().forEach(watcher -> rewind(watcher, trusted));
       skipTo(head); // the ring may still hold changes of the wrong state
+    }
+    if (hasStarted) {
+      recent.close(); // new watches may be waiting for the end of a batch that has failed
+      unsynced.list().forEach(watcher -> watcher.suspended(REPAIRING));
+    }
+    return head;
+  }
+
+  /// Moves a watch back to the last correct revision, because the wrong state may have lacked some
+  /// of its changes. A watch whose client has already moved past that revision cannot get them.
+  private void rewind(Watcher watcher, long trusted) {
+    long correctUpTo = Math.max(trusted, watcher.from - 1);
+    if (watcher.reported > trusted) {
+      remove(watcher);
+      watcher.cancel(
+          new WatchEvent.Canceled(
+              revisionOf(watcher),
+              Reason.COMPACTED,
+              0,
+              "this node's state was wrong, so what it served after revision "
+                  + trusted
+                  + " may be wrong or incomplete; read the keys again and watch from the revision"
+                  + " of that read"));
+    } else if (watcher.position.revision() > correctUpTo) {
+      watcher.position = Position.startOf(correctUpTo + 1);
     }
   }
 
-  /// The new history would let the watch continue, but the events that it has may be wrong.
-  private void endRepaired(Watcher watcher) {
-    endCompacted(watcher, repairedAt + 1, "this node's state was wrong and has been replaced");
-  }
-
   private void endCompacted(Watcher watcher, long oldest) {
-    endCompacted(watcher, oldest, "the history was compacted before the watch had read it");
-  }
-
-  private void endCompacted(Watcher watcher, long oldest, String why) {
     long upTo = revisionOf(watcher);
     if (remove(watcher)) {
       watcher.cancel(
@@ -402,7 +496,8 @@ final class WatchDispatcher {
               upTo,
               Reason.COMPACTED,
               Math.max(oldest, oldestRevision(false)),
-              why + "; read the keys again and watch from the revision of that read"));
+              "the history was compacted before the watch had read it; read the keys again and"
+                  + " watch from the revision of that read"));
     }
   }
 

@@ -24,6 +24,12 @@ public abstract class Watcher {
   /// Null if the watch gets all keys of [#what].
   private final @Nullable KeyRange range;
 
+  /// The first revision whose changes the watch gets.
+  final long from;
+
+  /// The highest revision of this node's state that the client may have seen.
+  long reported;
+
   /// The watch needs no change before this position.
   Position position;
 
@@ -41,6 +47,7 @@ public abstract class Watcher {
   Watcher(Watched what, @Nullable KeyRange range, long from) {
     this.what = what;
     this.range = range;
+    this.from = from;
     this.position = Position.startOf(from);
   }
 
@@ -59,6 +66,15 @@ public abstract class Watcher {
 
   /// The watch was behind, and now has all changes.
   protected void caughtUp() {}
+
+  /// This node cannot serve the watch for an unknown time. It continues afterwards, but a client
+  /// should move to another node.
+  protected void suspended(String why) {}
+
+  /// Notes that the client was told that it has all changes up to a revision.
+  public final void reportedUpTo(long revision) {
+    reported = Math.max(reported, revision);
+  }
 
   /// The memory that the watch counts for, without unread events.
   long bytes() {

@@ -1,6 +1,8 @@
 package dengine.kv.watch;
 
+import dengine.api.Bytes;
 import dengine.api.ClosedException;
+import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
 import dengine.api.KeyRange;
 import dengine.api.RateLimitedException;
@@ -21,6 +23,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
@@ -110,7 +114,32 @@ public final class Watches implements AutoCloseable {
     dispatcher.readPastFrom(past);
   }
 
-  /// Ends all watches as compacted when a snapshot replaces a wrong state.
+  /// Lets the watch of a single key continue although the history does not reach back far enough.
+  ///
+  /// @param skip given a key and a revision, returns a revision before which the key has had no
+  ///     further change
+  public void skipUnchangedKeysWith(ToLongBiFunction<Bytes, Long> skip) {
+    dispatcher.skipUnchangedKeysWith(skip);
+  }
+
+  /// Suspends the watches while the state is being repaired. Call [#checkForRepair] when a repair
+  /// starts or ends.
+  ///
+  /// @param isRepairing asked on any thread; must be quick
+  /// @param trustedRevision up to which the state was correct when the latest repair started
+  public void suspendDuringRepair(BooleanSupplier isRepairing, LongSupplier trustedRevision) {
+    dispatcher.suspendDuringRepair(isRepairing, trustedRevision);
+    endAfterRepair(isRepairing);
+  }
+
+  /// Suspends or resumes the watches, if a repair has started or ended.
+  public void checkForRepair() {
+    if (started.get()) {
+      worker.wake();
+    }
+  }
+
+  /// When a snapshot replaces a wrong state, ends the watches that may have received wrong events.
   ///
   /// @param isRepairing whether the state is known to be wrong; asked on the thread that applies
   public void endAfterRepair(BooleanSupplier isRepairing) {
@@ -355,6 +384,23 @@ public final class Watches implements AutoCloseable {
       quota.acquire(watcher);
       open.add(watcher);
       dispatcher.add(watcher);
+    }
+
+    /// The revision at which a watch can start without missing a change from `from` on. It is later
+    /// than `from` if the history starts later, and the keys are known to be unchanged until then.
+    ///
+    /// @throws ClusterUnavailableException if the store cannot tell at the moment
+    public long skipUnchanged(KeyRange keys, long from) {
+      return dispatcher.skipUnchanged(Watched.covering(keys), from);
+    }
+
+    /// Checks that the watches are not [suspended][Watcher#suspended].
+    ///
+    /// @throws ClusterUnavailableException if they are
+    public void requireServing() {
+      if (dispatcher.isSuspended()) {
+        throw new ClusterUnavailableException(WatchDispatcher.REPAIRING);
+      }
     }
 
     /// Forgets a watch, also after [Watcher#cancel].

@@ -1,6 +1,7 @@
 package dengine.kv.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
 import dengine.api.Entry;
@@ -12,6 +13,7 @@ import dengine.api.Transaction;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.testing.SteppedExecution;
 import dengine.kv.Command;
 import dengine.kv.KvStore;
@@ -20,11 +22,16 @@ import dengine.kv.TestBatch;
 import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
 import dengine.kv.history.PastChanges;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
@@ -90,6 +97,11 @@ final class CatchUpTest {
 
   /// Replaces the state by one in which revision 1 wrote "right" to the key "a".
   private void repair() {
+    watches.endAfterRepair(() -> true);
+    replaceState();
+  }
+
+  private void replaceState() {
     KvStore healthy = new KvStore();
     healthy.keepHistory(new VersionHistory(VersionHistory.Bounds.DEFAULT));
     healthy.history().switchOn();
@@ -97,7 +109,6 @@ final class CatchUpTest {
     TestBatch.apply(healthy, new Command.Put(Bytes.of("a"), Bytes.of("right")));
     TestBatch.apply(healthy, new Command.Put(Bytes.of("b"), Bytes.EMPTY));
     store.setVersion(VersionHistory.DURABLE_VERSION);
-    watches.endAfterRepair(() -> true);
     Snapshots.restore(store, Snapshots.take(healthy), healthy.revision());
     execution.settle();
   }
@@ -134,6 +145,60 @@ final class CatchUpTest {
 
     assertThat(watchFromTheStart().poll(Duration.ZERO)).contains(firstPut("right"));
     assertThat(earlier).contains(firstPut("wrong"));
+  }
+
+  @Test
+  void aRepairEndsOnlyTheWatchesThatSawTheWrongState() {
+    AtomicBoolean isRepairing = new AtomicBoolean();
+    watches.suspendDuringRepair(isRepairing::get, () -> 0);
+    store.keepHistory(history);
+    Watch missed = watchFromTheStart();
+    Watch misled = watches.watch(Watched.key(Bytes.of("wrong")), WatchOptions.DEFAULT).join();
+    put("wrong", Bytes.EMPTY);
+    execution.settle();
+    Watch afterList =
+        watches.watch(Watched.prefix(Bytes.EMPTY), WatchOptions.DEFAULT.from(2)).join();
+
+    isRepairing.set(true);
+    watches.checkForRepair();
+    execution.settle();
+
+    assertThat(misled.poll(Duration.ZERO)).containsInstanceOf(WatchEvent.Put.class);
+    assertThat(misled.poll(Duration.ZERO)).containsInstanceOf(WatchEvent.Canceled.class);
+    assertThat(afterList.poll(Duration.ZERO)).containsInstanceOf(WatchEvent.Canceled.class);
+    assertThat(missed.poll(Duration.ZERO)).contains(new WatchEvent.Progress(0));
+    replaceState();
+    assertThat(missed.poll(Duration.ZERO)).as("until the new state is verified").isEmpty();
+    isRepairing.set(false);
+    watches.checkForRepair();
+    execution.settle();
+    assertThat(missed.poll(Duration.ZERO)).contains(firstPut("right"));
+  }
+
+  @Test
+  void aWatchThatStartsWhileTheStoreHasNoStateGetsItsEventsAfterTheInstall() throws IOException {
+    store.keepHistory(history);
+    store.setVersion(VersionHistory.DURABLE_VERSION);
+    store.setMemoryBudget(MemoryBudget.ofBytes(64 << 20));
+    put("a", Bytes.of("right"));
+    for (int i = 0; i < 24; i++) {
+      put("fill" + i, Bytes.wrap(new byte[1 << 20]));
+    }
+    List<Watch> started = new ArrayList<>();
+    InputStream hook =
+        new ByteArrayInputStream(new byte[0]) {
+          @Override
+          public void close() {
+            assertThatThrownBy(store::stateHash).hasMessageContaining("installing a snapshot");
+            started.add(watchFromTheStart());
+          }
+        };
+    var snapshot = new SequenceInputStream(hook, new ByteArrayInputStream(Snapshots.take(store)));
+
+    store.restore(snapshot, 25, TestBatch.timeOf(25));
+    execution.settle();
+
+    assertThat(started.getFirst().poll(Duration.ZERO)).contains(firstPut("right"));
   }
 
   @Test

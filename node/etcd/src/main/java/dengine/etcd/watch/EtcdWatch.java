@@ -39,6 +39,9 @@ final class EtcdWatch extends Watcher {
     /// @param oldest the oldest revision at which a watch may start
     void compacted(EtcdWatch watch, long oldest);
 
+    /// Ends the stream so that the client resumes its watches, on another node if it knows one.
+    void endAsUnavailable(String why);
+
     /// Responds to a request for progress once all watches of the stream have all changes.
     void reportProgress();
   }
@@ -89,8 +92,13 @@ final class EtcdWatch extends Watcher {
   protected void cancel(WatchEvent.Canceled last) {
     // When the node stops, the whole stream ends, and the client resumes on another node.
     if (last.reason() != WatchEvent.Reason.STOPPED) {
-      stream.compacted(this, last.oldest());
+      stream.compacted(this, Math.max(last.oldest(), last.revision() + 1));
     }
+  }
+
+  @Override
+  protected void suspended(String why) {
+    stream.endAsUnavailable(why);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dengine.etcd.watch;
 
 import dengine.api.Bytes;
+import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
 import dengine.api.KeyRange;
 import dengine.api.RateLimitedException;
@@ -70,9 +71,12 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   // These belong to the dispatcher's thread.
   private final Map<Long, EtcdWatch> watches = new HashMap<>();
   private long nextId;
-  private boolean progressWanted;
+  private volatile boolean progressWanted;
   private boolean halfClosed;
   private boolean over;
+
+  /// No further request may get a response: clients match responses to requests by their order.
+  private boolean isEnding;
 
   /// Bytes of the last response, if there was no room for it.
   private long postponed;
@@ -107,11 +111,38 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
 
   @Override
   public void onNext(WatchRequest request) {
-    dispatch.execute(() -> handle(request));
+    dispatch.execute(
+        () -> {
+          try {
+            handle(request);
+          } catch (ClusterUnavailableException repairing) {
+            endAsUnavailable(String.valueOf(repairing.getMessage()));
+          } catch (RuntimeException failure) {
+            // The client waits for a response without a deadline. The dispatcher logs the cause.
+            endAsUnavailable("this node failed to handle a watch request");
+            throw failure;
+          }
+        });
+  }
+
+  @Override
+  public void endAsUnavailable(String why) {
+    if (isEnding) {
+      return;
+    }
+    isEnding = true;
+    // As a task, because the dispatcher may be iterating over this stream's watches.
+    dispatch.execute(
+        () -> {
+          if (!over) {
+            close();
+            caller.onError(EtcdErrors.error(Status.UNAVAILABLE, why + "; use another node"));
+          }
+        });
   }
 
   private void handle(WatchRequest request) {
-    if (over) {
+    if (over || isEnding) {
       return;
     }
     caller.request(1);
@@ -119,6 +150,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> {
+        dispatch.requireServing();
         progressWanted = true;
         reportProgress();
       }
@@ -143,6 +175,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   }
 
   private void create(WatchCreateRequest request) {
+    dispatch.requireServing();
     AccessRules now = rules.get();
     if (endIfStranger(now)) {
       return;
@@ -248,6 +281,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
     }
     postponed = 0;
     watch.hadEvents = true;
+    watch.reportedUpTo(revision);
     write(watch, revision, events);
     if (!caller.isReady()) {
       context.memory().countUnread(origin, bytes);
@@ -306,7 +340,16 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   public void reportProgress() {
     if (progressWanted && !over && watches.values().stream().allMatch(dispatch::isSynced)) {
       progressWanted = false;
+      watches.values().forEach(watch -> watch.reportedUpTo(dispatch.revision()));
       caller.onNext(response(NO_WATCH, dispatch.revision()).build());
+    }
+  }
+
+  /// Checks a pending request for progress again. The watch that delayed it may have ended, or the
+  /// node may have reached its start revision. Any thread.
+  void retryProgress() {
+    if (progressWanted) {
+      dispatch.execute(this::reportProgress);
     }
   }
 
@@ -314,6 +357,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   void notifyProgress() {
     for (EtcdWatch watch : watches.values()) {
       if (watch.withProgress && !watch.hadEvents && dispatch.isSynced(watch) && caller.isReady()) {
+        watch.reportedUpTo(dispatch.revision());
         caller.onNext(response(watch.id, dispatch.revision()).build());
       }
       watch.hadEvents = false;

@@ -1,11 +1,9 @@
 package dengine.etcd.watch;
 
+import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
-import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.kv.KeyValueStore;
-import dengine.kv.VersionHistory;
-import dengine.kv.access.RestoreMark;
 import dengine.kv.watch.Watches;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
@@ -36,29 +34,18 @@ final class WatchHub {
   /// @throws CompactedException if the history does not reach back that far
   long start(KeyRange keys, long requested) {
     long next = dispatch.revision() + 1;
-    if (requested == 0 || (requested < next && isUnchangedBeyondTheHistory(keys, requested))) {
-      return next;
+    if (requested == 0 || requested >= next) {
+      return Math.max(requested, next);
     }
-    if (requested < next) {
-      store.history().requireChanges(requested);
+    try {
+      long from = dispatch.skipUnchanged(keys, requested);
+      if (from == requested) {
+        store.history().requireChanges(from);
+      }
+      return from;
+    } catch (ClusterUnavailableException installing) {
+      return requested; // the dispatcher decides once the store can be read again
     }
-    return requested;
-  }
-
-  /// Whether the record of a single key proves that a watch from before the history has missed
-  /// nothing. A range or a missing key proves nothing, because deleted keys leave no trace. After a
-  /// client's compaction, the watch fails as in etcd. A revision from before a restore proves
-  /// nothing either: its client may have seen writes that were lost.
-  private boolean isUnchangedBeyondTheHistory(KeyRange keys, long from) {
-    VersionHistory history = store.history();
-    if (!keys.isOneKey()
-        || from >= history.oldestChanges()
-        || from < history.compacted()
-        || from <= RestoreMark.revision(store)) {
-      return false;
-    }
-    Entry current = store.entry(keys.from());
-    return current != null && current.keyValue().modRevision() < from;
   }
 
   /// Notes a watch that has ended as compacted.

@@ -131,8 +131,9 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     }
   }
 
-  /// For watches that wait for memory which other calls have held.
+  /// Retries the watches that wait for memory, and the pending requests for progress.
   public void tryAgain() {
     hub.dispatch.wake();
+    streams.forEach(EtcdWatchStream::retryProgress);
   }
 }

@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -373,6 +374,56 @@ final class WatchStreamsTest {
         .returns(true, WatchResponse::getCanceled)
         .returns(0L, WatchResponse::getCompactRevision);
     assertThat(stream.next().getWatchId()).as("one answer only").isEqualTo(-1);
+  }
+
+  @Test
+  void aWatchFromTheRevisionOfACompactionGetsItsDeletion() throws Exception {
+    engine.client().put("a", "1");
+    long deleted = engine.client().delete("a");
+    engine.client().compact(deleted);
+    Stream stream = open();
+
+    stream.create(of("a").setStartRevision(deleted - 1));
+    assertThat(stream.next().getCompactRevision()).isEqualTo(deleted);
+
+    stream.create(of("a").setStartRevision(deleted));
+    assertThat(stream.next().getEvents(0).getKv().getModRevision()).isEqualTo(deleted);
+  }
+
+  @Test
+  void aKeyThatChangedOnlyAfterAnAutomaticCompactionIsWatchedFromBeforeIt() throws Exception {
+    long seen = engine.client().put("a", "1");
+    byte[] compaction = CompactCommand.automatic(engine.client().put("other", "1"));
+    var unused = engine.node().propose(compaction, Duration.ofSeconds(30));
+    long deleted = engine.client().delete("a");
+    Stream stream = open();
+
+    stream.create(of("a").setStartRevision(seen + 1));
+
+    assertThat(stream.next().getEvents(0).getKv().getModRevision()).isEqualTo(deleted);
+  }
+
+  @Test
+  void aNodeThatHasAHistoryEnablesItForTheCluster() throws Exception {
+    VersionHistory history = engine.store().history();
+    Awaitility.await().until(() -> history.isOn() && history.isDurable());
+
+    open().create(of("a"));
+
+    Awaitility.await().until(() -> history.current().compactions().started());
+  }
+
+  @Test
+  void aRequestForProgressGetsAResponseOnceTheNodeReachesTheStartRevision() throws Exception {
+    long from = engine.store().revision() + 10;
+    Stream stream = open();
+    stream.create(of("a").setStartRevision(from));
+    stream.askForProgress();
+    assertThat(stream.create(of("b")).getCreated()).isTrue();
+
+    IntStream.range(0, 10).forEach(i -> engine.client().put("other", "v" + i));
+
+    assertThat(stream.next().getHeader().getRevision()).isGreaterThanOrEqualTo(from - 1);
   }
 
   @Test

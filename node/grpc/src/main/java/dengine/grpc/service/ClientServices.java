@@ -51,7 +51,8 @@ public final class ClientServices implements AutoCloseable {
             port.maxCallsPerConnection(),
             port.memory().maxEventBytes(),
             port.network(),
-            port.disconnect());
+            port.disconnect(),
+            () -> isRepairing(members));
     port.requests().includeWatches(watches::count);
     this.sessions = new SessionService(pipelines, options, port);
     this.httpCallers = new HttpCallers(() -> rulesOf(client), port.passwords());
@@ -111,6 +112,14 @@ public final class ClientServices implements AutoCloseable {
     members.close();
     sessions.close();
     watches.close();
+  }
+
+  private static boolean isRepairing(MemberServices members) {
+    ReplicaStatus status = members.member.replicas().get();
+    return status
+        .member(members.port.identity().nodeId())
+        .filter(self -> self.state() == ReplicaStatus.State.REPAIRING)
+        .isPresent();
   }
 
   private static AccessRules rulesOf(Client client) {

@@ -22,6 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,7 @@ final class KeyWatches implements AutoCloseable {
   private final int mostPerConnection;
   private final EventBudget budget;
   private final Consumer<SocketAddress> disconnect;
+  private final BooleanSupplier isRepairing;
   private final Set<EventStream<?>> open = ConcurrentHashMap.newKeySet();
 
   /// Number of watches by connection.
@@ -68,11 +70,14 @@ final class KeyWatches implements AutoCloseable {
   /// @param maxEventBytes the limit for events that were sent but not read yet
   /// @param network runs what waited for memory
   /// @param disconnect closes the connection with this remote address
+  /// @param isRepairing whether the node is repairing its state, and so delivers no changes
   KeyWatches(
       int maxCallsPerConnection,
       long maxEventBytes,
       Executor network,
-      Consumer<SocketAddress> disconnect) {
+      Consumer<SocketAddress> disconnect,
+      BooleanSupplier isRepairing) {
+    this.isRepairing = isRepairing;
     this.mostPerConnection = Math.max(1, maxCallsPerConnection / 2);
     this.budget = new EventBudget(maxEventBytes, network, this::endThoseSentBefore);
     this.disconnect = disconnect;
@@ -103,7 +108,8 @@ final class KeyWatches implements AutoCloseable {
     call.setOnReadyThreshold(Math.clamp(UNCOUNTED_BYTES / (open.size() + 1), 1 << 10, 32 << 10));
     SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     EventStream<R> stream =
-        new EventStream<>(call, format, budget, origin, ended -> remove(ended, origin));
+        new EventStream<>(
+            call, format, budget, isRepairing, origin, ended -> remove(ended, origin));
     if (!add(stream, origin)) {
       stream.endWith(WireError.of(tooMany()).asDetailedStatus());
       return;
@@ -202,6 +208,7 @@ final class KeyWatches implements AutoCloseable {
     private final ServerCallStreamObserver<R> caller;
     private final EventFormat<R> format;
     private final EventBudget budget;
+    private final BooleanSupplier isRepairing;
     private final @Nullable SocketAddress origin;
     private final Consumer<EventStream<?>> ended;
 
@@ -225,11 +232,13 @@ final class KeyWatches implements AutoCloseable {
         ServerCallStreamObserver<R> caller,
         EventFormat<R> format,
         EventBudget budget,
+        BooleanSupplier isRepairing,
         @Nullable SocketAddress origin,
         Consumer<EventStream<?>> ended) {
       this.caller = caller;
       this.format = format;
       this.budget = budget;
+      this.isRepairing = isRepairing;
       this.origin = origin;
       this.ended = ended;
       caller.setOnCancelHandler(this::stop);
@@ -291,6 +300,12 @@ final class KeyWatches implements AutoCloseable {
     public void onNext(WatchEvent event) {
       if (event instanceof WatchEvent.Canceled last && last.reason() == WatchEvent.Reason.STOPPED) {
         end(stopping());
+        return;
+      }
+      if (event instanceof WatchEvent.Progress && isRepairing.getAsBoolean()) {
+        end(
+            Status.UNAVAILABLE.withDescription(
+                "the watch ended: this node is repairing its state; watch again on another one"));
         return;
       }
       if (event instanceof WatchEvent.Progress && !format.isConnected()) {

@@ -8,10 +8,13 @@ import dengine.api.Bytes;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.fixtures.fake.FakeStore;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,13 +26,16 @@ final class KeyWatchesTest {
   private static final Bytes KEY = Bytes.of("k");
 
   private final FakeStore store = new FakeStore();
-  private final KeyWatches watches = new KeyWatches(10, 64 << 20, Runnable::run, unused -> {});
+  private final AtomicBoolean isRepairing = new AtomicBoolean();
+  private final KeyWatches watches =
+      new KeyWatches(10, 64 << 20, Runnable::run, unused -> {}, isRepairing::get);
   private final SlowCall call = new SlowCall();
 
   /// A caller that reads when it is told to.
   private static final class SlowCall extends ServerCallStreamObserver<WatchEvent> {
 
     final List<WatchEvent> sent = new CopyOnWriteArrayList<>();
+    final CompletableFuture<Status> status = new CompletableFuture<>();
     private volatile boolean ready = true;
     private Runnable onReady = () -> {};
     private Runnable onCancel = () -> {};
@@ -65,7 +71,9 @@ final class KeyWatchesTest {
     }
 
     @Override
-    public void onError(Throwable failure) {}
+    public void onError(Throwable failure) {
+      status.complete(Status.fromThrowable(failure));
+    }
 
     @Override
     public void onCompleted() {}
@@ -124,6 +132,17 @@ final class KeyWatchesTest {
     call.read();
 
     await().until(() -> watches.unread() == 0);
+  }
+
+  @Test
+  void aRepairSendsTheClientToAnotherNode() {
+    FakeStore.Watched watched = begin();
+    isRepairing.set(true);
+
+    watched.events.offer(new WatchEvent.Progress(1));
+
+    await().until(call.status::isDone);
+    assertThat(call.status.join().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test

@@ -178,6 +178,17 @@ final class WatchClientTest {
   }
 
   @Test
+  void aWatchThatSawAWrongStateDoesNotResumeElsewhere() throws Exception {
+    Watch watch = client.watch(A);
+
+    begun().events.cancel(new WatchEvent.Canceled(2, Reason.COMPACTED, 0, "wrong state"));
+
+    assertThat(watch.next())
+        .isInstanceOfSatisfying(
+            WatchEvent.Canceled.class, last -> assertThat(last.message()).isEqualTo("wrong state"));
+  }
+
+  @Test
   void aRevisionThatNoServerHasIsRefused() {
     for (FakeNode node : new FakeNode[] {one, two}) {
       node.store.failsAlways = true;

@@ -24,6 +24,9 @@ final class CompactedServers {
   /// @param itsOldest the oldest revision that it has
   /// @param why its message
   void compacted(String address, long itsOldest, String why) {
+    if (addresses.isEmpty()) {
+      unanswered.clear(); // after an outage, the other servers may be back too
+    }
     if (addresses.isEmpty() || itsOldest <= oldest) {
       oldest = itsOldest;
       message = why;

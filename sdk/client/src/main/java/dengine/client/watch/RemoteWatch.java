@@ -267,6 +267,11 @@ final class RemoteWatch implements BufferedWatch.Source {
       return;
     }
     if (end.getReason() == Canceled.Reason.REASON_COMPACTED) {
+      if (watch != null && end.getOldestRevision() == 0) {
+        // The server's state was wrong. Resuming elsewhere would hide that from the application.
+        cancel(Reason.COMPACTED, 0, end.getMessage());
+        return;
+      }
       compacted.compacted(from.address, end.getOldestRevision(), end.getMessage());
       if (compacted.isNoneLeft(owner.servers())) {
         endCompacted();
