@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
@@ -141,6 +142,26 @@ final class ReplicaClusterTest {
     }
     run("status");
     assertThat(shell.out).contains("Cluster version " + next).doesNotContain("upgrade");
+  }
+
+  @Test
+  void anUpgradeWaitsForAMemberThatIsRestarting() throws Exception {
+    start(1, newerStore(), false);
+    start(2, newerStore(), false);
+    start(3, new KvStore(), false);
+    eventually(() -> assertThat(put(1, "b2xk")).contains("revision"));
+    engines.remove(3).close();
+    eventually(
+        () -> {
+          assertThat(run("upgrade", "--timeout", "2s")).isEqualTo(3);
+          assertThat(shell.err).contains("node 3 is unreachable");
+        });
+    FutureTask<Integer> upgrade = new FutureTask<>(() -> run("upgrade", "--timeout", "60s"));
+    Thread.ofPlatform().daemon().start(upgrade);
+
+    start(3, newerStore(), false);
+
+    assertThat(upgrade.get()).as(shell.err).isZero();
   }
 
   /// Starts a node, or restarts it.
