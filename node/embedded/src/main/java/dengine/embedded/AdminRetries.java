@@ -3,6 +3,7 @@ package dengine.embedded;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
+import dengine.grpc.admin.AdminCalls;
 import dengine.raft.ClusterVersion;
 import dengine.raft.MembershipChange;
 import dengine.raft.Refusal;
@@ -125,7 +126,7 @@ final class AdminRetries {
     }
   }
 
-  /// Returns whether there is time for another attempt after the pause.
+  /// Returns whether the caller still waits after the pause, and has time for another attempt.
   private boolean pause() {
     if (!hasTime()) {
       return false;
@@ -136,7 +137,7 @@ final class AdminRetries {
       Thread.currentThread().interrupt();
       return false;
     }
-    return hasTime();
+    return hasTime() && !AdminCalls.isCancelled();
   }
 
   private boolean hasTime() {

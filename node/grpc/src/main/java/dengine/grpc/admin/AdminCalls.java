@@ -81,12 +81,19 @@ public final class AdminCalls implements AutoCloseable {
   }
 
   private <R> void run(StreamObserver<R> caller, Semaphore permits, Function<Admin, R> operation) {
+    // Not an interrupt, which would close files that the operation is using.
+    Context.CancellableContext context = Context.ROOT.withCancellation();
     if (caller instanceof ServerCallStreamObserver<R> call) {
       // Without a handler, answering a caller that has gone away would throw.
-      call.setOnCancelHandler(() -> {});
+      call.setOnCancelHandler(context::close);
     }
     Admin within = admin.withDeadline(timeLeft());
-    start(caller, permits, () -> Calls.respond(caller, operation.apply(within)));
+    start(caller, permits, context.wrap(() -> Calls.respond(caller, operation.apply(within))));
+  }
+
+  /// Whether the current thread works for a remote caller that has gone away.
+  public static boolean isCancelled() {
+    return Context.current().isCancelled();
   }
 
   /// Whether the node was taken out of service.

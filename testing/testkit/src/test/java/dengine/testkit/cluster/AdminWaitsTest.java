@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Admin;
 import dengine.api.MembershipChangeRefusedException;
+import dengine.client.GrpcClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -31,6 +32,7 @@ final class AdminWaitsTest {
   void start(@TempDir Path directory) {
     cluster =
         Cluster.of(3)
+            .withPorts()
             .config(
                 it ->
                     it.withRaft(it.raft().withTiming(Duration.ofSeconds(2), Duration.ofMillis(50))))
@@ -79,16 +81,30 @@ final class AdminWaitsTest {
     assertThatThrownBy(() -> admin.promote(List.of(9))).hasMessageContaining("not a member");
   }
 
+  @Test
+  void aChangeStopsWaitingWhenItsRemoteCallerGoesAway() {
+    admin.addLearner(4, "127.0.0.1:1", true);
+    try (GrpcClient client = GrpcClient.connect(cluster.endpoints())) {
+      Admin remote = client.admin().withDeadline(Duration.ofMinutes(1));
+      Thread.ofPlatform().daemon().start(new FutureTask<>(() -> remote.promote(List.of(4))));
+      Cluster.await("a rejection", () -> isAnyCallIn("pause"));
+    }
+
+    Cluster.await("the end of the retries", () -> !isAnyCallIn("retry"));
+  }
+
+  private static boolean isAnyCallIn(String method) {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(
+            it -> it.getClassName().endsWith(".AdminRetries") && it.getMethodName().equals(method));
+  }
+
   /// Heals the network after the leader has rejected the call's first attempt.
   private void healOnceWaiting(Runnable call) throws Exception {
     FutureTask<Boolean> task = new FutureTask<>(call, true);
-    Thread caller = Thread.ofPlatform().daemon().start(task);
-    Cluster.await(
-        "a rejection",
-        () ->
-            task.isDone()
-                || Arrays.stream(caller.getStackTrace())
-                    .anyMatch(frame -> frame.getMethodName().equals("pause")));
+    Thread.ofPlatform().daemon().start(task);
+    Cluster.await("a rejection", () -> task.isDone() || isAnyCallIn("pause"));
     cluster.network().heal();
     task.get();
   }
