@@ -55,7 +55,8 @@ final class DiskBootstrap {
   /// The list of incarnations that each founder reported.
   private final TreeMap<Integer, Map<Integer, Long>> reported = new TreeMap<>();
 
-  /// The lists without this disk that founders have persisted who have seen no election yet.
+  /// By founder, the list that it has persisted with an earlier disk of this node. Contains only
+  /// founders that have not seen an election.
   private final TreeMap<Integer, Map<Integer, Long>> persisted = new TreeMap<>();
 
   /// Whether the cluster exists and knows another disk of this node. The node then waits until a
@@ -306,7 +307,7 @@ final class DiskBootstrap {
     // The other founders may be waiting for this message only.
     for (int other : founders.members()) {
       if (other != state.id()) {
-        state.send(other, foundedIntroduction(Map.of()));
+        state.send(other, foundedIntroduction(new TreeMap<>()));
       }
     }
   }

@@ -117,7 +117,9 @@ final class ClusterReporter implements AutoCloseable {
     if (present.isYetToBeFounded()) {
       return "the cluster starts when all members "
           + membership.members()
-          + " are running: start the missing ones";
+          + " are running: start the missing ones. If all are running, the cluster has already"
+          + " formed with another data directory of this node. If that is true of a majority,"
+          + " restore all members again, or run 'dengine recover' on a survivor";
     }
     if (!membership.isMember(engine.nodeId())) {
       return "this node was removed from the cluster: stop it";

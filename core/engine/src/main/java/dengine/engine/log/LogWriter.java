@@ -258,7 +258,8 @@ public final class LogWriter {
       LOG.log(
           Logger.Level.WARNING,
           ("node=%d event=bootstrap-resumed detail=\"restored members restarted before the cluster"
-                  + " had formed; no member has seen an election, so it starts from the backup\"")
+                  + " had formed; no member has seen an election, so it starts from the backup."
+                  + " A state machine with its own storage must be rebuilt at the next start\"")
               .formatted(self));
     }
   }
