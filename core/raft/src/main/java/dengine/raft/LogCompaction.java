@@ -91,6 +91,13 @@ final class LogCompaction {
   /// The leader of this term offers a snapshot.
   void onOffer(int from, Message.OfferSnapshot message) {
     Position position = message.point().position();
+    if (contradictsCommitted(position)) {
+      throw new IllegalStateException(
+          ("leader of term %d contradicts the committed entry %d with its snapshot at %s (rule L5):"
+                  + " a majority has lost writes that this node has. Keep a copy of its data"
+                  + " directory, and start it with an empty one")
+              .formatted(message.term(), position.index(), position));
+    }
     if (position.index() <= state.commit() || state.log().holds(position)) {
       acknowledge(from, message, position.index());
       return;
@@ -98,6 +105,14 @@ final class LogCompaction {
     offeredBy = from;
     offer = Optional.of(message);
     state.emit(new Effect.FetchSnapshot(from, message));
+  }
+
+  /// Acknowledging such a snapshot would claim that two different logs are equal.
+  private boolean contradictsCommitted(Position position) {
+    Position base = state.log().base();
+    return position.index() < base.index()
+        ? position.term() > base.term()
+        : position.index() <= state.commit() && !state.log().holds(position);
   }
 
   /// The log equals the leader's as far as the snapshot reaches: either that part was committed

@@ -265,6 +265,25 @@ final class LogCompactionTest {
   }
 
   @Test
+  @DisplayName("L5: a snapshot that contradicts a committed entry is not acknowledged")
+  void aSnapshotThatContradictsACommittedEntryStopsTheNode() {
+    for (boolean compacted : List.of(false, true)) {
+      Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+      if (compacted) {
+        s.takesSnapshot(2);
+      }
+      s.node(2).expectToFail();
+      SnapshotPoint other = new SnapshotPoint(new Position(3, 9), 0, s.raft(2).membership(), 0);
+
+      s.arrives(3, 2, new Message.OfferSnapshot(9, 1, other, 1, 1));
+
+      assertThat(all(s, Effect.Fatal.class))
+          .singleElement()
+          .satisfies(fatal -> assertThat(fatal.cause()).hasMessageContaining("committed entry 3"));
+    }
+  }
+
+  @Test
   @DisplayName("C8: a snapshot that got lost is sent again when the peer is heard from")
   void aSnapshotThatGotLostIsSentAgain() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
