@@ -113,7 +113,7 @@ final class NodeLifecycle {
       NodeParts parts, Raft raft, EventLoop loop, ReplicaMonitor.Policy policy) {
     return new ReplicaMonitor(
         parts.identity().nodeId(),
-        parts.storage().meta().incarnation(),
+        parts.storage(),
         raft,
         loop,
         parts.stateMachine(),

@@ -17,6 +17,11 @@ final class FileMetaStore implements MetaStore {
   /// An empty file, so that even a full disk can store it. An operator may delete it.
   private static final String DRAINED = "DRAINED";
 
+  private static final String COMMITTED = "COMMITTED";
+  private static final String ORIGIN = "ORIGIN";
+  static final String ORIGIN_TEMPORARY = "ORIGIN.tmp";
+  private static final int MAX_RECORD_BYTES = 4 << 10;
+
   private final Disk disk;
   private final Path directory;
   private final Identity expected;
@@ -151,6 +156,33 @@ final class FileMetaStore implements MetaStore {
     } else {
       SmallFiles.delete(disk, directory, DRAINED);
     }
+  }
+
+  @Override
+  public Optional<byte[]> stateOrigin() {
+    return read(ORIGIN);
+  }
+
+  @Override
+  public void setStateOrigin(byte[] bytes) {
+    SmallFiles.delete(disk, directory, ORIGIN_TEMPORARY); // left by a failed attempt
+    SmallFiles.replace(disk, directory, ORIGIN, ORIGIN_TEMPORARY, bytes);
+  }
+
+  @Override
+  public Optional<byte[]> commitRecord() {
+    return read(COMMITTED);
+  }
+
+  @Override
+  public void setCommitRecord(byte[] bytes) {
+    SmallFiles.overwrite(disk, directory, COMMITTED, bytes);
+  }
+
+  private Optional<byte[]> read(String name) {
+    return SmallFiles.exists(disk, directory, name)
+        ? Optional.of(SmallFiles.read(disk, directory.resolve(name), MAX_RECORD_BYTES))
+        : Optional.empty();
   }
 
   private IdentityFile present() {

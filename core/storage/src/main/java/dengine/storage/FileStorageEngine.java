@@ -217,6 +217,7 @@ public final class FileStorageEngine implements StorageEngine {
       if (SegmentFiles.isSpare(file)
           || BackgroundDeletion.isRetired(file)
           || name.equals(IdentityFile.TEMPORARY)
+          || name.equals(FileMetaStore.ORIGIN_TEMPORARY)
           || name.equals(QuarantineFile.TEMPORARY)
           || name.equals(DirectoryFence.PROBE)) {
         disk.delete(file);

@@ -40,6 +40,27 @@ final class SmallFiles {
     }
   }
 
+  /// Overwrites the start of a file without a sync. Creates the file if necessary.
+  static void overwrite(Disk disk, Path directory, String name, byte[] bytes) {
+    Path path = directory.resolve(name);
+    try (Disk.File file = openOrCreate(disk, directory, name)) {
+      file.write(ByteBuffer.wrap(bytes), 0);
+    } catch (IOException e) {
+      throw DiskErrors.of("write", path, bytes.length, e);
+    }
+  }
+
+  private static Disk.File openOrCreate(Disk disk, Path directory, String name) throws IOException {
+    try {
+      return disk.open(directory.resolve(name));
+    } catch (IOException failure) {
+      if (exists(disk, directory, name)) {
+        throw failure;
+      }
+      return disk.create(directory.resolve(name));
+    }
+  }
+
   /// Durably creates an empty file, unless it exists.
   static void touch(Disk disk, Path directory, String name) {
     try {

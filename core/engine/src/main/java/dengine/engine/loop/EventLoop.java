@@ -487,10 +487,7 @@ public final class EventLoop implements EventQueue {
         effects.add(persist);
       }
       case Effect.Send send -> send(send);
-      case Effect.Apply(List<Entry> entries) -> {
-        effects.add(entries, calls.waitingFor(entries));
-        calls.takeReplaced().forEach(forwarded::addAgain);
-      }
+      case Effect.Apply(List<Entry> entries) -> apply(entries);
       case Effect.ReadEntries read -> components.reader().submit(read);
       case Effect.ServeReads reads -> {
         long term = leadership.role().term();
@@ -505,15 +502,14 @@ public final class EventLoop implements EventQueue {
         calls.committed(components.membership().committed());
       }
       case Effect.Compact compact -> effects.add(compact);
-      case Effect.SendSnapshot unused
-          when replicas.distrustsSnapshots() -> {} // the next leader will
-      case Effect.SendSnapshot send -> effects.add(send);
+      case Effect.SendSnapshot send -> sendSnapshot(send);
       case Effect.FetchSnapshot fetch -> {
         replicas.requireKnown(fetch.offer().point().membership().version());
         effects.add(fetch);
       }
       case Effect.Install install -> {
         calls.skippedTo(install.point().position().index());
+        replicas.guard().installed(install.point().position());
         effects.add(install);
       }
       case Effect.Found found -> {
@@ -527,11 +523,22 @@ public final class EventLoop implements EventQueue {
     }
   }
 
+  private void apply(List<Entry> entries) {
+    replicas.guard().committed(entries);
+    effects.add(entries, calls.waitingFor(entries));
+    calls.takeReplaced().forEach(forwarded::addAgain);
+  }
+
+  private void sendSnapshot(Effect.SendSnapshot send) {
+    if (!replicas.distrustsSnapshots()) { // otherwise the next leader will
+      replicas.sendReport(send.to()); // the peer's CommitGuard waits for it
+      effects.add(send);
+    }
+  }
+
   private void send(Effect.Send send) {
     components.membership().beforeSend(send);
-    if (send.message() instanceof Message.Introduce) {
-      replicas.sendReport(send.to());
-    }
+    replicas.beforeSend(send.to(), send.message());
     effects.add(send);
   }
 
@@ -653,6 +660,7 @@ public final class EventLoop implements EventQueue {
     lifecycle.ended(Condition.Phase.STOPPING, why.getCause());
     calls.stop(why);
     forwarded.clear();
+    replicas.guard().flush();
   }
 
   private NodeStatus status(long now) {

@@ -57,6 +57,9 @@ final class OwnHealth {
   /// Whether the state comes from a repair, and has not matched a peer's yet.
   private boolean unverified;
 
+  /// Whether a dispute keeps the node from catching up, so that it has nothing new to compare.
+  private boolean declinedSnapshot;
+
   OwnHealth(int self, PeerReports reports) {
     this.self = self;
     this.reports = reports;
@@ -136,11 +139,15 @@ final class OwnHealth {
     } else if (origin.isTainted() && result.differing().stream().anyMatch(this::isSoundWitness)) {
       wrongAt(result.index(), "that of a healthy node, after a snapshot from a faulty one,", now);
     } else {
+      if (result.differing().stream().anyMatch(peer -> membership.isVoter(peer) && isSound(peer))) {
+        origin.disputed(result);
+      }
       undecided(result, now);
     }
   }
 
   private void wrongAt(long index, String other, long now) {
+    origin.decided(index);
     outvotedIndex = Math.max(outvotedIndex, index);
     suspect(
         "its state differs from %s at index %d, and last agreed at index %d"
@@ -155,6 +162,7 @@ final class OwnHealth {
   private void agreed(Result result, long now) {
     agreedIndex = result.index();
     agreedAt = now;
+    origin.decided(result.index());
     if (dispute != null && dispute.index() <= result.index()) {
       dispute = null;
     }
@@ -179,6 +187,10 @@ final class OwnHealth {
   private boolean verifiesRepair(Result result) {
     return result.matching().stream().anyMatch(this::isSoundWitness)
         || (!result.matching().isEmpty() && result.differing().isEmpty());
+  }
+
+  private boolean isSound(int peer) {
+    return reports.last(peer).filter(it -> it.health().isSound()).isPresent();
   }
 
   private boolean isSoundWitness(int peer) {
@@ -218,6 +230,7 @@ final class OwnHealth {
 
   void quarantined(String why) {
     health = Health.QUARANTINED;
+    origin.decided(Long.MAX_VALUE);
     reason = why;
     suspicion = 0;
     failedRecount = false;
@@ -243,8 +256,13 @@ final class OwnHealth {
     return isSoundWitness(peer) || reports.last(peer).filter(PeerReport::unreadable).isPresent();
   }
 
+  void declinedSnapshot() {
+    declinedSnapshot = true;
+  }
+
   /// Lets disputes and agreements age.
   void tick(long now) {
+    declinedSnapshot &= origin.isDisputed();
     Result open = dispute;
     if (open != null && open.differing().stream().noneMatch(this::sustainsDispute)) {
       dispute = null;
@@ -253,7 +271,9 @@ final class OwnHealth {
     if (!health.isSound()) {
       return;
     }
-    if (open == null || now - disputedSince < DISPUTE_NANOS) {
+    if (declinedSnapshot) {
+      health = Health.DISPUTED;
+    } else if (open == null || now - disputedSince < DISPUTE_NANOS) {
       boolean expired = health == Health.DISPUTED || now - agreedAt > AGREEMENT_NANOS;
       health = expired ? Health.NOT_COMPARED : health;
     } else if (health != Health.DISPUTED) {

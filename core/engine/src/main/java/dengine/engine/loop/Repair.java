@@ -275,6 +275,24 @@ final class Repair {
     }
   }
 
+  /// Declines a snapshot that would replace this node's state while that is disputed. The leader
+  /// repeats the offer with a growing delay.
+  void decline(int from, Message.OfferSnapshot offer) {
+    own.declinedSnapshot();
+    String reason =
+        ("the state of node %d is disputed and may be the only correct one, so it accepts no"
+                + " snapshot until the leader agrees with a majority; start the missing voters, or"
+                + " see 'Resolving a dispute' in docs/replica-repair.md")
+            .formatted(self);
+    LOG.log(
+        Logger.Level.ERROR,
+        "node=%d event=snapshot-declined peer=%d detail=\"%s\"".formatted(self, from, reason));
+    Message end =
+        new Message.Transfer.End(
+            offer.term(), offer.session(), offer.point().position(), false, reason);
+    loop.components().transport().send(from, end);
+  }
+
   private boolean isNeeded(SnapshotPoint point) {
     return neededIndex > 0 && point.position().index() >= neededIndex;
   }

@@ -6,15 +6,19 @@ import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.apply.Applier;
 import dengine.engine.replica.Checkpoint;
+import dengine.engine.replica.CommitRecord;
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.OriginStore;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
+import dengine.engine.replica.StateOrigin;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
 import dengine.raft.Membership;
@@ -32,8 +36,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
-/// [Repair] and [LeaderPlacement], and publishes the result. Owned by the event loop, unless a
-/// method says otherwise.
+/// [Repair], [CommitGuard] and [LeaderPlacement], and publishes the result. Owned by the event
+/// loop, unless a method says otherwise.
 public final class ReplicaMonitor {
 
   private static final long REPORT_NANOS = 1_000_000_000;
@@ -73,7 +77,10 @@ public final class ReplicaMonitor {
   private final Successors successors;
   private final LeaderPlacement placement;
   private final ReplicaFeed feed;
+  private final CommitGuard guard;
+  private final OriginStore origins;
 
+  private StateOrigin.Stored storedOrigin;
   private boolean comparesDigests;
   private boolean stopping;
   private boolean leaving;
@@ -86,11 +93,10 @@ public final class ReplicaMonitor {
   private @Nullable Configuration committed;
   private volatile @Nullable String outOfService;
 
-  /// @param incarnation of this node's disk
   /// @param callbacks runs the callbacks of subscribers
   public ReplicaMonitor(
       int self,
-      long incarnation,
+      StorageEngine storage,
       Raft raft,
       EventLoop loop,
       StateMachine machine,
@@ -98,7 +104,7 @@ public final class ReplicaMonitor {
       Clock clock,
       Executor callbacks) {
     this.self = self;
-    this.incarnation = incarnation;
+    this.incarnation = storage.meta().incarnation();
     this.raft = raft;
     this.loop = loop;
     this.clock = clock;
@@ -113,6 +119,18 @@ public final class ReplicaMonitor {
     this.placement = new LeaderPlacement(self, raft, loop, successors, policy.placement);
     this.feed = new ReplicaFeed(self, callbacks);
     this.reportDue = clock.nanoTime();
+    this.guard =
+        new CommitGuard(
+            self,
+            raft,
+            loop,
+            reports,
+            CommitRecord.recover(storage, raft),
+            policy.syncsBeforeAcknowledging,
+            repair::abandon,
+            reportDue);
+    this.origins = new OriginStore(self, storage);
+    this.storedOrigin = origins.effective();
   }
 
   /// Connects to the other components. Called once, before the first turn.
@@ -121,6 +139,10 @@ public final class ReplicaMonitor {
   /// @param hasDigest whether the state machine has one
   public void start(Optional<Quarantine> stored, boolean hasDigest) {
     comparesDigests = hasDigest;
+    if (hasDigest) {
+      own.origin().resume(storedOrigin);
+      loop.components().snapshots().transfers().beforeDurable(origins::receiving);
+    }
     Applier applier = loop.components().applier();
     applier.observe(
         new Applier.Observer() {
@@ -185,6 +207,10 @@ public final class ReplicaMonitor {
     return placement;
   }
 
+  CommitGuard guard() {
+    return guard;
+  }
+
   /// The preferred voter for a transfer that names none; 0 leaves the choice to the core.
   int successor() {
     return successors.best(successors::isReady).map(Raft.PeerProgress::id).orElse(0);
@@ -241,10 +267,18 @@ public final class ReplicaMonitor {
         PeerReport.of(carrier).ifPresent(report -> received(from, report, now));
         return true;
       }
+      case Event.Received(int from, Message message) when !guard.admits(from, message) -> {
+        return true;
+      }
       case Event.Received(int from, Message.OfferSnapshot offer)
           when offer.session() == Repair.SESSION -> {
         requireKnown(offer.point().membership().version());
         repair.offered(from, offer);
+        return true;
+      }
+      case Event.Received(int from, Message.OfferSnapshot offer)
+          when !own.origin().yieldsTo(from) -> {
+        repair.decline(from, offer);
         return true;
       }
       case Event.SnapshotFetched(SnapshotPoint point) -> {
@@ -267,6 +301,7 @@ public final class ReplicaMonitor {
   private void received(int from, PeerReport report, long now) {
     Optional<PeerReport> before = reports.current(from);
     reports.add(from, report, now);
+    guard.reported(from, report);
     // An older copy of the directory may not know the leader as a member.
     if (policy.syncsBeforeAcknowledging && hasLost(report.acknowledged())) {
       repair.abandon(
@@ -277,7 +312,7 @@ public final class ReplicaMonitor {
     if (!raft.membership().isMember(from)) {
       return;
     }
-    if (report.health() != Health.QUARANTINED) {
+    if (report.health() != Health.QUARANTINED && !guard.excludes(from)) {
       digests.compare(from, report, raft.membership()).forEach(this::compared);
     }
     if (report.neededIndex() > 0) {
@@ -305,7 +340,7 @@ public final class ReplicaMonitor {
 
   /// When [#endTurn] has work even if nothing happens.
   long nextDeadline() {
-    return reportDue;
+    return Math.min(reportDue, guard.nextDeadline());
   }
 
   /// Draws the conclusions from a turn, and sends the reports that are due.
@@ -326,6 +361,8 @@ public final class ReplicaMonitor {
       repair.begin(now);
     }
     repair.finishIfVerified();
+    storeOrigin();
+    guard.endTurn(now);
     successors.endTurn(now);
     placement.endTurn(now);
     boolean changed =
@@ -343,6 +380,14 @@ public final class ReplicaMonitor {
     }
     if (due || changed) {
       announce();
+    }
+  }
+
+  private void storeOrigin() {
+    StateOrigin.Stored current = own.origin().stored();
+    if (comparesDigests && !current.equals(storedOrigin)) {
+      storedOrigin = current;
+      loop.components().snapshots().transfers().submit(() -> origins.update(current));
     }
   }
 
@@ -389,8 +434,15 @@ public final class ReplicaMonitor {
     }
   }
 
-  /// Also called before each introduction, so that initial members know each other's versions by
-  /// the time they have formed their cluster.
+  /// Sends a report ahead of a message whose receiver needs it. Initial members must know each
+  /// other's versions, and a voter must know whether a returning candidate's log has forked.
+  void beforeSend(int to, Message message) {
+    if (message instanceof Message.Introduce
+        || (message instanceof Message.AskVote && reports.current(to).isEmpty())) {
+      sendReport(to);
+    }
+  }
+
   void sendReport(int to) {
     if (to == self) {
       return;
@@ -415,7 +467,8 @@ public final class ReplicaMonitor {
             digests.latest(),
             digests.at(its.map(PeerReport::latest).orElse(List.of())),
             loop.components().applier().applied(),
-            new PeerReport.Candidacy(policy.placement, declinesToLead(), hearsQuorum()));
+            new PeerReport.Candidacy(policy.placement, declinesToLead(), hearsQuorum()),
+            guard.terms());
     loop.components().transport().send(to, report.toMessage());
   }
 

@@ -35,6 +35,7 @@ import java.util.regex.Pattern;
 /// @param answers the sender's checkpoints at the indexes of the receiver's `latest`, so that a
 ///     node that is behind can compare too
 /// @param applied the index of the last entry that the sender has applied
+/// @param committed the terms of the sender's committed entries; none from release 0.3.0
 public record PeerReport(
     String release,
     ClusterVersion newest,
@@ -52,7 +53,8 @@ public record PeerReport(
     List<Checkpoint> latest,
     List<Checkpoint> answers,
     long applied,
-    Candidacy candidacy) {
+    Candidacy candidacy,
+    LogTerms committed) {
 
   /// The most checkpoints in each list.
   public static final int MAX_CHECKPOINTS = 8;
@@ -95,7 +97,12 @@ public record PeerReport(
     byte[] name = release.getBytes(StandardCharsets.US_ASCII);
     byte[] zone = candidacy.placement.zone().getBytes(StandardCharsets.US_ASCII);
     ByteBuffer out =
-        ByteBuffer.allocate(83 + zone.length + name.length + 16 * (latest.size() + answers.size()));
+        ByteBuffer.allocate(
+            83
+                + zone.length
+                + name.length
+                + 16 * (latest.size() + answers.size())
+                + committed.encodedBytes());
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
     flags |= (candidacy.drained ? 16 : 0) | (candidacy.hearsQuorum ? 32 : 0);
@@ -110,6 +117,7 @@ public record PeerReport(
     }
     out.putLong(applied);
     out.put((byte) candidacy.placement.priority()).put((byte) zone.length).put(zone);
+    committed.write(out);
     return new Message.Transfer.Piece(0, Position.ORIGIN, MAGIC, 0, out.array());
   }
 
@@ -151,7 +159,8 @@ public record PeerReport(
         new Candidacy(
             Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
             (flags & 16) != 0,
-            (flags & 32) != 0));
+            (flags & 32) != 0),
+        in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE);
   }
 
   private static String text(ByteBuffer in) {

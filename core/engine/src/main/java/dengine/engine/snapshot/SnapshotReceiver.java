@@ -11,6 +11,7 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import java.lang.System.Logger;
 import java.util.Optional;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Receives one snapshot at a time from a peer, chunk by chunk, and resumes interrupted transfers.
@@ -62,6 +63,7 @@ final class SnapshotReceiver {
   }
 
   private volatile int lastSender;
+  private volatile ObjLongConsumer<Integer> beforeDurable = (sender, index) -> {};
 
   SnapshotReceiver(SnapshotContext node, Transport transport) {
     this.node = node;
@@ -252,6 +254,7 @@ final class SnapshotReceiver {
   /// Reports the snapshot only after it is verified and durable under its name (rule C5). Older
   /// snapshots stay: the state machine may be restoring one of them (rule C6).
   private void finish(Incoming present) {
+    beforeDurable.accept(present.from, present.position().index());
     Snapshot whole = present.file.finish();
     close(present);
     node.counters().received.increment();
@@ -259,6 +262,10 @@ final class SnapshotReceiver {
     log(Logger.Level.INFO, "snapshot-fetched", present.from, present.offer, "complete");
     lastSender = present.from;
     node.loop().post(new Event.SnapshotFetched(whole.point()), false);
+  }
+
+  void beforeDurable(ObjLongConsumer<Integer> listener) {
+    beforeDurable = listener;
   }
 
   int lastSender() {

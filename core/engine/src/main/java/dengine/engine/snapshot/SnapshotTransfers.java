@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
 
 /// Sends and receives snapshots, on a dedicated thread: neither the event loop nor the applier
 /// waits for a chunk to be read, written or throttled. Incoming messages wait in a bounded queue.
@@ -61,6 +62,12 @@ public final class SnapshotTransfers {
   /// The peer that sent the last complete snapshot; 0 before the first one.
   public int lastSender() {
     return receiver.lastSender();
+  }
+
+  /// Sets the listener that gets the sender and index of each received snapshot before it becomes
+  /// durable. It runs on the transfer thread, and fails the transfer if it throws.
+  public void beforeDurable(ObjLongConsumer<Integer> listener) {
+    receiver.beforeDurable(listener);
   }
 
   /// Receives a snapshot from a peer. Called by the event loop only.
@@ -115,7 +122,8 @@ public final class SnapshotTransfers {
     return taken < MAX_TASKS_PER_ROUND ? due : now;
   }
 
-  private void submit(Runnable task) {
+  /// Runs a task on the transfer thread, unless the node stops first.
+  public void submit(Runnable task) {
     inbox.add(task);
     worker.wake();
   }

@@ -90,6 +90,32 @@ public interface MetaStore {
   /// @throws StorageException if the disk operation fails
   default void setDrained(boolean drained) throws StorageException {}
 
+  /// The bytes last passed to [#setStateOrigin], if any. Called at startup.
+  default Optional<byte[]> stateOrigin() {
+    return Optional.empty();
+  }
+
+  /// Atomically and durably replaces an opaque record of at most 4 KiB that says where the node's
+  /// state came from. Called by the snapshot transfer thread, possibly at the same time as other
+  /// methods. With the default, which stores nothing, a restarted node that has copied a wrong
+  /// state can help outvote the correct one.
+  ///
+  /// @throws StorageException if the disk operation fails; the node may call this method again
+  default void setStateOrigin(byte[] bytes) throws StorageException {}
+
+  /// The bytes last passed to [#setCommitRecord], if any. After a power failure, they may be
+  /// outdated or corrupt. The engine ignores trailing bytes. Called at startup.
+  default Optional<byte[]> commitRecord() {
+    return Optional.empty();
+  }
+
+  /// Replaces an opaque record of at most 4 KiB that says which entries are committed. Called by
+  /// the node's log thread up to 50 times a second, so it should not sync. With the default, which
+  /// stores nothing, a restarted node may not notice that the cluster has lost committed entries.
+  ///
+  /// @throws StorageException if the disk operation fails; the node may call this method again
+  default void setCommitRecord(byte[] bytes) throws StorageException {}
+
   /// The stored quarantine, if there is one. Called at startup.
   default Optional<Quarantine> quarantine() {
     return Optional.empty();

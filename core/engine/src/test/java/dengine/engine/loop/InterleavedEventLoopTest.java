@@ -228,7 +228,9 @@ public class InterleavedEventLoopTest {
               tasks::add,
               tasks::add,
               self -> outlets(threads, self),
-              self -> new ReplicaMonitor(1, 1, raft, self, this, policy, threads, tasks::add),
+              self ->
+                  new ReplicaMonitor(
+                      1, new MemoryStorage(), raft, self, this, policy, threads, tasks::add),
               unused -> fatal.incrementAndGet());
       loop.tick();
       carryAll();

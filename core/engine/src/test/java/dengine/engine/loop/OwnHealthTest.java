@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.engine.replica.Checkpoint;
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.LogTerms;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.spi.Placement;
@@ -107,16 +108,70 @@ final class OwnHealthTest {
   }
 
   @Test
-  void aCopyCountsOnceItsSenderHasAgreedAfterTheSnapshot() {
+  void aCopyCountsOnceItMatchesASenderThatHasAgreedAfterTheSnapshot() {
     own.origin().copied(2, 10);
-    hear(2, report(Health.AGREES, false, 10, 0));
     checkpoint(10, 7);
+    hear(2, report(Health.AGREES, false, 10, 0, new Checkpoint(10, 7)));
     assertThat(own.origin().isWitness()).isFalse();
 
     hear(2, report(Health.AGREES, false, 11, 0));
     checkpoint(10, 7);
 
     assertThat(own.origin().isWitness()).isTrue();
+  }
+
+  @Test
+  void aSenderThatWasCorrectedDoesNotConfirmItsWrongCopy() {
+    own.origin().copied(2, 10);
+    checkpoint(11, 666);
+
+    hear(2, report(Health.AGREES, false, 11, 0, new Checkpoint(11, 7)));
+
+    assertThat(own.origin().isWitness()).isFalse();
+  }
+
+  @Test
+  void aCopyDoesNotConfirmAnotherCopy() {
+    own.origin().copied(2, 10);
+    checkpoint(20, 666);
+
+    hear(2, report(Health.NOT_COMPARED, true, 11, 0, new Checkpoint(20, 666)));
+
+    assertThat(own.origin().isWitness()).isFalse();
+  }
+
+  @Test
+  void aDisputedStateYieldsToAPeerThatHasSinceAgreedWithAMajority() {
+    checkpoint(10, 7);
+    hear(2, report(Health.AGREES, false, 10, 0, new Checkpoint(10, 666)));
+    assertThat(own.origin().yieldsTo(2)).isFalse();
+
+    hear(2, report(Health.AGREES, false, 11, 0));
+
+    assertThat(own.origin().yieldsTo(2)).isTrue();
+  }
+
+  @Test
+  void aDisputedStateYieldsToAWitnessOnItsOwnSide() {
+    Membership five = Membership.of(1, 2, 3, 4, 5);
+    checkpoint(10, 7);
+
+    hear(2, report(Health.AGREES, 0, new Checkpoint(10, 666)), five);
+    hear(3, report(Health.AGREES, 0, new Checkpoint(10, 7)), five);
+
+    assertThat(own.origin().yieldsTo(3)).isTrue();
+    assertThat(own.origin().yieldsTo(4)).isFalse();
+  }
+
+  @Test
+  void aReportWithoutTermsIsAccepted() {
+    Message.Transfer.Piece carrier = (Message.Transfer.Piece) unreadable().toMessage();
+    byte[] released = Arrays.copyOf(carrier.bytes(), 83 + "0.3.0".length());
+
+    assertThat(
+            PeerReport.of(
+                new Message.Transfer.Piece(0, Position.ORIGIN, carrier.fingerprint(), 0, released)))
+        .contains(unreadable());
   }
 
   @Test
@@ -346,7 +401,8 @@ final class OwnHealthTest {
         List.of(),
         List.of(),
         0,
-        new PeerReport.Candidacy(Placement.DEFAULT, false, true));
+        new PeerReport.Candidacy(Placement.DEFAULT, false, true),
+        LogTerms.NONE);
   }
 
   private static PeerReport report(Health health, long heard, Checkpoint... latest) {
@@ -372,6 +428,7 @@ final class OwnHealthTest {
         List.of(latest),
         List.of(),
         5,
-        new PeerReport.Candidacy(new Placement(7, "east"), true, false));
+        new PeerReport.Candidacy(new Placement(7, "east"), true, false),
+        LogTerms.NONE.with(new Position(5, 1)));
   }
 }

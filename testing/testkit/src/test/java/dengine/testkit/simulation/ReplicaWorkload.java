@@ -5,7 +5,9 @@ import dengine.engine.NodeBuilder;
 import dengine.engine.NodeOptions;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
+import dengine.engine.replica.OriginStore;
 import dengine.engine.replica.PeerReport;
+import dengine.engine.replica.StateOrigin;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
@@ -27,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -86,6 +89,12 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
   /// The other nodes that have received the victim's wrong state in a snapshot.
   private final Set<Integer> copies = new TreeSet<>();
 
+  /// The nodes whose stored state the operator has corrected.
+  private final Set<Integer> corrected = new TreeSet<>();
+
+  /// For how many checks in a row a disputed node has been behind.
+  private int stuckChecks;
+
   private boolean trouble = true;
   private boolean released;
 
@@ -110,7 +119,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
     if (release != Release.NEW && !holds) {
       parts.process().expectToStop(); // the version may have risen while it was down
     }
-    VersionedSum machine = new VersionedSum(parts.id(), release == Release.NEW ? 2 : 1, bug);
+    VersionedSum machine = newMachine(parts, release);
     RunParameters parameters = cluster.parameters();
     Membership initial = parts.machine().initial();
     TreeMap<Integer, Membership.Member> details = new TreeMap<>();
@@ -135,7 +144,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
                       .withSnapshots(parameters.snapshots())
                       .withPersistence(parameters.persistence()))
               .start();
-      machine.started = true;
+      machine.corrected = false;
       return new Running(node, machine);
     } catch (StorageException.Inconsistent refused) {
       if (String.valueOf(refused.getMessage()).startsWith("the cluster version is")) {
@@ -193,6 +202,15 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
         inner.close();
       }
     };
+  }
+
+  private VersionedSum newMachine(SystemUnderTest.Parts parts, Release release) {
+    VersionedSum machine = new VersionedSum(parts.id(), release == Release.NEW ? 2 : 1, bug);
+    if (corrected.contains(parts.id())) {
+      machine.corrected = true;
+      new OriginStore(parts.id(), parts.storage()).update(StateOrigin.Stored.OWN);
+    }
+    return machine;
   }
 
   @Override
@@ -296,7 +314,19 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
         cluster.checker().check(!early, machine, "the version rose in spite of the hold");
       }
     }
+    stuckChecks =
+        cluster.machines().values().stream().anyMatch(this::isStuck) ? stuckChecks + 1 : 0;
+    if (stuckChecks == 80) {
+      correct(id -> true);
+    }
     cluster.scheduler().in(SECOND / 10, this::watch);
+  }
+
+  /// A disputed node declines snapshots, so it may need the operator before it can catch up.
+  private boolean isStuck(SimulatedMachine machine) {
+    return machine.running() instanceof Running running
+        && running.machine.index < cluster.checker().committed().lastIndex()
+        && running.node.replicas().member(machine.id()).orElseThrow().state() == State.DISPUTED;
   }
 
   /// From now on only the new release runs.
@@ -369,10 +399,15 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
     if (copies.size() < 2 && members().noneMatch(ReplicaWorkload::isDisputed)) {
       return;
     }
+    correct(id -> id != victim);
+  }
+
+  private void correct(Predicate<Integer> nodes) {
+    cluster.ids().stream().filter(nodes).forEach(corrected::add);
     cluster.checker().check(victim != 0, cluster.anyone(random), "a dispute among right states");
     cluster.coverage().hit("dispute left to the operator");
     cluster.machines().values().stream()
-        .filter(machine -> machine.id() != victim)
+        .filter(machine -> nodes.test(machine.id()))
         .forEach(machine -> restart(machine, Release.NEW));
   }
 

@@ -40,8 +40,8 @@ final class VersionedSum implements StateMachine {
   long index;
   Fault fault = Fault.NONE;
 
-  /// Whether the node has finished starting, so that any further snapshot comes from a peer.
-  boolean started;
+  /// Whether an operator has removed any error from the snapshot that is restored next.
+  boolean corrected;
 
   /// Whether it has ever restored the wrong state of another node.
   boolean copiedError;
@@ -125,14 +125,12 @@ final class VersionedSum implements StateMachine {
         });
   }
 
-  /// Another node's error does not survive a restart here. A restarted node forgets that its state
-  /// is a copy, and the wrong majority that could follow is beyond what repair promises.
   @Override
   public void restore(InputStream snapshot, long restoredIndex, long time) throws IOException {
     DataInputStream data = new DataInputStream(new ByteArrayInputStream(snapshot.readAllBytes()));
     sum = data.readLong();
     int from = data.readInt();
-    boolean wrong = from == node || (from != 0 && started);
+    boolean wrong = from != 0 && !corrected;
     fault = wrong ? Fault.WRONG_RESULT : Fault.NONE;
     origin = wrong ? from : node;
     copiedError |= origin != node;

@@ -149,6 +149,26 @@ public final class ExpectedLog extends ForwardingStorage {
     }
 
     @Override
+    public Optional<byte[]> stateOrigin() {
+      return inner.stateOrigin();
+    }
+
+    @Override
+    public void setStateOrigin(byte[] bytes) {
+      inner.setStateOrigin(bytes);
+    }
+
+    @Override
+    public Optional<byte[]> commitRecord() {
+      return inner.commitRecord();
+    }
+
+    @Override
+    public void setCommitRecord(byte[] bytes) {
+      inner.setCommitRecord(bytes);
+    }
+
+    @Override
     public boolean isDrained() {
       return inner.isDrained();
     }

@@ -50,6 +50,7 @@ public final class InvariantChecker {
   private final Coverage coverage;
   private @Nullable Violation first;
   private boolean looksAtDisks = true;
+  private boolean checksSnapshots = true;
   private long looks;
   private long trace;
 
@@ -84,9 +85,18 @@ public final class InvariantChecker {
     votes.keySet().removeIf(key -> key % 64 == node);
   }
 
+  /// A disk was rolled back on purpose, so terms and votes may be used again.
+  public void forgetElections() {
+    leaders.clear();
+    terms.clear();
+    votes.clear();
+  }
+
   /// A node has a snapshot, its own or a copy of another one's.
   void hasSnapshot(SimulatedMachine node, SnapshotStore.Snapshot snapshot) {
-    committed.hasSnapshot(node, snapshot);
+    if (checksSnapshots) {
+      committed.hasSnapshot(node, snapshot);
+    }
     snapshotTransferCoverage.arrived(node);
   }
 
@@ -98,6 +108,11 @@ public final class InvariantChecker {
   /// Looks only at outcomes: for planted bugs, which must be found by what they do to users.
   public void ignoreDisks() {
     looksAtDisks = false;
+  }
+
+  /// Accepts any snapshot, for runs whose nodes differ on purpose and so cannot use [#sees].
+  public void ignoreSnapshots() {
+    checksSnapshots = false;
   }
 
   /// How often a platter was looked at.

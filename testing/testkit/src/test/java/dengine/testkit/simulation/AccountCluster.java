@@ -1,0 +1,266 @@
+package dengine.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.engine.Node;
+import dengine.engine.NodeBuilder;
+import dengine.engine.NodeOptions;
+import dengine.engine.Persistence;
+import dengine.engine.SnapshotOptions;
+import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.raft.Membership;
+import dengine.testkit.simulation.machine.InvariantChecker;
+import dengine.testkit.simulation.machine.SimulatedCluster;
+import dengine.testkit.simulation.machine.SimulatedMachine;
+import dengine.testkit.simulation.machine.SimulatedNetwork;
+import dengine.testkit.simulation.machine.SystemUnderTest;
+import dengine.testkit.simulation.scenario.Coverage;
+import dengine.testkit.simulation.scenario.EventScheduler;
+import dengine.testkit.simulation.scenario.FaultKind;
+import dengine.testkit.simulation.scenario.RunParameters;
+import dengine.testkit.simulation.scenario.RunPlan;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/// Three simulated voters that replicate a balance. It has only the faults that a test causes.
+final class AccountCluster implements SystemUnderTest.Workload {
+
+  /// Node 1 subtracts this amount instead of adding it.
+  static final int MISREAD = 100;
+
+  final Random random;
+  final SimulatedCluster simulated;
+
+  /// Injects a bug by changing what a starting node finds.
+  Consumer<StorageEngine> beforeStart = storage -> {};
+
+  private final EventScheduler scheduler = new EventScheduler();
+  private final Persistence persistence;
+  private final Map<Integer, Running> latest = new TreeMap<>();
+  private long deposits;
+
+  private record Running(Node node, Account account) implements SystemUnderTest.RunningNode {
+    @Override
+    public long position() {
+      return node.appliedIndex();
+    }
+
+    @Override
+    public long digest() {
+      return account.balance;
+    }
+  }
+
+  private static final class Account implements StateMachine {
+    private final boolean misreads;
+    private long balance;
+
+    Account(boolean misreads) {
+      this.misreads = misreads;
+    }
+
+    @Override
+    public void apply(Batch batch) {
+      for (int i = 0; i < batch.size(); i++) {
+        int amount = batch.isCommand(i) ? batch.command(i)[0] : 0;
+        balance += misreads && amount == MISREAD ? -amount : amount;
+      }
+    }
+
+    @Override
+    public OptionalLong digest() {
+      return OptionalLong.of(balance);
+    }
+
+    @Override
+    public Optional<View> view() {
+      long saved = balance;
+      return Optional.of(
+          new View() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+              new DataOutputStream(out).writeLong(saved);
+            }
+
+            @Override
+            public void close() {}
+          });
+    }
+
+    @Override
+    public void restore(InputStream snapshot, long index, long time) throws IOException {
+      balance = new DataInputStream(snapshot).readLong();
+    }
+  }
+
+  /// Starts the nodes, and makes node 1 the leader.
+  ///
+  /// @param powerCuts whether a crash may lose unsynced data
+  AccountCluster(long seed, Persistence persistence, boolean powerCuts) {
+    this.persistence = persistence;
+    RunPlan plan = RunPlan.of(seed).nodes(3).blind();
+    for (FaultKind kind : FaultKind.values()) {
+      plan = powerCuts && kind == FaultKind.POWER_CUTS ? plan : plan.without(kind);
+    }
+    random = new Random(seed);
+    RunParameters parameters;
+    do {
+      parameters = RunParameters.random(random, plan).healed();
+    } while (parameters.learners() > 0 || !parameters.losesPower());
+    var coverage = new Coverage();
+    var checker = new InvariantChecker(random, coverage);
+    checker.ignoreDisks();
+    checker.ignoreSnapshots();
+    var network = new SimulatedNetwork(scheduler, random, parameters);
+    simulated =
+        new SimulatedCluster(
+            plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
+    for (int id = 1; id <= 3; id++) {
+      simulated.machines().put(id, new SimulatedMachine(simulated, this, id));
+    }
+    simulated.machines().values().forEach(SimulatedMachine::start);
+    run(2000);
+    elect(1);
+    deposit(0);
+    run(100);
+  }
+
+  @Override
+  public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
+    beforeStart.accept(parts.storage());
+    Account account = new Account(parts.id() == 1);
+    var identity = new MetaStore.Identity(SimulatedMachine.CLUSTER, parts.id());
+    Node node =
+        new NodeBuilder(identity, Membership.of(1, 2, 3))
+            .address(parts.machine().address())
+            .storage(parts.storage())
+            .stateMachine(account)
+            .transport(parts.transport())
+            .clock(parts.process())
+            .execution(parts.process())
+            .random(random)
+            .options(
+                NodeOptions.DEFAULT
+                    .withRaft(simulated.parameters().raft())
+                    .withSnapshots(SnapshotOptions.DEFAULT.withRetention(1, 0, 0))
+                    .withPersistence(persistence))
+            .start();
+    latest.put(parts.id(), new Running(node, account));
+    return latest.get(parts.id());
+  }
+
+  SimulatedMachine machine(int id) {
+    return simulated.machine(id);
+  }
+
+  /// The node that started last on this machine, even if it has stopped.
+  Node node(int id) {
+    return latest.get(id).node;
+  }
+
+  long balance(int id) {
+    return latest.get(id).account.balance;
+  }
+
+  int awaitLeader() {
+    await(() -> leaders().size() == 1);
+    return leaders().getFirst();
+  }
+
+  private List<Integer> leaders() {
+    return simulated.ids().stream().filter(id -> machine(id).leads()).toList();
+  }
+
+  void elect(int id) {
+    int leader = awaitLeader();
+    if (leader != id) {
+      finish(node(leader).transferLeadership(id));
+      await(machine(id)::leads);
+    }
+  }
+
+  /// Returns once the deposit is acknowledged.
+  void deposit(int amount) {
+    long before = deposits;
+    node(awaitLeader())
+        .propose(
+            new byte[] {(byte) amount},
+            Duration.ofSeconds(5),
+            (result, failure) -> deposits += failure == null ? 1 : 0);
+    await(() -> deposits > before);
+  }
+
+  /// Compacts the logs of the running nodes, so that the others need a snapshot.
+  void compact() {
+    for (int i = 0; i < 10; i++) {
+      deposit(0);
+    }
+    run(200);
+    simulated.ids().stream()
+        .filter(id -> machine(id).isUp())
+        .forEach(id -> finish(node(id).snapshot()));
+    run(50);
+  }
+
+  private void finish(CompletableFuture<?> future) {
+    await(future::isDone);
+    assertThat(future).isCompleted();
+  }
+
+  void run(long millis) {
+    scheduler.runUntil(scheduler.now() + millis * RunParameters.MILLI);
+  }
+
+  void await(BooleanSupplier condition) {
+    for (int waited = 0; !condition.getAsBoolean(); waited++) {
+      if (waited == 20_000) {
+        throw new AssertionError("no progress on " + simulated.machines());
+      }
+      run(1);
+    }
+  }
+
+  @Override
+  public void begin() {}
+
+  @Override
+  public void end() {}
+
+  @Override
+  public boolean isServed() {
+    return deposits > 0;
+  }
+
+  @Override
+  public void judge() {}
+
+  @Override
+  public long answered() {
+    return deposits;
+  }
+
+  @Override
+  public long unknown() {
+    return 0;
+  }
+
+  @Override
+  public boolean isDecided() {
+    return true;
+  }
+}
