@@ -63,7 +63,6 @@ public final class ReplicaMonitor {
   }
 
   private final int self;
-  private final long incarnation;
   private final Raft raft;
   private final EventLoop loop;
   private final Clock clock;
@@ -104,7 +103,6 @@ public final class ReplicaMonitor {
       Clock clock,
       Executor callbacks) {
     this.self = self;
-    this.incarnation = storage.meta().incarnation();
     this.raft = raft;
     this.loop = loop;
     this.clock = clock;
@@ -333,7 +331,7 @@ public final class ReplicaMonitor {
 
   /// Only a leader of a later term may shorten a log, so this holds however late the report is.
   private boolean hasLost(PeerReport.Acknowledged acknowledged) {
-    return acknowledged.incarnation() == incarnation
+    return acknowledged.incarnation() == raft.incarnation()
         && acknowledged.term() >= raft.hardState().term()
         && acknowledged.index() > raft.last().index();
   }

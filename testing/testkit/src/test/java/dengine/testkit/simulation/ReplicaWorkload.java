@@ -137,6 +137,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
               .clock(parts.process())
               .execution(parts.process())
               .random(random)
+              .placement(cluster.plan().placement(parts.id()))
               .autoUpgrade(!holds)
               .options(
                   NodeOptions.DEFAULT
