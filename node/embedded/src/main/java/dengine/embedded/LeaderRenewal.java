@@ -53,7 +53,7 @@ record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
     AccessRules rules = store.store().rules();
     Caller caller = store.caller();
     if (caller != null
-        && LeasePermissions.forbidden(store.store(), rules, caller, ids).isPresent()) {
+        && LeasePermissions.missingToRenew(store.store(), rules, caller, ids).isPresent()) {
       return Optional.empty();
     }
     Node node = store.node();

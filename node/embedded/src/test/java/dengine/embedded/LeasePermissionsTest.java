@@ -45,8 +45,9 @@ final class LeasePermissionsTest {
           .hasMessage("user bob may not write all keys that are attached to the lease");
       assertThatThrownBy(() -> bob.leases().renew(lease))
           .isInstanceOf(PermissionDeniedException.class);
-      ada.leases().renew(lease);
       assertThat(engine.store().keysOfLease(lease)).isOne();
+      engine.client().put("a key of the application", "", TimeToLive.of(lease));
+      ada.leases().renew(lease);
     }
   }
 

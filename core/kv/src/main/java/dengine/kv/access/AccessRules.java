@@ -131,12 +131,13 @@ public final class AccessRules {
     return may(caller, one -> one.access().writes() && one.includes(key));
   }
 
-  /// The range of a permission that lets a known user write this key. Ignores built-in roles.
-  Optional<KeyRange> writableRange(Caller caller, Bytes key) {
-    return permissions.getOrDefault(caller.user(), List.of()).stream()
-        .filter(one -> one.access().writes() && one.includes(key))
-        .map(Permission::range)
-        .findFirst();
+  /// The ranges of the caller's write permissions. Ignores built-in roles.
+  Stream<KeyRange> writableRanges(Caller caller) {
+    return knows(caller)
+        ? permissions.getOrDefault(caller.user(), List.of()).stream()
+            .filter(one -> one.access().writes())
+            .map(Permission::range)
+        : Stream.empty();
   }
 
   /// Whether the caller may read every key of a range.

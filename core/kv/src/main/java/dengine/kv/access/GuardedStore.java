@@ -31,6 +31,7 @@ import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -118,7 +119,8 @@ public final class GuardedStore implements KeyValueStore {
     AccessRules current = rules();
     if (!checksLeasesInLog && !current.isAdministrator(caller)) {
       Optional<String> denied =
-          LeasePermissions.forbidden(inner, current, caller, LeasePermissions.usedBy(command));
+          LeasePermissions.missingFor(
+              inner, current, new CallerCommand(caller, command), LeasePermissions.usedBy(command));
       if (denied.isPresent()) {
         throw current.refusal(caller, denied.get());
       }
@@ -206,7 +208,7 @@ public final class GuardedStore implements KeyValueStore {
     private final int from;
 
     /// Null for an entry that is no command, or that was refused.
-    private final byte[] @Nullable [] commands;
+    private final List<byte @Nullable []> commands = new ArrayList<>();
 
     /// Who sent each request about leases: the answer has those keys that he may read.
     private final Map<Integer, Caller> askedAboutLeases = new HashMap<>();
@@ -216,7 +218,6 @@ public final class GuardedStore implements KeyValueStore {
     Part(Batch whole, int from) {
       this.whole = whole;
       this.from = from;
-      this.commands = new byte[whole.size() - from][];
     }
 
     /// Adds the next entry.
@@ -232,7 +233,7 @@ public final class GuardedStore implements KeyValueStore {
         command = asked.command();
         Optional<String> refused =
             refusal(rules, asked)
-                .or(() -> LeasePermissions.forbidden(inner, rules, asked.caller(), leases));
+                .or(() -> LeasePermissions.missingFor(inner, rules, asked, leases));
         if (refused.isPresent()) {
           whole.complete(i, rules.refusal(asked.caller(), refused.get()));
           command = null;
@@ -249,7 +250,8 @@ public final class GuardedStore implements KeyValueStore {
           changes = true;
         }
       }
-      commands[size++] = command;
+      commands.add(command);
+      size++;
       return changes;
     }
 
@@ -314,7 +316,7 @@ public final class GuardedStore implements KeyValueStore {
         return Optional.of("use leases");
       }
       return request instanceof LeaseRequest.Revoke(long id)
-          ? LeasePermissions.forbidden(inner, rules, caller, List.of(id))
+          ? LeasePermissions.missingToChange(inner, rules, caller, List.of(id))
           : Optional.empty();
     }
 
@@ -340,12 +342,12 @@ public final class GuardedStore implements KeyValueStore {
 
     @Override
     public boolean isCommand(int i) {
-      return commands[i] != null;
+      return commands.get(i) != null;
     }
 
     @Override
     public byte[] command(int i) {
-      byte[] command = commands[i];
+      byte[] command = commands.get(i);
       return command == null ? new byte[0] : command;
     }
 

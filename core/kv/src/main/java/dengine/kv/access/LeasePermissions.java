@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Decides who may use a key lease. Attaching a key to a lease, renewing it and revoking it require
-/// write permission for all keys that it already has. Otherwise a user could remove another user's
-/// keys, or attach a key that stops that user from renewing the lease.
+/// Decides who may use a key lease. Attaching a key or revoking the lease requires write permission
+/// for all of its keys. Renewing requires it for only one, so that a key that somebody else has
+/// attached never makes a holder lose its lock.
 public final class LeasePermissions {
 
   private LeasePermissions() {}
@@ -71,16 +71,55 @@ public final class LeasePermissions {
         : Stream.empty();
   }
 
-  /// The permission that the caller lacks to use these leases, for [AccessRules#refusal]. It names
-  /// a key only if the caller may read it.
-  public static Optional<String> forbidden(
+  /// The permission that a caller other than an administrator lacks for a command, worded for
+  /// [AccessRules#refusal].
+  ///
+  /// @param leases see [#usedBy]
+  static Optional<String> missingFor(
+      KeyValueStore store, AccessRules rules, CallerCommand asked, List<Long> leases) {
+    if (leases.isEmpty()) {
+      return Optional.empty();
+    }
+    return LeaseCommand.is(asked.command())
+        ? missingToRenew(store, rules, asked.caller(), leases)
+        : missingToChange(store, rules, asked.caller(), leases);
+  }
+
+  /// The permission that the caller lacks to renew these leases.
+  public static Optional<String> missingToRenew(
       KeyValueStore store, AccessRules rules, Caller caller, List<Long> leases) {
-    if (leases.isEmpty() || rules.isAdministrator(caller)) {
+    if (rules.isAdministrator(caller)) {
       return Optional.empty();
     }
     if (!rules.knows(caller)) {
       return Optional.of("use leases");
     }
+    return leases.stream()
+        .filter(lease -> !mayRenew(store, rules, caller, lease))
+        .findFirst()
+        .map(
+            lease ->
+                "renew lease "
+                    + Long.toHexString(lease)
+                    + ": that requires write permission for one of its keys");
+  }
+
+  private static boolean mayRenew(
+      KeyValueStore store, AccessRules rules, Caller caller, long lease) {
+    Optional<Bytes> first = store.firstKeyOfLease(lease, Bytes.EMPTY);
+    return first.isEmpty()
+        || rules.mayWrite(caller, first.get())
+        || rules
+            .writableRanges(caller)
+            .anyMatch(
+                range ->
+                    store.firstKeyOfLease(lease, range.from()).filter(range::contains).isPresent());
+  }
+
+  /// The permission that a caller other than an administrator lacks to attach keys to these leases,
+  /// or to revoke them. It names a key only if the caller may read it.
+  static Optional<String> missingToChange(
+      KeyValueStore store, AccessRules rules, Caller caller, List<Long> leases) {
     return leases.stream()
         .flatMap(lease -> firstUnwritableKey(store, rules, caller, lease).stream())
         .findFirst()
@@ -97,7 +136,9 @@ public final class LeasePermissions {
       KeyValueStore store, AccessRules rules, Caller caller, long lease) {
     Optional<Bytes> key = store.firstKeyOfLease(lease, Bytes.EMPTY);
     while (key.isPresent()) {
-      Optional<KeyRange> writable = rules.writableRange(caller, key.get());
+      Bytes next = key.get();
+      Optional<KeyRange> writable =
+          rules.writableRanges(caller).filter(range -> range.contains(next)).findFirst();
       if (writable.isEmpty()) {
         break;
       }

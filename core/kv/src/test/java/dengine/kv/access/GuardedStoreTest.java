@@ -42,6 +42,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class GuardedStoreTest {
 
@@ -191,7 +192,7 @@ final class GuardedStoreTest {
     return new Command.Put(Bytes.of(key), VALUE, new Expiry.WithLease(7).encode()).encode();
   }
 
-  private static List<byte[]> usesOfALease() {
+  private static List<byte[]> attachments() {
     Bytes key = Bytes.of("a/1");
     Operation put = Operation.put(key, VALUE, TimeToLive.of(7));
     Operation touch = new Operation.Touch(key, Optional.of(TimeToLive.of(7)));
@@ -203,8 +204,7 @@ final class GuardedStoreTest {
             .encode(),
         new TransactionCommand(Transaction.of(put)).encode(),
         new TransactionCommand(Transaction.of(touch)).encode(),
-        new TransactionCommand(Transaction.of(nested)).encode(),
-        new LeaseCommand(new LeaseRequest.Renew(List.of(8L, 7L))).encode());
+        new TransactionCommand(Transaction.of(nested)).encode());
   }
 
   private void grantLeases(int version) {
@@ -217,8 +217,8 @@ final class GuardedStoreTest {
   }
 
   @ParameterizedTest
-  @MethodSource("usesOfALease")
-  void usingALeaseRequiresPermissionForTheKeysThatItHasAtThatEntry(byte[] use) {
+  @MethodSource("attachments")
+  void attachingAKeyRequiresPermissionForTheKeysOfTheLeaseAtThatEntry(byte[] use) {
     grantLeases(4);
     byte[] byAda = new CallerCommand(ADA, use).encode();
 
@@ -233,7 +233,7 @@ final class GuardedStoreTest {
   }
 
   @ParameterizedTest
-  @MethodSource("usesOfALease")
+  @MethodSource("attachments")
   void beforeTheUpgradeLeasesAreCheckedOutsideTheLogAndOldEntriesStillApply(byte[] use) {
     grantLeases(3);
     store.checkLeasesUntilUpgraded(ADA, use);
@@ -243,6 +243,23 @@ final class GuardedStoreTest {
     assertThat(done.result(1)).isNotInstanceOf(Exception.class);
     assertThatExceptionOfType(PermissionDeniedException.class)
         .isThrownBy(() -> store.checkLeasesUntilUpgraded(ADA, use));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4})
+  void fromVersionFourRenewingRequiresPermissionForOneKey(int version) {
+    grantLeases(version);
+    byte[] renew =
+        new CallerCommand(ADA, new LeaseCommand(new LeaseRequest.Renew(List.of(8L, 7L))).encode())
+            .encode();
+
+    TestBatch done =
+        apply(
+            attach("a."), attach("a0"), renew, new Command.Delete(Bytes.of("a/1")).encode(), renew);
+
+    assertThat(done.result(2)).isInstanceOf(List.class);
+    assertThat(done.result(4))
+        .isInstanceOf(version == 4 ? PermissionDeniedException.class : List.class);
   }
 
   private static List<Bytes> keysOfLease(Object result) {

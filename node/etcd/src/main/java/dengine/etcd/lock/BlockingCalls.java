@@ -62,8 +62,8 @@ public final class BlockingCalls {
     call.setOnCancelHandler(() -> ended.complete(null));
     call.setOnCloseHandler(() -> ended.complete(null));
     var unused =
-        operation
-            .apply(ended)
+        CompletableFuture.allOf()
+            .thenCompose(start -> operation.apply(ended))
             .thenAccept(
                 response -> {
                   if (!call.isCancelled()) {

@@ -111,7 +111,8 @@ final class Candidate {
     return place;
   }
 
-  /// Only these two linearizable reads decide who holds the lock.
+  /// Only these two linearizable reads decide who holds the lock. A call whose key is gone at its
+  /// turn does not [#requeue]: its duplicate may have been granted the lock, and unlocked it.
   private void checkTurn(Place place) {
     then(
         client.query(place.predecessor()),
