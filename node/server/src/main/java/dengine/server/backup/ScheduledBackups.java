@@ -116,13 +116,15 @@ public final class ScheduledBackups implements AutoCloseable {
   private void run(Path path) {
     try {
       if (resume(path)) {
-        awaitNext(path);
+        awaitNext(path, true);
       }
       Duration retry = FIRST_RETRY;
       while (isRunning()) {
         if (attempt(path)) {
           retry = FIRST_RETRY;
-          awaitNext(path);
+          // Some mounts look unwritable but accept writes. Polling them would cause a backup every
+          // few seconds, and rotate out all older ones.
+          awaitNext(path, looksUsable(path));
         } else if (isRunning()) {
           Thread.sleep(atMostInterval(retry));
           retry = atMostInterval(retry.multipliedBy(2));
@@ -135,14 +137,18 @@ public final class ScheduledBackups implements AutoCloseable {
 
   /// Returns early if the directory is gone or unwritable, which would otherwise go unnoticed for a
   /// whole interval. A missing file does not count, because operators move backups elsewhere.
-  private void awaitNext(Path path) throws InterruptedException {
+  private void awaitNext(Path path, boolean poll) throws InterruptedException {
     while (age().compareTo(interval) < 0) {
       Duration left = interval.minus(age());
       Thread.sleep(left.compareTo(DIRECTORY_POLL) < 0 ? left : DIRECTORY_POLL);
-      if (!Files.isDirectory(path) || !Files.isWritable(path)) {
+      if (poll && !looksUsable(path)) {
         return;
       }
     }
+  }
+
+  private static boolean looksUsable(Path path) {
+    return Files.isDirectory(path) && Files.isWritable(path);
   }
 
   /// Continues the schedule from before a restart, and returns whether there is an intact backup.
