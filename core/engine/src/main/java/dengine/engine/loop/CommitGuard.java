@@ -136,6 +136,9 @@ final class CommitGuard {
                   + " committed entries, so each may lack acknowledged writes: %s\"")
               .formatted(self, peer, fork.getAsLong(), cause()));
     }
+    if (peer == raft.roleChange().leader() && !mayFollow(peer)) {
+      return;
+    }
     if (deferred != null && deferred.from() == peer) {
       loop.post(deferred, false);
       deferred = null;

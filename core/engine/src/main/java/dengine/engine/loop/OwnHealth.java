@@ -230,7 +230,6 @@ final class OwnHealth {
 
   void quarantined(String why) {
     health = Health.QUARANTINED;
-    origin.decided(Long.MAX_VALUE);
     reason = why;
     suspicion = 0;
     failedRecount = false;

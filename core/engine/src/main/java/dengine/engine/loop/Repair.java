@@ -128,6 +128,7 @@ final class Repair {
     }
     Applier applier = loop.components().applier();
     own.quarantined(stored.reason());
+    own.origin().decided(Long.MAX_VALUE);
     raft.setQuarantined(true);
     applier.pause();
     return () ->
@@ -144,6 +145,7 @@ final class Repair {
     String reason = own.reason();
     Optional<String> obstacle = obstacle(now);
     trustedIndex = own.agreedIndex();
+    own.origin().decided(Long.MAX_VALUE);
     leaveService(reason);
     loop.components()
         .applier()
@@ -178,7 +180,9 @@ final class Repair {
       return;
     }
     trustedIndex =
-        own.health().isSound() && !own.hasOpenDispute() ? Long.MAX_VALUE : own.agreedIndex();
+        own.health().isSound() && !own.hasOpenDispute() && !own.origin().isDisputed()
+            ? Long.MAX_VALUE
+            : own.agreedIndex();
     leaveService(reason);
     loop.components()
         .applier()

@@ -90,6 +90,7 @@ public final class ReplicaMonitor {
   private long announcedNeed;
   private @Nullable Membership membership;
   private @Nullable Configuration committed;
+  private volatile boolean declinesSnapshots;
   private volatile @Nullable String outOfService;
 
   /// @param callbacks runs the callbacks of subscribers
@@ -139,7 +140,7 @@ public final class ReplicaMonitor {
     comparesDigests = hasDigest;
     if (hasDigest) {
       own.origin().resume(storedOrigin);
-      loop.components().snapshots().transfers().beforeDurable(origins::receiving);
+      loop.components().snapshots().transfers().beforeDurable(this::beforeSnapshotIsDurable);
     }
     Applier applier = loop.components().applier();
     applier.observe(
@@ -268,15 +269,14 @@ public final class ReplicaMonitor {
       case Event.Received(int from, Message message) when !guard.admits(from, message) -> {
         return true;
       }
+      case Event.Received(int from, Message.OfferSnapshot offer) when mustDecline(from, offer) -> {
+        repair.decline(from, offer);
+        return true;
+      }
       case Event.Received(int from, Message.OfferSnapshot offer)
           when offer.session() == Repair.SESSION -> {
         requireKnown(offer.point().membership().version());
         repair.offered(from, offer);
-        return true;
-      }
-      case Event.Received(int from, Message.OfferSnapshot offer)
-          when !own.origin().yieldsTo(from) -> {
-        repair.decline(from, offer);
         return true;
       }
       case Event.SnapshotFetched(SnapshotPoint point) -> {
@@ -286,6 +286,8 @@ public final class ReplicaMonitor {
         }
         repair.fetched(point);
       }
+      case Event.FetchFailed unused ->
+          loop.components().snapshots().transfers().submit(origins::dropFailedTransfer);
       case Event.Unreachable(int peer) when reports.current(peer).isPresent() -> {
         reports.expire(peer);
         updateVersions();
@@ -294,6 +296,21 @@ public final class ReplicaMonitor {
       default -> {}
     }
     return false;
+  }
+
+  /// This includes the repair of an unreadable state, whose snapshots may still be correct.
+  private boolean mustDecline(int from, Message.OfferSnapshot offer) {
+    return !own.origin().yieldsTo(from)
+        && offer.term() >= raft.hardState().term()
+        && (offer.session() == Repair.SESSION || offer.point().position().index() > raft.commit());
+  }
+
+  /// Runs on the transfer thread.
+  private void beforeSnapshotIsDurable(int sender, long index) {
+    if (declinesSnapshots) {
+      throw new IllegalStateException("the node's state became disputed during the transfer");
+    }
+    origins.receiving(sender, index);
   }
 
   private void received(int from, PeerReport report, long now) {
@@ -360,6 +377,8 @@ public final class ReplicaMonitor {
     }
     repair.finishIfVerified();
     storeOrigin();
+    declinesSnapshots =
+        own.origin().isDisputed() && !own.origin().yieldsTo(raft.roleChange().leader());
     guard.endTurn(now);
     successors.endTurn(now);
     placement.endTurn(now);
@@ -432,7 +451,7 @@ public final class ReplicaMonitor {
     }
   }
 
-  /// Sends a report ahead of a message whose receiver needs it. Initial members must know each
+  /// Sends a report along with a message whose receiver needs it. Initial members must know each
   /// other's versions, and a voter must know whether a returning candidate's log has forked.
   void beforeSend(int to, Message message) {
     if (message instanceof Message.Introduce

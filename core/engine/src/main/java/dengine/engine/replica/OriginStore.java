@@ -32,6 +32,7 @@ public final class OriginStore {
     this.storage = storage;
     this.meta = storage.meta();
     origins = meta.stateOrigin().map(this::decode).orElse(new Origins(Stored.OWN, Stored.OWN));
+    dropFailedTransfer();
     origins = new Origins(effective(), Stored.OWN);
   }
 
@@ -48,6 +49,15 @@ public final class OriginStore {
   /// @throws StorageException if that fails, in which case the snapshot must not become durable
   public void receiving(int sender, long index) {
     write(new Origins(effective(), Stored.copy(sender, index)));
+  }
+
+  /// Forgets an incoming snapshot that did not become durable. Otherwise a later snapshot of this
+  /// node's own state would be mistaken for it.
+  public void dropFailedTransfer() {
+    if (newestSnapshot() < origins.incoming.index()) {
+      origins = new Origins(origins.current, Stored.OWN);
+      update(origins.current);
+    }
   }
 
   /// Records a change. A full disk must not stop the node, so a failure is only logged.

@@ -69,6 +69,7 @@ final class AccountCluster implements SystemUnderTest.Workload {
   private static final class Account implements StateMachine {
     private final boolean misreads;
     private long balance;
+    private Consumer<Throwable> corruption = unused -> {};
 
     Account(boolean misreads) {
       this.misreads = misreads;
@@ -80,6 +81,11 @@ final class AccountCluster implements SystemUnderTest.Workload {
         int amount = batch.isCommand(i) ? batch.command(i)[0] : 0;
         balance += misreads && amount == MISREAD ? -amount : amount;
       }
+    }
+
+    @Override
+    public void onCorruption(Consumer<Throwable> report) {
+      corruption = report;
     }
 
     @Override
@@ -175,6 +181,10 @@ final class AccountCluster implements SystemUnderTest.Workload {
 
   long balance(int id) {
     return latest.get(id).account.balance;
+  }
+
+  void reportCorruption(int id) {
+    latest.get(id).account.corruption.accept(new IOException("bad checksum"));
   }
 
   int awaitLeader() {

@@ -77,6 +77,34 @@ final class DisputeSimulationTest {
   }
 
   @Test
+  void aRestartedLeaderDoesNotRepairAnUnreadableReplicaThatItDisputed() {
+    AccountCluster cluster = withCopy(TestSeed.get());
+    cluster.run(3000);
+    cluster.reportCorruption(2);
+
+    cluster.machine(1).crash();
+    cluster.machine(1).start();
+    cluster.run(1000);
+    cluster.elect(1);
+    cluster.run(8000);
+
+    assertThat(cluster.balance(2)).as(CORRECT).isEqualTo(MISREAD);
+  }
+
+  @Test
+  void aTransferThatNeverFinishedDoesNotTurnLaterSnapshotsIntoCopies() {
+    var cluster = new AccountCluster(TestSeed.get(), new Persistence.DiskFirst(), true);
+    cluster.beforeStart = storage -> new OriginStore(2, storage).receiving(1, 5);
+    cluster.machine(2).crash();
+    cluster.machine(2).start();
+
+    cluster.compact();
+
+    var origins = new OriginStore(2, cluster.machine(2).disk().log().orElseThrow());
+    assertThat(origins.effective()).isEqualTo(StateOrigin.Stored.OWN);
+  }
+
+  @Test
   void aCorruptOriginCountsAsACopy() {
     AccountCluster cluster = withCopy(TestSeed.get());
     cluster.beforeStart = storage -> storage.meta().setStateOrigin(new byte[] {1, 2, 3});
