@@ -117,7 +117,8 @@ final class ClusterReporter implements AutoCloseable {
     if (present.isYetToBeFounded()) {
       return "the cluster starts when all members "
           + membership.members()
-          + " are running: start the missing ones. If all are running, the cluster has already"
+          + " are running: start the missing ones. If all are running and can reach each other,"
+          + " the cluster has already"
           + " formed with another data directory of this node. If that is true of a majority,"
           + " restore all members again, or run 'dengine recover' on a survivor";
     }
