@@ -7,6 +7,7 @@ import dengine.api.DEngineException;
 import dengine.api.KeyValue;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.ReadPolicy;
 import dengine.api.scope.RecipeScope;
 import dengine.api.scope.Scheduler;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import net.javacrumbs.shedlock.support.Utils;
 ///
 /// A lock is only changed by compare-and-swap, and each holder writes a unique value. A holder
 /// whose lock has expired therefore cannot release or extend the next holder's lock.
+/// Each extension changes the value too, so a delayed request cannot shorten a later extension.
 ///
 /// An interrupt does not abort a call, because that could leave a lock taken until it expires. The
 /// thread keeps its interrupt status, and the client's deadline bounds each request.
@@ -67,7 +69,7 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
     long since = System.nanoTime();
     try {
       return repeatIfUnknown(() -> take(key, holder, longest))
-          ? Optional.of(new Held(wanted, key, holder, since))
+          ? Optional.of(new Held(wanted, key, holder, holder, since))
           : Optional.empty();
     } catch (NotLeaderException follower) {
       LOG.log(System.Logger.Level.DEBUG, "event=lock-left-to-leader key=\"{0}\"", key.text());
@@ -127,12 +129,17 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
 
     private final Bytes key;
     private final Bytes holder;
+
+    /// The key's last known value, which starts with `holder`.
+    private final Bytes value;
+
     private final long since;
 
-    Held(LockConfiguration taken, Bytes key, Bytes holder, long since) {
+    Held(LockConfiguration taken, Bytes key, Bytes holder, Bytes value, long since) {
       super(taken);
       this.key = key;
       this.holder = holder;
+      this.value = value;
       this.since = since;
     }
 
@@ -142,7 +149,7 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
       // Not by the clock of ShedLock: the machine's may have been set since.
       Duration left = lockConfiguration.getLockAtLeastFor().minusNanos(System.nanoTime() - since);
       boolean early = left.compareTo(SHORTEST) > 0;
-      Bytes next = early ? holder : RELEASED;
+      Bytes next = early ? newValue() : RELEASED;
       try {
         if (!release(next, early ? left : SHORTEST)) {
           LOG.log(
@@ -165,10 +172,10 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
     /// Whether this holder still had the lock.
     private boolean release(Bytes next, Duration left) {
       try {
-        return await(client.replace(key, holder, next, left)).succeeded();
+        return rewrite(next, left);
       } catch (OutcomeUnknownException unknown) {
         // Once more. It fails if the first attempt released the lock, so it says nothing.
-        await(client.replace(key, holder, next, left));
+        var unused = rewrite(next, left);
         return true;
       }
     }
@@ -178,9 +185,30 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
       scheduler.requireMayBlock();
       Duration longest = atLeast(SHORTEST, wanted.getLockAtMostFor());
       long now = System.nanoTime();
-      return repeatIfUnknown(() -> await(client.replace(key, holder, holder, longest)).succeeded())
-          ? Optional.of(new Held(wanted, key, holder, now))
+      Bytes next = newValue();
+      return repeatIfUnknown(() -> rewrite(next, longest))
+          ? Optional.of(new Held(wanted, key, holder, next, now))
           : Optional.empty();
+    }
+
+    private Bytes newValue() {
+      return Bytes.of(holder.text() + "/" + UUID.randomUUID());
+    }
+
+    /// Writes the key if this holder still has it. Retries once for each of its own earlier writes
+    /// that took effect without a response.
+    private boolean rewrite(Bytes next, Duration ttl) {
+      Optional<Bytes> own = Optional.of(value);
+      while (own.isPresent() && !own.get().equals(next)) {
+        if (await(client.replace(key, own.get(), next, ttl)).succeeded()) {
+          return true;
+        }
+        own =
+            await(client.get(key, ReadPolicy.LINEARIZABLE))
+                .map(KeyValue::value)
+                .filter(found -> found.startsWith(holder));
+      }
+      return own.isPresent();
     }
   }
 }

@@ -8,6 +8,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Client;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.Swap;
 import dengine.embedded.EmbeddedEngine;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -15,8 +16,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -156,6 +159,8 @@ class DEngineLockProviderTest {
         new DEngineLockProvider(client, "/shedlock/").lock(lock("lost")).orElseThrow();
     assertThat(other.lock(lock("lost"))).isEmpty();
     lost.set(false);
+    held = held.extend(LONG, Duration.ZERO).orElseThrow();
+    lost.set(false);
     held.unlock();
 
     assertThat(other.lock(lock("lost"))).isPresent();
@@ -173,6 +178,27 @@ class DEngineLockProviderTest {
         .isInstanceOf(OutcomeUnknownException.class);
 
     await().until(() -> other.lock(lock("unknown")), Optional::isPresent);
+  }
+
+  @Test
+  void aDelayedExtensionDoesNotShortenALaterOne() throws Exception {
+    AtomicReference<Callable<?>> delayed = new AtomicReference<>();
+    Client client =
+        clientOf(
+            (proxy, call, arguments) -> {
+              Callable<?> send = () -> call.invoke(engine.client().async(), arguments);
+              return call.getName().equals("replace") && delayed.compareAndSet(null, send)
+                  ? CompletableFuture.failedFuture(new OutcomeUnknownException("delayed"))
+                  : send.call();
+            });
+    SimpleLock held =
+        new DEngineLockProvider(client, "/shedlock/").lock(lock("delayed")).orElseThrow();
+    held = held.extend(LONG, Duration.ZERO).orElseThrow();
+    assertThat(held.extend(LONG.multipliedBy(10), Duration.ZERO)).isPresent();
+
+    Swap late = (Swap) ((CompletableFuture<?>) delayed.get().call()).join();
+
+    assertThat(late.succeeded()).isFalse();
   }
 
   @Test
@@ -216,14 +242,16 @@ class DEngineLockProviderTest {
 
   /// The engine's client, whose asynchronous results pass through a function.
   private static Client client(Answer answer) {
-    AsyncClient async =
-        proxy(
-            AsyncClient.class,
-            (proxy, call, arguments) -> {
-              var result = (CompletableFuture<?>) call.invoke(engine.client().async(), arguments);
-              return CompletableFuture.completedFuture(result.join())
-                  .thenApply(value -> answer.to(call.getName(), value));
-            });
+    return clientOf(
+        (proxy, call, arguments) -> {
+          var result = (CompletableFuture<?>) call.invoke(engine.client().async(), arguments);
+          return CompletableFuture.completedFuture(result.join())
+              .thenApply(value -> answer.to(call.getName(), value));
+        });
+  }
+
+  private static Client clientOf(InvocationHandler asyncCalls) {
+    AsyncClient async = proxy(AsyncClient.class, asyncCalls);
     return proxy(
         Client.class,
         (proxy, call, arguments) ->
