@@ -73,7 +73,8 @@ final class PowerCutCommand implements Callable<Integer> {
       """;
 
   private static final List<Integer> ON_ROCKSDB = List.of(1, 2);
-  private static final Pattern LOSS = Pattern.compile("contradicts the committed entry|rule L5");
+  private static final Pattern LOSS =
+      Pattern.compile("(contradicts|lacks|leads without) the committed entr|rule L5");
   private static final Pattern VIOLATION = Pattern.compile("invariant violated");
   private static final int RECEIVER = 1;
   private static final int LARGE_VALUE_BYTES = 8 << 10;
