@@ -250,13 +250,21 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .anyMatch(one -> one.id() == id && one.standing() != ClusterMember.Standing.LEARNER)) {
       throw EtcdErrors.precondition("can only promote a learner member");
     }
+    // The native call would wait for this learner to start, but etcd's clients poll instead.
+    if (admin.members().stream().anyMatch(one -> one.id() == id && one.incarnation() == 0)) {
+      throw notInSync();
+    }
     try {
       var unused = admin.promote(List.of(id));
     } catch (MembershipChangeRefusedException notYet) {
-      // Clients try again when they read this.
-      throw EtcdErrors.precondition(
-          "can only promote a learner member which is in sync with leader");
+      throw notInSync();
     }
+  }
+
+  /// Clients retry when they read this.
+  private static RuntimeException notInSync() {
+    return EtcdErrors.precondition(
+        "can only promote a learner member which is in sync with leader");
   }
 
   private static int existing(Admin admin, long id) {
