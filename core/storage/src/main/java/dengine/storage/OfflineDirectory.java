@@ -174,9 +174,10 @@ public final class OfflineDirectory implements AutoCloseable {
         .ifPresent(
             quarantine -> {
               throw new StorageException.Inconsistent(
-                  ("the node in %s is out of service because %s. Replace the node, and do"
-                          + " not recover a cluster from it. Only if there is no other node and no"
-                          + " backup, delete the file %s in it and run `dengine recover`")
+                  ("the node in %s is out of service because %s. Recover a cluster from it"
+                          + " only if it has data that no other node and no backup has. To do so,"
+                          + " delete the file %s in it and run `dengine recover`. Otherwise,"
+                          + " replace the node")
                       .formatted(directory, quarantine.reason(), QuarantineFile.NAME));
             });
   }

@@ -167,7 +167,10 @@ public final class ReplicaSummary {
         + switch (member.state()) {
           case DISPUTED ->
               " is disputed: its state differs from another member's, and no majority agrees";
-          case DIVERGED -> " has diverged: its state differs from the majority's or is corrupt";
+          case DIVERGED ->
+              " has diverged: its state differs from the majority's or is corrupt. If it has"
+                  + " stopped, read its log before you wipe it, because it may have writes that"
+                  + " the others have lost";
           case REPAIRING -> " is being repaired: it does not serve until its state is replaced";
           case AGREES, NOT_COMPARED ->
               throw new IllegalArgumentException("not alarming: " + member);
