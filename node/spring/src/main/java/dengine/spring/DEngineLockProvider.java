@@ -56,7 +56,8 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
     this.prefix = prefix;
   }
 
-  /// Takes a lock if it is free.
+  /// Takes a lock if it is free. A request that timed out and arrives after the release can take
+  /// the lock again until `lockAtMostFor` has passed.
   ///
   /// @throws DEngineException if the cluster did not respond in time. If it stays unreachable, the
   ///     lock may remain taken until `lockAtMostFor` has passed

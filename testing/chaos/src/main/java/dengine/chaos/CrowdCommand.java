@@ -68,7 +68,7 @@ final class CrowdCommand implements Callable<Integer> {
 
   @Option(
       names = "--lie",
-      description = "Inject a fault: a watch buffer larger than the heap. The run must fail.")
+      description = "Inject a fault: an event queue larger than the heap. The run must fail.")
   boolean lie;
 
   @Override

@@ -160,7 +160,7 @@ public final class ReplicaSummary {
     return members.values().stream().filter(member -> member.state().isAlarming()).toList();
   }
 
-  /// One sentence about an [#alarming] member.
+  /// Describes an [#alarming] member.
   public static String alarm(Member member) {
     return "node "
         + member.id()
@@ -169,8 +169,7 @@ public final class ReplicaSummary {
               " is disputed: its state differs from another member's, and no majority agrees";
           case DIVERGED ->
               " has diverged: its state differs from the majority's or is corrupt. If it has"
-                  + " stopped, read its log before you wipe it, because it may have writes that"
-                  + " the others have lost";
+                  + " stopped, keep its data, which may contain writes that the others have lost";
           case REPAIRING -> " is being repaired: it does not serve until its state is replaced";
           case AGREES, NOT_COMPARED ->
               throw new IllegalArgumentException("not alarming: " + member);
