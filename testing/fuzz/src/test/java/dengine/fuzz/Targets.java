@@ -1,5 +1,6 @@
 package dengine.fuzz;
 
+import dengine.engine.replica.CommitRecordTarget;
 import dengine.grpc.peer.FrameTarget;
 import dengine.grpc.peer.HandshakeTarget;
 import dengine.grpc.peer.PacketTarget;
@@ -29,6 +30,7 @@ final class Targets {
           new LogRecordTarget(),
           new VoteTarget(),
           new IdentityTarget(),
+          new CommitRecordTarget(),
           new SnapshotTarget(),
           new CommandTarget(),
           new LeaseTarget(),
