@@ -616,7 +616,7 @@
               dengine.engine.quota, dengine.engine.recovery, dengine.engine.replica, dengine.engine.snapshot, dengine.etcd.*,
               dengine.grpc.*, dengine.kv.access, dengine.kv.encoding, dengine.kv.history, dengine.kv.lease, dengine.kv.memory,
               dengine.kv.provider, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*, dengine.server.backup, dengine.server.http,
-              dengine.server.page, dengine.storage.*, dengine.testkit.simulation.*, dengine.testkit.storage
+              dengine.server.config.check, dengine.server.page, dengine.storage.*, dengine.testkit.simulation.*, dengine.testkit.storage
             </excludePackageNames>
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
