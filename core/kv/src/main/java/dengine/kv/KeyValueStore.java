@@ -19,6 +19,7 @@ import dengine.kv.lease.LeaseTable;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The key-value state machine: applies the [Command]s of the log, and serves reads. The in-memory
@@ -80,9 +81,9 @@ public interface KeyValueStore extends StateMachine {
 
   /// Returns 2, unless the store has a durable history. Version 1 has puts, deletes and swaps of
   /// single keys, with or without a time to live. Version 2 adds all other commands of clients.
-  /// Version 3 makes the [VersionHistory] durable. Version 4, which the built-in stores return,
-  /// checks all lease permissions in the log. A wrapper must forward this method and [#setVersion]
-  /// to support those two.
+  /// Version 3 makes the [VersionHistory] durable. Version 4 checks all lease permissions in the
+  /// log. Version 5, which the built-in stores return, has snapshots that consist of parts. A
+  /// wrapper must forward this method and [#setVersion] to support those three.
   @Override
   default int newestVersion() {
     return 2;
@@ -107,6 +108,15 @@ public interface KeyValueStore extends StateMachine {
   /// Reads a key.
   default Optional<KeyValue> get(Bytes key) {
     return Optional.ofNullable(find(key));
+  }
+
+  /// Runs a lookup on the calling thread, unless one of its reads of single keys would wait for the
+  /// disk. The lookup is then abandoned, so it must have no side effects. The default always runs
+  /// it.
+  ///
+  /// @return the lookup's result; null if it was abandoned
+  default <T> @Nullable T withoutWaiting(Supplier<T> lookup) {
+    return lookup.get();
   }
 
   /// Reads a key; null if it does not exist. Like [#get], but does not allocate an [Optional].

@@ -23,6 +23,9 @@ import org.jetbrains.annotations.ApiStatus;
 @SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class StateOutput {
 
+  /// The first version of the state machine whose snapshots consist of parts.
+  public static final int PARTS_VERSION = 5;
+
   /// Version byte of the format, and that of a state with leases.
   static final byte VERSION = 1;
 

@@ -7,10 +7,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /// The snapshots of one node. A snapshot exists from the moment that its complete contents and its
 /// final name are durable (rule C5). A crash before that leaves a partial file, which the store
 /// deletes or completes, and never treats as a snapshot.
+///
+/// A snapshot is one file, or a manifest with [SnapshotParts]. To peers, both are one sequence of
+/// bytes. Support for parts is optional.
 ///
 /// A node calls the store from several threads concurrently: one takes snapshots, one sends and
 /// receives them, one restores them, and any thread may list them. Each returned object is used by
@@ -21,7 +26,7 @@ public interface SnapshotStore {
   /// A finished snapshot.
   ///
   /// @param point where it was taken
-  /// @param bytes length of its file
+  /// @param bytes length of its file, or of its manifest and all parts
   /// @param fingerprint the fingerprint of its contents; two files with the same position and
   ///     fingerprint are the same
   /// @param createdMillis the wall-clock time when the snapshot was taken, for operators and
@@ -41,6 +46,20 @@ public interface SnapshotStore {
   ///
   /// @throws StorageException if the disk operation fails
   Writing create(SnapshotPoint point) throws StorageException;
+
+  /// Creates a snapshot that consists of parts.
+  ///
+  /// @param throttle wraps each stream to which a part is written or copied
+  /// @return empty (the default) if this store does not support parts
+  default Optional<WritingParts> createParts(
+      SnapshotPoint point, UnaryOperator<OutputStream> throttle) throws StorageException {
+    return Optional.empty();
+  }
+
+  /// Checks that there is space to write this many bytes. The default does nothing.
+  ///
+  /// @throws StorageException.DiskFull if there is not
+  default void requireSpace(long bytes) throws StorageException {}
 
   /// Creates a copy of a state that was found to be wrong, for an operator to examine. It replaces
   /// the previous such copy, and is never listed as a snapshot.
@@ -82,6 +101,19 @@ public interface SnapshotStore {
     void close() throws StorageException;
   }
 
+  /// A snapshot whose parts are being added.
+  interface WritingParts extends SnapshotParts.Writer, AutoCloseable {
+
+    /// Completes the snapshot: makes the parts durable, and then their manifest.
+    ///
+    /// @param format see [SnapshotParts#format]
+    Snapshot finish(String format) throws StorageException;
+
+    /// Deletes the new parts unless [#finish] succeeded.
+    @Override
+    void close() throws StorageException;
+  }
+
   /// Copies the part of a state that belongs in a backup.
   @FunctionalInterface
   interface StateFilter {
@@ -94,13 +126,37 @@ public interface SnapshotStore {
 
     Snapshot snapshot();
 
-    /// Reads raw bytes from the file.
+    /// The parts; empty (the default) if the snapshot is one file.
+    default Optional<SnapshotParts> parts() {
+      return Optional.empty();
+    }
+
+    /// The bytes of this snapshot that a later one cannot reuse; all of them by default.
+    default long rewrittenBytes() {
+      return snapshot().bytes();
+    }
+
+    /// Reads the whole snapshot and verifies its checksums.
+    ///
+    /// @param cancelled asked regularly; once it is true, the rest is not verified
+    /// @throws StorageException.Corrupt if it is corrupt
+    default void verify(BooleanSupplier cancelled) throws IOException {
+      try (InputStream state = stream()) {
+        byte[] buffer = new byte[64 << 10];
+        while (!cancelled.getAsBoolean() && state.read(buffer) >= 0) {
+          // Reading verifies the checksums.
+        }
+      }
+    }
+
+    /// Reads raw bytes from the file, or from the manifest followed by all parts.
     ///
     /// @param length the maximum bytes; fewer are returned only at the end of the file
     byte[] read(long offset, int length) throws StorageException;
 
-    /// The bytes that the state machine wrote, from the beginning. The stream verifies each block
-    /// before it returns any byte of it, and the whole file before it reports the end.
+    /// The state as [StateMachine.View#writeTo] writes it, from the beginning. The stream verifies
+    /// the whole snapshot before it reports the end. In a single file, it also verifies each block
+    /// before it returns any byte of it.
     ///
     /// @throws StorageException.Corrupt as an unchecked exception from `read`, naming file and
     ///     offset
@@ -148,7 +204,13 @@ public interface SnapshotStore {
     /// last few MiB.
     long received();
 
-    /// Appends the next chunk.
+    /// The [format][SnapshotParts#format] of the parts, once their manifest has arrived; empty (the
+    /// default) until then, and for a single file.
+    default Optional<String> format() {
+      return Optional.empty();
+    }
+
+    /// Appends the next chunk. [#received] may advance further, past parts that this node has.
     ///
     /// @param offset the offset of the chunk; must be [#received]
     void write(long offset, byte[] bytes) throws StorageException;

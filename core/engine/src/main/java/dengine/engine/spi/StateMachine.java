@@ -147,6 +147,55 @@ public interface StateMachine extends AutoCloseable {
     restore(snapshot, index, time);
   }
 
+  /// Whether snapshots consist of [SnapshotParts] from now on, which [View#writeParts] writes.
+  /// False by default. Called on the apply thread, together with [#view].
+  ///
+  /// Releases up to 0.3.0 cannot read such snapshots. Return true only from a version on that no
+  /// such release has, see [#setVersion]. A wrapper that forwards this method must also forward
+  /// [#canRestore], [#restoreParts] and [#scrub].
+  default boolean writesParts() {
+    return false;
+  }
+
+  /// Whether [#restoreParts] supports a format; false by default. Peers then send this node
+  /// snapshots in that format, and otherwise in one that [#restore] reads. Called from any thread.
+  default boolean canRestore(String format) {
+    return false;
+  }
+
+  /// Like [#restore], but for a snapshot in a format that the machine [supports][#canRestore]. The
+  /// checksums of the parts have been verified. A digest that is stored in them proves nothing
+  /// about the records, so compute it again.
+  ///
+  /// @throws StorageException.Corrupt if the parts do not hold a valid state
+  default void restoreParts(SnapshotParts parts, long index, long term, long time)
+      throws IOException {
+    throw new IOException("this state machine cannot restore the format " + parts.format());
+  }
+
+  /// Starts to verify all stored data, for a machine whose snapshots do not read it. The node does
+  /// that once a day, and before it repairs a peer whose state differs. Called on the snapshot
+  /// thread, concurrently with [#apply].
+  ///
+  /// @return empty (the default) if there is nothing to verify
+  default Optional<Scrub> scrub() {
+    return Optional.empty();
+  }
+
+  /// A verification of the stored data, in small steps. Used by one thread.
+  interface Scrub extends AutoCloseable {
+
+    /// Verifies about this many more bytes. Unreadable data is also [reported][#onCorruption].
+    ///
+    /// @return whether any are left. False also if a snapshot has replaced the state
+    /// @throws DigestMismatchException in the last step, if the records do not add up to the digest
+    boolean advance(long bytes) throws IOException;
+
+    /// Releases the scrub's resources. Called exactly once.
+    @Override
+    void close();
+  }
+
   /// A point-in-time view of the state.
   interface View extends AutoCloseable {
 
@@ -156,6 +205,24 @@ public interface StateMachine extends AutoCloseable {
     /// @throws DigestMismatchException after writing everything, if the records no longer add up to
     ///     the [StateMachine#digest] that the machine had when the view was taken
     void writeTo(OutputStream out) throws IOException;
+
+    /// Called instead of [#writeTo] if the machine [writes parts][StateMachine#writesParts]. The
+    /// default writes the whole state as one part.
+    ///
+    /// @return the format of the parts, with the same syntax as their names
+    /// @throws OutdatedViewException to be called again on a newer view
+    default String writeParts(SnapshotParts.Writer parts) throws IOException {
+      parts.write("state", this::writeTo);
+      return SnapshotParts.STREAM;
+    }
+
+    /// A lower bound of the disk space that a snapshot of this view needs; 0 by default. The node
+    /// does not start a snapshot that cannot fit.
+    ///
+    /// @param asParts whether [#writeParts] would be called, or [#writeTo]
+    default long minBytes(boolean asParts) {
+      return 0;
+    }
 
     /// Releases the view. Called exactly once, on any thread, even if [#writeTo] was not called.
     @Override

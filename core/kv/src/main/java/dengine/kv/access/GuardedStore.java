@@ -15,6 +15,7 @@ import dengine.api.Values;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.SnapshotParts;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.Footprint;
@@ -40,6 +41,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A store wrapper that enforces access control. It applies a caller's command only if the rules
@@ -378,9 +380,23 @@ public final class GuardedStore implements KeyValueStore {
 
   @Override
   public void restore(InputStream snapshot, long index, long term, long time) throws IOException {
+    replaceState(() -> inner.restore(snapshot, index, term, time));
+  }
+
+  @Override
+  public void restoreParts(SnapshotParts parts, long index, long term, long time)
+      throws IOException {
+    replaceState(() -> inner.restoreParts(parts, index, term, time));
+  }
+
+  private interface Restore {
+    void run() throws IOException;
+  }
+
+  private void replaceState(Restore restore) throws IOException {
     restoringFrom = inner.revision();
     try {
-      inner.restore(snapshot, index, term, time);
+      restore.run();
       changed();
     } finally {
       restoringFrom = -1;
@@ -486,6 +502,26 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public Optional<View> view() {
     return inner.view();
+  }
+
+  @Override
+  public boolean writesParts() {
+    return inner.writesParts();
+  }
+
+  @Override
+  public boolean canRestore(String format) {
+    return inner.canRestore(format);
+  }
+
+  @Override
+  public Optional<Scrub> scrub() {
+    return inner.scrub();
+  }
+
+  @Override
+  public <T> @Nullable T withoutWaiting(Supplier<T> lookup) {
+    return inner.withoutWaiting(lookup);
   }
 
   @Override
