@@ -16,6 +16,7 @@ final class ApplyQueue {
   private final RaftState state;
   private final ArrayDeque<Batch> outstanding = new ArrayDeque<>();
   private long outstandingBytes;
+  private long totalBytes;
   private long handedOut;
   private boolean reading;
 
@@ -29,6 +30,11 @@ final class ApplyQueue {
   /// Bytes handed out and not yet reported as applied.
   long outstandingBytes() {
     return outstandingBytes;
+  }
+
+  /// Bytes handed out since the start.
+  long totalBytes() {
+    return totalBytes;
   }
 
   /// Hands out as much as is committed, durable and within the budget.
@@ -109,6 +115,7 @@ final class ApplyQueue {
     }
     handedOut = last;
     outstandingBytes += bytes;
+    totalBytes += bytes;
     outstanding.add(new Batch(handedOut, bytes, fromMemory));
     state.emit(new Effect.Apply(entries));
   }

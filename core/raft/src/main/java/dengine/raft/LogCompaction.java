@@ -6,10 +6,7 @@ import java.util.Optional;
 /// follower that needs dropped entries catches up by a snapshot (InstallSnapshot).
 final class LogCompaction {
 
-  /// After so many snapshots in a row compaction no longer waits for peers that are being sent an
-  /// older one: they may receive it more slowly than the log grows. They get the next snapshot
-  /// then.
-  static final int MAX_DEFERRALS = 16;
+  private static final long DEFAULT_MAX_DEFERRED_BYTES = 1L << 30;
 
   private final RaftState state;
   private final FollowerLogic followerLogic;
@@ -19,8 +16,12 @@ final class LogCompaction {
   /// none.
   private long compactableTo;
 
-  /// Snapshots taken since the last compaction while a peer was waiting for one.
-  private int deferrals;
+  /// Once the log has grown by this much, compaction no longer waits for peers that are being sent
+  /// a snapshot: they may receive it more slowly than the log grows. They get a newer one then.
+  private long maxDeferredBytes = DEFAULT_MAX_DEFERRED_BYTES;
+
+  /// [ApplyQueue#totalBytes] when compaction began to wait for a peer; -1 while it does not wait.
+  private long deferredAt = -1;
 
   /// A snapshot that has arrived, and waits until the log that it replaces is no longer being read.
   private Optional<SnapshotPoint> fetched = Optional.empty();
@@ -57,7 +58,10 @@ final class LogCompaction {
         position.term());
     long covered = Math.min(point.position().index(), state.applied());
     compactableTo = Math.max(compactableTo, Math.min(covered, keepFrom - 1));
-    deferrals = isPeerAwaitingSnapshot() ? deferrals + 1 : 0;
+  }
+
+  void limitDeferral(long bytes) {
+    maxDeferredBytes = bytes;
   }
 
   /// Installs and compacts as soon as nothing stands in the way any more. Called after every event.
@@ -71,11 +75,16 @@ final class LogCompaction {
   /// next snapshot, and so on (rule C7). But they do not stay for ever.
   private void compact() {
     long upTo = Math.min(compactableTo, state.firstReadForPeers() - 1);
-    if (upTo <= state.log().base().index()
-        || (deferrals < MAX_DEFERRALS && isPeerAwaitingSnapshot())) {
+    if (upTo <= state.log().base().index()) {
       return;
     }
-    deferrals = 0;
+    if (isPeerAwaitingSnapshot()) {
+      deferredAt = deferredAt < 0 ? applyQueue.totalBytes() : deferredAt;
+      if (applyQueue.totalBytes() - deferredAt < maxDeferredBytes) {
+        return;
+      }
+    }
+    deferredAt = -1;
     Position position = new Position(upTo, state.log().termAt(upTo));
     state.log().compactTo(upTo);
     state.emit(new Effect.Compact(position));
@@ -152,6 +161,7 @@ final class LogCompaction {
       state.reset(point, applyQueue.handedOut());
       applyQueue.skipTo(index);
       compactableTo = 0;
+      deferredAt = -1;
       installing = index;
       state.emit(new Effect.Install(point));
     }

@@ -165,6 +165,12 @@ public final class Raft {
     state.setQuarantined(quarantined);
   }
 
+  /// Sets by how many bytes a leader's log may grow while its compaction waits for peers that are
+  /// receiving a snapshot (rule C7); 1 GiB by default. The size of a snapshot is a good choice.
+  public void limitLogForTransfers(long bytes) {
+    logCompaction.limitDeferral(bytes);
+  }
+
   /// Makes a leader append a no-op at its next tick if its log ends just before this index.
   public void requireLogUpTo(long index) {
     leaderLogic.requireLogUpTo(index);

@@ -214,12 +214,13 @@ final class LogCompactionTest {
   @DisplayName("C7: nor without end for one that takes a snapshot more slowly than the log grows")
   void theLogDoesNotWaitForEverForAPeerThatIsSlow() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
-    for (int i = 1; i < LogCompaction.MAX_DEFERRALS; i++) {
+    s.raft(1).limitLogForTransfers(1000);
+    for (int i = 1; i < 20; i++) {
       s.proposes(1, "c").deliversAll().takesSnapshot(1).beats(1);
       assertThat(s.raft(1).base().index()).as("after %d snapshots", i).isEqualTo(3);
     }
 
-    s.proposes(1, "c").deliversAll().takesSnapshot(1);
+    s.proposes(1, "c".repeat(1000)).deliversAll().takesSnapshot(1);
     assertThat(s.raft(1).base()).isEqualTo(s.node(1).disk().snapshot().orElseThrow().position());
 
     s.fetches(3).deliversAll().beats(1).beats(1);
