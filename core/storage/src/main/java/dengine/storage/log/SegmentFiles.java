@@ -32,12 +32,11 @@ public final class SegmentFiles {
   private static final int ZERO_STEP_BYTES = 4 << 20;
   private static final String SPARE = "spare.seg";
 
-  /// Most dropped files that wait to be used again. Snapshots come in bursts, each of which drops
-  /// as many files as were filled since the one before.
-  private static final int MAX_DROPPED = 2;
+  /// So many dropped files may wait to be used again, however few each compaction drops.
+  private static final int MIN_REUSED = 2;
 
-  /// Files that must fit into the free space for dropped ones to be kept: otherwise they could take
-  /// the space of the next snapshot.
+  /// The free space must be this many times as large as the dropped files that are kept, and as one
+  /// file: otherwise they could take the space of the next snapshot.
   private static final int SPACIOUS = 4;
 
   /// A file that is ready to get a header and its name.
@@ -52,6 +51,9 @@ public final class SegmentFiles {
 
   /// Dropped files of the full size. The log thread adds them, the preparing thread takes them.
   private final Queue<Path> dropped = new ConcurrentLinkedQueue<>();
+
+  /// The number of files that the previous compaction dropped.
+  private int droppedBefore;
 
   private final SegmentPreallocation<Spare> next =
       new SegmentPreallocation<>(
@@ -135,11 +137,10 @@ public final class SegmentFiles {
     List<Path> kept = new ArrayList<>();
     List<Path> deleted = new ArrayList<>();
     try {
-      boolean spacious = disk.freeBytes(directory) >= (long) SPACIOUS * options.segmentBytes();
+      int wanted = filesToReuse(segments.size());
       for (Segment segment : segments) {
         Path file = segment.path();
-        if (spacious
-            && dropped.size() + kept.size() < MAX_DROPPED
+        if (dropped.size() + kept.size() < wanted
             && segment.header().capacity() == options.segmentBytes()
             && disk.hasOneName(file)) {
           disk.rename(file, BackgroundDeletion.retired(file));
@@ -153,9 +154,22 @@ public final class SegmentFiles {
       // file under its old name.
       dropped.addAll(kept);
       gone.forEach(deletion::delete);
+      for (int extra = dropped.size() - wanted; extra > 0; extra--) {
+        Optional.ofNullable(dropped.poll()).ifPresent(deletion::delete);
+      }
     } catch (IOException e) {
       throw DiskErrors.of("delete", segments.getFirst().path(), 0, e);
     }
+  }
+
+  /// The log will fill about as many files until the next compaction as each of the last two has
+  /// dropped. The smaller number counts, because a compaction that waited for a slow peer drops far
+  /// more.
+  private int filesToReuse(int droppedNow) throws IOException {
+    int needed = Math.max(MIN_REUSED, Math.min(droppedNow, droppedBefore) + 1);
+    droppedBefore = droppedNow;
+    long affordable = disk.freeBytes(directory) / SPACIOUS / options.segmentBytes();
+    return affordable == 0 ? 0 : (int) Math.min(needed, Math.max(MIN_REUSED, affordable));
   }
 
   /// Cancels the preparation of the next file, and deletes it.
