@@ -6,4 +6,6 @@ module dengine.storage {
   requires transitive dengine.engine;
 
   exports dengine.storage;
+
+  uses dengine.engine.spi.SnapshotParts.Converter;
 }

@@ -84,6 +84,7 @@ public final class Node implements AutoCloseable {
 
   /// From before this node's restart.
   private final Optional<MetaStore.Quarantine> quarantine;
+  private final Optional<Throwable> corruption;
 
   Node(NodeParts parts, MemoryBudget memory, ReplicaMonitor.Policy policy) {
     this.memory = memory;
@@ -100,7 +101,9 @@ public final class Node implements AutoCloseable {
         new DataQuota(identity.nodeId(), stateMachine, id -> membership().membership().isVoter(id));
     this.quarantine = storage.meta().quarantine();
     quarantine.ifPresent(stored -> policy.requireRepairable(identity.nodeId(), stored));
-    NodeRecovery recovery = NodeRecovery.recover(parts);
+    NodeRecovery recovery =
+        NodeRecovery.recover(parts, policy.autoRepair() && quarantine.isEmpty());
+    this.corruption = recovery.corruption();
     Raft raft = new Raft(recovery.start(), options.raft(), parts.random(), clock.nanoTime());
     this.recoveredLast = raft.last();
     this.recoveredAll =
@@ -130,7 +133,7 @@ public final class Node implements AutoCloseable {
     if (storage.meta().isDrained()) {
       loop.replicas().placement().resumeDrain();
     }
-    loop.replicas().start(quarantine, stateMachine.digest().isPresent());
+    loop.replicas().start(quarantine, corruption, stateMachine.digest().isPresent());
     loop.components().applier().postNextDeadline();
     stateMachine.onCorruption(loop.replicas()::corrupt);
     loop.components().snapshots().taker().setMemoryBudget(memory);
@@ -701,6 +704,11 @@ public final class Node implements AutoCloseable {
   /// The thresholds for the next snapshot. The default ones grow with the state.
   public SnapshotPolicy snapshotPolicy() {
     return loop.components().snapshots().taker().policy();
+  }
+
+  /// What this node's snapshots have written, and how often their data was verified.
+  public SnapshotUpkeep snapshotUpkeep() {
+    return loop.components().snapshots().upkeep();
   }
 
   /// This node's snapshot statistics.

@@ -79,6 +79,7 @@ final class NodeLifecycle {
             name,
             id,
             storage.snapshots(),
+            parts.stateMachine(),
             options.snapshots(),
             clock,
             execution,

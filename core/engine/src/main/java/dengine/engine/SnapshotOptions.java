@@ -39,8 +39,9 @@ public record SnapshotOptions(
   private static final long MIN_RATE = 64 << 10;
 
   /// The defaults: a snapshot after 100 000 entries, 256 MiB of entries, or an hour. The first two
-  /// grow with the state. The node keeps two snapshots, and 100 000 entries or
-  /// 256 MiB of the log before the newest.
+  /// grow with the bytes that a snapshot has to rewrite. The node keeps two snapshots, and 100 000
+  /// entries or 256 MiB of the log before the newest. If snapshots consist of the state machine's
+  /// own files, as with RocksDB, one is taken after 64 MiB, and only one is kept.
   public static final SnapshotOptions DEFAULT =
       new SnapshotOptions(
           SnapshotPolicy.firstOf(

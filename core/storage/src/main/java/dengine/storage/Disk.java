@@ -45,6 +45,15 @@ public interface Disk {
   /// Renames a file atomically. Replaces the file that has the new name, if there is one.
   void rename(Path from, Path to) throws IOException;
 
+  /// Gives a file a second name, as a hard link. Until [#forceDirectory] returns, a power cut may
+  /// undo that.
+  ///
+  /// @return false (the default) if that is not possible, for example on another file system
+  /// @throws IOException when the file does not exist
+  default boolean link(Path file, Path name) throws IOException {
+    return false;
+  }
+
   /// Deletes a file or an empty directory. An open file stays usable until it is closed, and so
   /// does one that [#rename] replaces. On Windows, [#rename] instead waits up to 10 s for the
   /// replaced file to be closed, and then fails.

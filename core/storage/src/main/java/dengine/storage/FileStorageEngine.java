@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// Stores a node's data in the files of one directory: `LOCK`, `IDENTITY`, the log's files
-/// `log-….seg` and the snapshots `snapshot-….snap`. Other files are left alone.
-/// `docs/disk-formats.md` describes the formats and recovery.
+/// `log-….seg`, the snapshots `snapshot-….snap` and their parts `part-…`. Other files are left
+/// alone. `docs/disk-formats.md` describes the formats and recovery.
 ///
 /// A directory is new until [MetaStore#establish] is called; nothing can be appended before that.
 /// One thread opens the directory and establishes its identity; [LogStore] says which threads use
@@ -110,7 +110,7 @@ public final class FileStorageEngine implements StorageEngine {
         requireLog(directory, logFiles);
         refuseDamaged(directory, expected, options, logFiles, snapshots);
       }
-      deleteLeftovers(disk, found);
+      deleteLeftovers(disk, directory, found, snapshots.unusedParts(found));
       disk.create(directory.resolve(DirectoryFence.PROBE)).close();
       disk.delete(directory.resolve(DirectoryFence.PROBE));
       if (identity.isEmpty() && !logFiles.isEmpty()) {
@@ -208,7 +208,15 @@ public final class FileStorageEngine implements StorageEngine {
     return found.stream().filter(file -> SegmentFiles.number(file).isPresent()).toList();
   }
 
-  private static void deleteLeftovers(Disk disk, List<Path> found) throws IOException {
+  private static void deleteLeftovers(
+      Disk disk, Path directory, List<Path> found, List<Path> unusedParts) throws IOException {
+    if (!unusedParts.isEmpty()) {
+      // After a kill, a power cut could still bring back the manifest that listed them.
+      disk.forceDirectory(directory);
+    }
+    for (Path file : unusedParts) {
+      disk.delete(file);
+    }
     for (Path file : SnapshotNames.leftovers(found)) {
       disk.delete(file);
     }

@@ -8,11 +8,14 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
@@ -263,8 +266,19 @@ public final class SimulatedDisk implements Disk {
   }
 
   @Override
-  public boolean hasOneName(Path file) {
+  public boolean link(Path file, Path name) throws IOException {
+    change("link", name);
+    Content content = existing(file);
+    if (names.now.containsKey(name)) {
+      return false;
+    }
+    names.change(null, name, content);
     return true;
+  }
+
+  @Override
+  public boolean hasOneName(Path file) {
+    return Collections.frequency(names.now.values(), names.now.get(file)) <= 1;
   }
 
   @Override
@@ -292,7 +306,8 @@ public final class SimulatedDisk implements Disk {
 
   @Override
   public long freeBytes(Path directory) {
-    long used = names.now.values().stream().mapToLong(content -> content.now.length).sum();
+    long used =
+        names.now.values().stream().distinct().mapToLong(content -> content.now.length).sum();
     return Math.max(0, capacity - used);
   }
 
@@ -523,13 +538,13 @@ public final class SimulatedDisk implements Disk {
 
     /// The content of every file that may have a name after a power cut.
     List<Content> reachable() {
-      List<Content> all = new ArrayList<>(durable.values());
+      Set<Content> all = new LinkedHashSet<>(durable.values());
       for (Change change : unsynced) {
-        if (change.content != null && !all.contains(change.content)) {
+        if (change.content != null) {
           all.add(change.content);
         }
       }
-      return all;
+      return List.copyOf(all);
     }
 
     /// Copies all names, with copies of their content.

@@ -27,8 +27,9 @@ final class AccessGate {
     if (open) {
       return true;
     }
+    // A node that waits for a repair of its snapshot has an applied index, but no state.
     boolean knows =
-        node.hasCaughtUp()
+        (node.hasCaughtUp() && node.appliedIndex() <= store.revision())
             || (leastRevision != AuthRevisionFile.NONE && store.revision() >= leastRevision);
     if (knows) {
       open = true;

@@ -7,6 +7,7 @@ import dengine.engine.NodeStatus;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.SnapshotActivity;
 import dengine.engine.SnapshotOptions;
+import dengine.engine.SnapshotUpkeep;
 import dengine.engine.latency.WriteStages;
 import dengine.engine.spi.Capacity;
 import dengine.raft.ClusterVersion;
@@ -41,6 +42,7 @@ final class NodeMeters {
     Meters<NodeStatus> status = meters.of(n -> cached.of(n::status));
     Meters<ReplicaStatus> replicas = meters.of(n -> n.node().replicas());
     Meters<SnapshotActivity> snapshots = meters.of(n -> n.node().snapshotActivity());
+    bindUpkeep(meters.of(n -> n.node().snapshotUpkeep()));
     bindRaft(meters, status);
     bindVersions(replicas, node.node().replicas().member(node.nodeId()));
     bindReplicas(replicas, node.nodeId());
@@ -357,6 +359,22 @@ final class NodeMeters {
     activity.counter("dengine.snapshot.taken", "snapshots taken", SnapshotActivity::taken);
     activity.counter(
         "dengine.snapshot.failed", "failed attempts to take a snapshot", SnapshotActivity::failed);
+  }
+
+  private static void bindUpkeep(Meters<SnapshotUpkeep> upkeep) {
+    upkeep.counter(
+        "dengine.snapshot.written",
+        BYTES,
+        "bytes that snapshots have written, without the parts that they reused or linked",
+        SnapshotUpkeep::bytesWritten);
+    upkeep.counter(
+        "dengine.scrub.finished",
+        "finished verifications of the data that snapshots reuse",
+        SnapshotUpkeep::scrubs);
+    upkeep.counter(
+        "dengine.scrub.failed",
+        "verifications that found corrupt or unreadable data",
+        SnapshotUpkeep::scrubsFailed);
   }
 
   private static double newest(NodeStatus now, ToDoubleFunction<NodeStatus.Kept> value) {

@@ -19,9 +19,6 @@ import dengine.raft.Membership;
 import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
 import dengine.raft.Ticket;
-import java.io.FilterInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +27,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Owns the state machine. Applies committed entries in order, then completes the calls that wait
@@ -518,8 +514,9 @@ public final class Applier {
   /// A state machine that fails to give a view is not broken: only the snapshot fails.
   private ViewResult view() {
     try {
+      boolean asParts = stateMachine.writesParts();
       return new ViewResult.Taken(
-          state.point(), stateMachine.view(), state.keepFrom(), state.totalBytes());
+          state.point(), stateMachine.view(), asParts, state.keepFrom(), state.totalBytes());
     } catch (Throwable failure) {
       return new ViewResult.Failed(failure);
     }
@@ -538,13 +535,7 @@ public final class Applier {
     if (point.position().index() > applied) {
       Thread.interrupted(); // a callback may have left the flag set, and that would close the file
       try (SnapshotStore.Reading reading = snapshots.open(point.position())) {
-        versions.requireNotRetired(point.membership().version());
-        stateMachine.setVersion(point.membership().version().stateMachine());
-        stateMachine.restore(
-            new AbortableInput(reading.stream(), () -> closing),
-            point.position().index(),
-            point.position().term(),
-            point.time());
+        SnapshotRestore.run(stateMachine, point, reading, () -> closing);
       } catch (Throwable failure) {
         broken = true;
         String what = "the snapshot at " + point.position() + " could not be installed";
@@ -591,11 +582,13 @@ public final class Applier {
     ///
     /// @param point the position of the view; empty if no snapshot can be taken there
     /// @param view the receiver closes it; empty if the state machine does not support snapshots
+    /// @param asParts see [StateMachine#writesParts]
     /// @param keepFrom the first entry that the log has to keep after a snapshot of this view
     /// @param totalBytes of all entries applied by this process
     record Taken(
         Optional<SnapshotPoint> point,
         Optional<StateMachine.View> view,
+        boolean asParts,
         long keepFrom,
         long totalBytes)
         implements ViewResult {
@@ -615,45 +608,5 @@ public final class Applier {
 
     /// Closes the view, if there is one.
     void release();
-  }
-
-  /// Reading from this stream fails once the node is closing: closing must not wait until gigabytes
-  /// are read.
-  private static final class AbortableInput extends FilterInputStream {
-
-    private final BooleanSupplier aborted;
-
-    AbortableInput(InputStream in, BooleanSupplier aborted) {
-      super(in);
-      this.aborted = aborted;
-    }
-
-    @Override
-    public int read() throws IOException {
-      check();
-      return in.read();
-    }
-
-    @Override
-    public int read(byte[] bytes, int offset, int length) throws IOException {
-      check();
-      return in.read(bytes, offset, length);
-    }
-
-    @Override
-    public long skip(long count) throws IOException {
-      check();
-      return in.skip(count);
-    }
-
-    /// Does nothing: the caller closes the stream below.
-    @Override
-    public void close() {}
-
-    private void check() throws IOException {
-      if (aborted.getAsBoolean()) {
-        throw new IOException("the snapshot restore was cancelled: the node is closing");
-      }
-    }
   }
 }

@@ -532,6 +532,7 @@ public final class EventLoop implements EventQueue {
   private void sendSnapshot(Effect.SendSnapshot send) {
     if (!replicas.distrustsSnapshots()) { // otherwise the next leader will
       replicas.sendReport(send.to()); // the peer's CommitGuard waits for it
+      raft.limitLogForTransfers(components.snapshots().maxLogBytesForTransfers());
       effects.add(send);
     }
   }

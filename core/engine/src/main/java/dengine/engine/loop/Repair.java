@@ -16,9 +16,12 @@ import dengine.raft.RoleChange;
 import dengine.raft.SnapshotPoint;
 import java.lang.System.Logger;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +72,11 @@ final class Repair {
   private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
 
   private long snapshotAt;
+
+  private record Verification(long neededIndex, CompletableFuture<Void> result) {}
+
+  /// On the leader, for each peer that has asked for a repair.
+  private final Map<Integer, Verification> verifications = new HashMap<>();
 
   Repair(
       int self,
@@ -126,14 +134,26 @@ final class Repair {
       own.restored(hasDigest);
       return () -> restored(hasDigest, now);
     }
-    Applier applier = loop.components().applier();
-    own.quarantined(stored.reason());
     own.origin().decided(Long.MAX_VALUE);
+    return awaitSnapshot(stored.reason(), stored.index());
+  }
+
+  /// Like [#resume], for a node whose own snapshot has turned out to be corrupt at startup.
+  Runnable startWithoutState(Throwable cause) {
+    corruption = cause;
+    Runnable firstTurn = awaitSnapshot("its state is corrupt: " + cause.getMessage(), 0);
+    started(true);
+    return firstTurn;
+  }
+
+  private Runnable awaitSnapshot(String reason, long untrustedIndex) {
+    Applier applier = loop.components().applier();
+    own.quarantined(reason);
     raft.setQuarantined(true);
     applier.pause();
     return () ->
         applier.quarantine(
-            stored.index(),
+            untrustedIndex,
             (index, view) -> {
               view.release();
               loop.run(() -> request(index));
@@ -417,13 +437,28 @@ final class Repair {
     }
     NodeSnapshots snapshots = loop.components().snapshots();
     if (snapshots.newestIndex() >= index) {
-      long term = raft.roleChange().term();
-      snapshots.transfers().sendUnlessBusy(new Effect.SendSnapshot(peer, term, SESSION));
+      if (request.unreadable()
+          || own.isDigestFaulty(raft.membership())
+          || isVerified(peer, index)) {
+        long term = raft.roleChange().term();
+        snapshots.transfers().sendUnlessBusy(new Effect.SendSnapshot(peer, term, SESSION));
+      }
     } else if (raft.applied() < index) {
       raft.requireLogUpTo(index);
     } else if (snapshot.isDone() && now - snapshotAt >= RETRY.toNanos()) {
       snapshotAt = now;
       snapshot = snapshots.taker().request();
     }
+  }
+
+  /// Whether this node's records have matched their digest since a peer asked for its repair. The
+  /// peer may differ only because it has recounted a copy of them, and would then differ again.
+  private boolean isVerified(int peer, long index) {
+    Verification last = verifications.get(peer);
+    if (last == null || last.neededIndex != index || last.result.isCompletedExceptionally()) {
+      last = new Verification(index, loop.components().snapshots().taker().verifyState());
+      verifications.put(peer, last);
+    }
+    return last.result.state() == Future.State.SUCCESS;
   }
 }

@@ -135,8 +135,10 @@ public final class ReplicaMonitor {
   /// Connects to the other components. Called once, before the first turn.
   ///
   /// @param stored the quarantine from before a restart
+  /// @param corruption why the node has no state; never together with a quarantine
   /// @param hasDigest whether the state machine has one
-  public void start(Optional<Quarantine> stored, boolean hasDigest) {
+  public void start(
+      Optional<Quarantine> stored, Optional<Throwable> corruption, boolean hasDigest) {
     comparesDigests = hasDigest;
     if (hasDigest) {
       own.origin().resume(storedOrigin);
@@ -165,7 +167,10 @@ public final class ReplicaMonitor {
                         own.failedRecount(
                             "its state is corrupt: " + mismatch.getMessage(), now())));
     versions.update(ClusterVersion.OLDEST);
-    Optional<Runnable> resumption = stored.map(it -> repair.resume(it, hasDigest, now()));
+    Optional<Runnable> resumption =
+        stored
+            .map(it -> repair.resume(it, hasDigest, now()))
+            .or(() -> corruption.map(repair::startWithoutState));
     publish();
     resumption.ifPresent(loop::run);
   }

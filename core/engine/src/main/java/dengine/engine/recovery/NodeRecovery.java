@@ -28,16 +28,22 @@ import java.util.TreeMap;
 /// @param applied the position of the state machine, for the applier
 /// @param effective the newest configuration, committed or not
 /// @param committed the newest committed configuration
+/// @param corruption why the state machine has no usable state until a peer has repaired it
 public record NodeRecovery(
-    Raft.Start start, AppliedState applied, Configuration effective, Configuration committed) {
+    Raft.Start start,
+    AppliedState applied,
+    Configuration effective,
+    Configuration committed,
+    Optional<Throwable> corruption) {
 
   /// What the disk holds of the log after recovery.
   private record DiskLog(HardState hardState, RecoveredLog log, List<Entry> memberships) {}
 
   /// Runs the recovery. May take as long as reading a snapshot once or twice.
   ///
+  /// @param mayRepair whether the node may replace a corrupt state with a peer's
   /// @throws StorageException if log, snapshots and state machine contradict each other
-  public static NodeRecovery recover(NodeParts parts) {
+  public static NodeRecovery recover(NodeParts parts, boolean mayRepair) {
     StorageEngine storage = parts.storage();
     Optional<SnapshotPoint> newest =
         storage.snapshots().latest().map(SnapshotStore.Snapshot::point);
@@ -49,9 +55,22 @@ public record NodeRecovery(
     storage.meta().recordVersion(version);
     // The state machine comes first: if the snapshot cannot be read, the log must still be
     // untouched.
-    long applied = StateMachineRecovery.recover(parts, newest, recovered.log());
+    boolean repairable = mayRepair && hasOtherVoters(parts, newest, recovered.memberships());
+    var state = StateMachineRecovery.recover(parts, newest, recovered.log(), repairable);
     DiskLog disk = recoverLog(storage.log(), recovered, newest);
-    return assemble(parts, newest, disk, applied);
+    return assemble(parts, newest, disk, state);
+  }
+
+  private static boolean hasOtherVoters(
+      NodeParts parts, Optional<SnapshotPoint> newest, List<Entry> memberships) {
+    if (newest.isEmpty()) {
+      return false;
+    }
+    Membership latest =
+        !memberships.isEmpty() && memberships.getLast().index() > newest.get().position().index()
+            ? Membership.decode(memberships.getLast().payload())
+            : newest.get().membership();
+    return latest.voters().stream().anyMatch(voter -> voter != parts.identity().nodeId());
   }
 
   private static ClusterVersion versionOf(Optional<SnapshotPoint> snapshot) {
@@ -106,7 +125,10 @@ public record NodeRecovery(
   }
 
   private static NodeRecovery assemble(
-      NodeParts parts, Optional<SnapshotPoint> newest, DiskLog disk, long applied) {
+      NodeParts parts,
+      Optional<SnapshotPoint> newest,
+      DiskLog disk,
+      StateMachineRecovery.Result state) {
     Raft.Bootstrap bootstrap = bootstrap(parts, disk.log);
     Optional<Membership> founders = parts.storage().meta().founders();
     Membership initial =
@@ -133,7 +155,7 @@ public record NodeRecovery(
             memberships,
             disk.hardState,
             disk.log,
-            applied);
+            state.applied());
     Configuration committed =
         bootstrap == Raft.Bootstrap.FOUND
             ? new Configuration(0, Membership.NONE, true)
@@ -142,11 +164,12 @@ public record NodeRecovery(
         bootstrap == Raft.Bootstrap.FOUND ? new Configuration(0, base, false) : committed;
     for (Entry entry : memberships) {
       // What the state machine has applied is committed, and the core does not report it again.
-      boolean isCommitted = entry.index() <= applied;
+      boolean isCommitted = entry.index() <= state.applied();
       effective = configuration(entry, isCommitted);
       committed = isCommitted ? effective : committed;
     }
-    return new NodeRecovery(start, applied(parts, newest, start), effective, committed);
+    return new NodeRecovery(
+        start, applied(parts, newest, start), effective, committed, state.corruption());
   }
 
   /// Whether a snapshot names the members' disks. The backup that a cluster was restored from does

@@ -1,7 +1,7 @@
 package dengine.engine.recovery;
 
 import dengine.engine.Persistence;
-import dengine.engine.replica.SupportedVersions;
+import dengine.engine.apply.SnapshotRestore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
@@ -10,7 +10,6 @@ import dengine.raft.Position;
 import dengine.raft.RecoveredLog;
 import dengine.raft.SnapshotPoint;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.util.Optional;
 
@@ -27,12 +26,22 @@ import java.util.Optional;
 /// removes applied entries from the log (rule D9). If the node's own state is ahead of the log
 /// anyway, that state is the only evidence that the log has lost what it promised to keep, and the
 /// node refuses to start.
+///
+/// A corrupt part is corrupt in every snapshot that shares it, and a linked one in the machine's
+/// own files too. The node may then have no intact copy of its state, but still has its log and its
+/// vote. So it starts without a state if a peer can repair it.
 final class StateMachineRecovery {
 
   /// Why the node cannot continue from the state machine's state.
   ///
   /// @param foreign the state belongs to another node, so it says nothing about this log
   private record Mismatch(boolean foreign, String what) {}
+
+  /// The outcome of the recovery.
+  ///
+  /// @param applied the index from which the node continues
+  /// @param corruption why the machine does not have the state at that index; empty if it has
+  record Result(long applied, Optional<Throwable> corruption) {}
 
   private static final Logger LOG = System.getLogger(StateMachineRecovery.class.getName());
 
@@ -52,19 +61,20 @@ final class StateMachineRecovery {
   ///
   /// @param newest the newest snapshot; the log begins there or earlier
   /// @param log the log as found on disk
-  /// @return index of the last entry that the state machine has applied
+  /// @param repairable whether the node may wait for a peer's snapshot
   /// @throws StorageException if the states contradict each other and the node must not repair that
-  static long recover(NodeParts parts, Optional<SnapshotPoint> newest, RecoveredLog log) {
+  static Result recover(
+      NodeParts parts, Optional<SnapshotPoint> newest, RecoveredLog log, boolean repairable) {
     StateMachineRecovery recovery = new StateMachineRecovery(parts, newest);
     boolean own =
         recovery.machine.belongsTo(parts.identity(), parts.storage().meta().incarnation());
     Optional<Mismatch> mismatch = recovery.mismatch(own, log);
     mismatch.ifPresent(recovery::discard);
     if (recovery.snapshotAt.index() > recovery.machine.appliedIndex()) {
-      recovery.restore(newest.orElseThrow());
-      return recovery.snapshotAt.index();
+      return new Result(
+          recovery.snapshotAt.index(), recovery.restore(newest.orElseThrow(), repairable));
     }
-    return recovery.machine.appliedIndex();
+    return new Result(recovery.machine.appliedIndex(), Optional.empty());
   }
 
   private Optional<Mismatch> mismatch(boolean own, RecoveredLog log) {
@@ -145,18 +155,28 @@ final class StateMachineRecovery {
 
   private void verify(SnapshotPoint point) {
     try (SnapshotStore.Reading reading = parts.storage().snapshots().open(point.position())) {
-      reading.stream().transferTo(OutputStream.nullOutputStream());
+      reading.verify(() -> false);
     } catch (IOException e) {
       throw cannotRestore(point, e);
     }
   }
 
-  private void restore(SnapshotPoint point) {
-    Position position = point.position();
-    new SupportedVersions(machine).requireNotRetired(point.membership().version());
-    machine.setVersion(point.membership().version().stateMachine());
-    try (SnapshotStore.Reading reading = parts.storage().snapshots().open(position)) {
-      machine.restore(reading.stream(), position.index(), position.term(), point.time());
+  /// Returns the corruption that a peer has to repair, if there is any.
+  private Optional<Throwable> restore(SnapshotPoint point, boolean repairable) {
+    try (SnapshotStore.Reading reading = parts.storage().snapshots().open(point.position())) {
+      try {
+        if (SnapshotRestore.nativeParts(machine, reading).isPresent()) {
+          reading.verify(() -> false);
+        }
+        SnapshotRestore.run(machine, point, reading, () -> false);
+        return Optional.empty();
+      } catch (StorageException.Corrupt corrupt) {
+        if (!repairable || reading.parts().isEmpty()) {
+          throw corrupt;
+        }
+        // Without the advice in its message, because the node does start.
+        return Optional.of(new IOException(corrupt.file() + ": " + corrupt.what(), corrupt));
+      }
     } catch (IOException e) {
       throw cannotRestore(point, e);
     }

@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
 import dengine.engine.SnapshotActivity;
 import dengine.engine.SnapshotOptions;
+import dengine.engine.SnapshotUpkeep;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.EventQueue;
 import dengine.engine.log.LogWriter;
@@ -11,6 +12,7 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
+import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
 import dengine.raft.Position;
@@ -23,7 +25,11 @@ public final class NodeSnapshots {
 
   private static final int ATTEMPTS = 3;
 
+  /// See [#maxLogBytesForTransfers].
+  private static final int THRESHOLDS_PER_TRANSFER = 4;
+
   private final SnapshotStore store;
+  private final long minLogBytesForTransfers;
   private final Clock clock;
   private final SnapshotCounters counters = new SnapshotCounters();
   private final SnapshotTaker taker;
@@ -38,6 +44,7 @@ public final class NodeSnapshots {
       String name,
       int id,
       SnapshotStore store,
+      StateMachine machine,
       SnapshotOptions options,
       Clock clock,
       Execution execution,
@@ -45,13 +52,17 @@ public final class NodeSnapshots {
       long logBase,
       EventQueue loop) {
     this.store = store;
+    this.minLogBytesForTransfers =
+        THRESHOLDS_PER_TRANSFER
+            * Math.min(options.policy().maxBytes(), SnapshotOptions.DEFAULT.policy().maxBytes());
     this.clock = clock;
     this.logBase = logBase;
     UnreadableSnapshots unreadable = new UnreadableSnapshots(id, store);
     SnapshotContext node =
-        new SnapshotContext(id, store, options, clock, loop, counters, unreadable);
+        new SnapshotContext(id, store, machine, options, clock, loop, counters, unreadable);
     this.taker = new SnapshotTaker(name + "-snapshot", node, execution);
-    SnapshotSender sender = new SnapshotSender(node, transport, () -> this.logBase);
+    SnapshotSender sender =
+        new SnapshotSender(node, transport, () -> this.logBase, taker::requestPortable);
     SnapshotReceiver receiver = new SnapshotReceiver(node, transport);
     this.transfers = new SnapshotTransfers(name + "-transfer", clock, execution, sender, receiver);
   }
@@ -97,6 +108,12 @@ public final class NodeSnapshots {
     return store.latest().map(newest -> newest.point().position().index()).orElse(0L);
   }
 
+  /// How much the log may grow while its compaction waits for a peer that is receiving a snapshot.
+  /// Beyond the size of the snapshot, it is cheaper to send another one.
+  public long maxLogBytesForTransfers() {
+    return Math.max(minLogBytesForTransfers, store.latest().map(Snapshot::bytes).orElse(0L));
+  }
+
   /// Opens the newest snapshot. The caller closes it.
   public SnapshotStore.Reading openNewest() {
     for (int attempt = 1; ; attempt++) {
@@ -118,6 +135,10 @@ public final class NodeSnapshots {
 
   public SnapshotActivity activity() {
     return counters.sum();
+  }
+
+  public SnapshotUpkeep upkeep() {
+    return counters.upkeep();
   }
 
   public NodeStatus.History status() {

@@ -1,6 +1,7 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.SnapshotActivity;
+import dengine.engine.SnapshotUpkeep;
 import java.util.concurrent.atomic.LongAdder;
 
 /// Counters for snapshot statistics. Thread-safe.
@@ -14,8 +15,15 @@ final class SnapshotCounters {
   final LongAdder transfersFailed = new LongAdder();
   final LongAdder bytesSent = new LongAdder();
   final LongAdder bytesReceived = new LongAdder();
+  final LongAdder bytesWritten = new LongAdder();
+  final LongAdder scrubs = new LongAdder();
+  final LongAdder scrubsFailed = new LongAdder();
   volatile long lastBytes;
   volatile long lastMillis;
+
+  SnapshotUpkeep upkeep() {
+    return new SnapshotUpkeep(bytesWritten.sum(), scrubs.sum(), scrubsFailed.sum());
+  }
 
   SnapshotActivity sum() {
     return new SnapshotActivity(

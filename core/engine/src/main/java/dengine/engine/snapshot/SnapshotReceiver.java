@@ -1,6 +1,7 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.NodeStatus;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
@@ -19,6 +20,12 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotReceiver {
 
   private static final Logger LOG = System.getLogger(SnapshotReceiver.class.getName());
+
+  /// How the reason begins with which a node rejects a snapshot that it cannot restore.
+  static final String OTHER_FORMAT = "unsupported format: ";
+
+  /// How the reason begins with which it rejects one that fails verification.
+  static final String CORRUPT = "corrupt: ";
 
   private final SnapshotContext node;
   private final Transport transport;
@@ -110,7 +117,20 @@ final class SnapshotReceiver {
     node.counters().bytesReceived.add(piece.bytes().length);
     try {
       writeInOrder(present);
-      if (present.file.received() == present.offer.bytes()) {
+    } catch (Throwable failure) {
+      if (isRestorable(present)) { // otherwise the space for the parts does not matter
+        abort(present, failure);
+        return;
+      }
+    }
+    proceed(present);
+  }
+
+  private void proceed(Incoming present) {
+    try {
+      if (!isRestorable(present)) {
+        rejectFormat(present);
+      } else if (present.file.received() == present.offer.bytes()) {
         finish(present);
       } else {
         requestPieces(present);
@@ -118,6 +138,20 @@ final class SnapshotReceiver {
     } catch (Throwable failure) {
       abort(present, failure);
     }
+  }
+
+  private boolean isRestorable(Incoming present) {
+    String format = present.file.format().orElse(SnapshotParts.STREAM);
+    return format.equals(SnapshotParts.STREAM) || node.machine().canRestore(format);
+  }
+
+  /// This is no failure: the sender offers a portable snapshot next.
+  private void rejectFormat(Incoming present) {
+    String reason = OTHER_FORMAT + present.file.format().orElseThrow();
+    close(present);
+    sendEnd(present.from, present.offer, false, reason);
+    log(Logger.Level.INFO, "snapshot-refused", present.from, present.offer, reason);
+    node.loop().post(new Event.FetchFailed(present.position()), false);
   }
 
   /// The sender has ended the transfer.
@@ -204,15 +238,7 @@ final class SnapshotReceiver {
         new Incoming(file, window, fetch.from(), offer, node.clock().nanoTime(), patience);
     incoming = begun;
     log(Logger.Level.INFO, "snapshot-fetch", fetch.from(), offer, "from=" + file.received());
-    if (file.received() == offer.bytes()) {
-      try {
-        finish(begun);
-      } catch (Throwable failure) {
-        abort(begun, failure);
-      }
-    } else {
-      requestPieces(begun);
-    }
+    proceed(begun);
   }
 
   /// Continues with this sender: the pieces requested from the former one are requested again.
@@ -248,6 +274,10 @@ final class SnapshotReceiver {
     for (byte[] bytes = present.window.take(at); bytes != null; bytes = present.window.take(at)) {
       present.file.write(at, bytes);
       at += bytes.length;
+      if (present.file.received() > at) { // this node has the next parts already
+        at = present.file.received();
+        present.window.skipTo(at);
+      }
     }
   }
 
@@ -301,9 +331,11 @@ final class SnapshotReceiver {
   }
 
   private static String reason(Throwable failure) {
-    return failure instanceof StorageException.DiskFull
-        ? "no room: " + failure.getMessage()
-        : failure.toString();
+    return switch (failure) {
+      case StorageException.DiskFull full -> "no room: " + full.getMessage();
+      case StorageException.Corrupt corrupt -> CORRUPT + corrupt.file() + ": " + corrupt.what();
+      default -> failure.toString();
+    };
   }
 
   private void log(

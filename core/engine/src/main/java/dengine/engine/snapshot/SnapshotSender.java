@@ -14,11 +14,14 @@ import java.lang.System.Logger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Offers snapshots to peers and sends them the chunks that they request. Serves a few peers at a
 /// time while the others wait. Runs on the worker of [SnapshotTransfers].
@@ -49,8 +52,20 @@ final class SnapshotSender {
   /// Per peer the snapshot that it has received partly.
   private final Map<Integer, Position> interrupted = new HashMap<>();
 
+  /// The peers that cannot restore this node's own format, until they have received a snapshot.
+  private final Set<Integer> needPortable = new HashSet<>();
+
+  private final Supplier<CompletableFuture<Snapshot>> takePortable;
+  private CompletableFuture<?> portable = CompletableFuture.completedFuture(null);
+
   /// @param logBase index right before the log's first entry
-  SnapshotSender(SnapshotContext node, Transport transport, LongSupplier logBase) {
+  /// @param takePortable takes a snapshot that every state machine can restore
+  SnapshotSender(
+      SnapshotContext node,
+      Transport transport,
+      LongSupplier logBase,
+      Supplier<CompletableFuture<Snapshot>> takePortable) {
+    this.takePortable = takePortable;
     this.node = node;
     this.transport = transport;
     this.logBase = logBase;
@@ -100,12 +115,17 @@ final class SnapshotSender {
     if (end.complete()) {
       node.counters().sent.increment();
       interrupted.remove(from);
+      needPortable.remove(from);
       backoffs.remove(from);
       log(Logger.Level.INFO, "snapshot-sent", present, "complete");
       end(present);
       report(present.effect());
+    } else if (end.reason().startsWith(SnapshotReceiver.OTHER_FORMAT) && needPortable.add(from)) {
+      log(Logger.Level.INFO, "snapshot-converting", present, end.reason());
+      end(present);
+      waiting.put(from, present.effect());
     } else {
-      if (present.isFullySent()) {
+      if (present.isFullySent() || end.reason().startsWith(SnapshotReceiver.CORRUPT)) {
         // The bytes are sent as they are on disk, and may be damaged there.
         node.unreadable().suspect(present.position());
       }
@@ -152,21 +172,32 @@ final class SnapshotSender {
   }
 
   private void begin(long now) {
-    Iterator<Effect.SendSnapshot> next = waiting.values().iterator();
-    while (next.hasNext() && active.size() < node.options().concurrentSends()) {
-      Effect.SendSnapshot send = next.next();
-      Backoff backoff = backoffs.get(send.to());
-      if (backoff == null || backoff.isOver(now)) {
-        next.remove();
+    for (Effect.SendSnapshot send : List.copyOf(waiting.values())) {
+      if (active.size() < node.options().concurrentSends() && startsAt(send.to(), now) - now <= 0) {
+        waiting.remove(send.to());
         begin(send, now);
       }
     }
+  }
+
+  /// When to try to start a waiting transfer.
+  private long startsAt(int peer, long now) {
+    if (needPortable.contains(peer) && !portable.isDone()) {
+      return now + FIRST_WAIT;
+    }
+    Backoff backoff = backoffs.get(peer);
+    return backoff == null ? now : backoff.until(now);
   }
 
   private void begin(Effect.SendSnapshot send, long now) {
     try {
       Snapshot chosen = choose(send.to());
       SnapshotStore.Reading file = open(chosen.point().position());
+      if (needPortable.contains(send.to()) && SnapshotCost.isNative(file)) {
+        file.close();
+        awaitPortable(send);
+        return;
+      }
       active.put(
           send.to(),
           new OutgoingSnapshot(send, chosen, file, node.options().pieceTimeout().toNanos(), now));
@@ -179,6 +210,16 @@ final class SnapshotSender {
       backOff(send.to());
       report(send);
     }
+  }
+
+  /// The backoff limits the attempts if the snapshot fails, for example because it does not fit.
+  private void awaitPortable(Effect.SendSnapshot send) {
+    interrupted.remove(send.to());
+    if (portable.isDone()) {
+      portable = takePortable.get();
+    }
+    backOff(send.to());
+    waiting.put(send.to(), send);
   }
 
   private SnapshotStore.Reading open(Position position) {
@@ -238,8 +279,7 @@ final class SnapshotSender {
     }
     if (active.size() < node.options().concurrentSends()) {
       for (int peer : waiting.keySet()) {
-        Backoff backoff = backoffs.get(peer);
-        due = Math.min(due, backoff == null ? now : backoff.until(now));
+        due = Math.min(due, startsAt(peer, now));
       }
     }
     return due;
@@ -277,6 +317,9 @@ final class SnapshotSender {
     } catch (Throwable failure) {
       Effect.SendSnapshot effect = present.effect();
       String reason = failure.toString();
+      if (failure instanceof StorageException) {
+        node.unreadable().suspect(present.position());
+      }
       transport.send(
           present.peer(),
           new Message.Transfer.End(

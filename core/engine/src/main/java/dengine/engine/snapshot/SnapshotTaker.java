@@ -1,7 +1,6 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.NodeException;
-import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.memory.MemoryShare;
@@ -9,6 +8,7 @@ import dengine.engine.snapshot.ThrottledOutputStream.Pace;
 import dengine.engine.spi.DigestMismatchException;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.OutdatedViewException;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
@@ -18,20 +18,22 @@ import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
 import java.io.IOException;
 import java.lang.System.Logger;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Takes snapshots when the policy says so or on request, one at a time and in two phases: the
-/// applier takes a view of the state between two batches, and this worker writes the view to a
-/// file, on a dedicated thread.
+/// applier takes a view of the state between two batches, and this worker writes the view to
+/// disk, on a dedicated thread.
+///
+/// Between snapshots, the worker also runs the [Scrubber].
 ///
 /// No failure here stops the node. It keeps its log and tries again later, with exponential
 /// backoff.
@@ -42,11 +44,15 @@ public final class SnapshotTaker implements Applier.Progress {
   /// Assumed until this node has taken a snapshot itself.
   private static final int TYPICAL_ENTRY_BYTES = 300;
 
+  /// So many views in a row may turn out to be outdated before that counts as a failure.
+  private static final int MAX_OUTDATED_VIEWS = 3;
+
   private static final long FIRST_RETRY = 1_000_000_000L;
   private static final long LAST_RETRY = 300_000_000_000L;
 
   private final SnapshotContext node;
   private final Execution.Worker worker;
+  private final Scrubber scrubber;
 
   private final ConcurrentLinkedQueue<CompletableFuture<Snapshot>> requests =
       new ConcurrentLinkedQueue<>();
@@ -66,6 +72,7 @@ public final class SnapshotTaker implements Applier.Progress {
   /// Whether snapshots other than the newest may hold a state that was found to be wrong.
   private volatile boolean olderAreWrong;
 
+  private final AtomicBoolean portableRequested = new AtomicBoolean();
   private volatile boolean mismatchTolerated;
   private volatile boolean cleanupDue;
   private volatile boolean closing;
@@ -77,17 +84,23 @@ public final class SnapshotTaker implements Applier.Progress {
   private long maxEntries = MemoryShare.ENTRIES_BETWEEN_SNAPSHOTS.of(0);
   private boolean viewRequested;
   private boolean unsupported;
+  private int outdatedViews;
+
+  /// Whether a request in progress needs a snapshot that every state machine can restore.
+  private boolean portable;
+
   private long lastIndex;
   private long lastBytes;
   private long lastAt;
 
-  /// See [#adaptPolicy].
+  private volatile SnapshotCost cost = SnapshotCost.UNKNOWN;
   private volatile SnapshotPolicy policy;
 
   SnapshotTaker(String name, SnapshotContext node, Execution execution) {
     this.node = node;
     this.lastAt = node.clock().nanoTime();
     this.policy = node.options().policy();
+    this.scrubber = new Scrubber(node, mismatch -> onMismatch.accept(mismatch), () -> closing);
     this.worker = execution.worker(name, node.clock(), this::round);
     node.unreadable().wakeWith(worker::wake);
     node.store().latest().ifPresent(this::countFromNewest);
@@ -113,6 +126,25 @@ public final class SnapshotTaker implements Applier.Progress {
     CompletableFuture<Snapshot> answer = requestThrottled();
     var unused = answer.whenComplete((taken, failure) -> urgentRequests.decrementAndGet());
     return answer;
+  }
+
+  /// Like [#request], but the snapshot is not in the state machine's own format. If another request
+  /// happens to be served first, the caller may have to ask again.
+  CompletableFuture<Snapshot> requestPortable() {
+    portableRequested.set(true);
+    return request();
+  }
+
+  /// Verifies the state against its digest, unless taking a snapshot does that anyway.
+  ///
+  /// @return completes normally if nothing is wrong; may never complete if the node stops
+  public CompletableFuture<Void> verifyState() {
+    if (!cost.isNative()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> verified = scrubber.request();
+    worker.wake();
+    return verified;
   }
 
   /// Like [#request], but at the configured write rate.
@@ -195,16 +227,9 @@ public final class SnapshotTaker implements Applier.Progress {
 
   private void writeEvidence(Applier.ViewResult.Taken taken) throws IOException {
     Optional<SnapshotStore.Writing> file = taken.point().flatMap(node.store()::createEvidence);
-    if (file.isEmpty()) {
-      return;
-    }
-    try (SnapshotStore.Writing writing = file.get()) {
-      copy(
-          taken.view().orElseThrow(),
-          writing,
-          () -> closing ? Pace.ABORTED : Pace.FULL_SPEED,
-          true);
-      writing.finish();
+    if (file.isPresent()) {
+      Supplier<Pace> pace = () -> closing ? Pace.ABORTED : Pace.FULL_SPEED;
+      new ViewWriter(node, taken.view().orElseThrow(), pace, true).write(file.get());
     }
   }
 
@@ -242,11 +267,13 @@ public final class SnapshotTaker implements Applier.Progress {
     Thread.interrupted(); // a callback may have left the flag set, and that would close the file
     if (closing) {
       fail(new NodeException.Stopped("the node has stopped", null));
+      scrubber.stop();
       return Long.MAX_VALUE;
     }
     runTasks();
     if (cleanupDue) {
       cleanupDue = false;
+      countFromReceived();
       cleanUp();
     }
     node.unreadable().readSuspected(() -> closing);
@@ -266,7 +293,7 @@ public final class SnapshotTaker implements Applier.Progress {
       requestView();
       return Long.MAX_VALUE;
     }
-    return next;
+    return Math.min(next, scrubber.work(now));
   }
 
   /// A snapshot received from a peer counts like one taken here.
@@ -286,31 +313,9 @@ public final class SnapshotTaker implements Applier.Progress {
     return policy;
   }
 
-  /// With the default thresholds, a large state would be written again for every few megabytes of
-  /// log. So the next snapshot waits until the log has grown by about half the size of the last
-  /// one. Thresholds that the user has changed are kept.
   private void adaptPolicy(Snapshot newest, long bytesPerEntry) {
-    SnapshotPolicy configured = node.options().policy();
-    SnapshotPolicy standard = SnapshotOptions.DEFAULT.policy();
-    if (configured.maxEntries() != standard.maxEntries()
-        || configured.maxBytes() != standard.maxBytes()) {
-      return;
-    }
-    long wanted = newest.bytes() / 2;
-    long entries = Math.clamp(wanted / bytesPerEntry, standard.maxEntries(), maxEntries);
-    long bytes = Math.max(wanted, standard.maxBytes());
-    policy =
-        SnapshotPolicy.firstOf(
-            new SnapshotPolicy.Entries(entries),
-            new SnapshotPolicy.Bytes(bytes),
-            ageOf(configured));
-  }
-
-  private static SnapshotPolicy ageOf(SnapshotPolicy policy) {
-    long nanos = policy.maxAgeNanos();
-    return nanos == Long.MAX_VALUE
-        ? SnapshotPolicy.onDemand()
-        : new SnapshotPolicy.Age(Duration.ofNanos(nanos));
+    cost = SnapshotCost.of(node.store(), newest);
+    policy = cost.adapt(node.options().policy(), bytesPerEntry, maxEntries);
   }
 
   private void remember(long index, long bytes) {
@@ -348,6 +353,7 @@ public final class SnapshotTaker implements Applier.Progress {
       waitingRequests.decrementAndGet();
       inProgress.add(next);
     }
+    portable = portableRequested.getAndSet(false) || (portable && outdatedViews > 0);
     views.accept(this::answer);
   }
 
@@ -362,10 +368,15 @@ public final class SnapshotTaker implements Applier.Progress {
         try (StateMachine.View state = taken.view().orElseThrow()) {
           finish(taken, state);
         } catch (Throwable failure) {
+          if (failure instanceof OutdatedViewException && ++outdatedViews < MAX_OUTDATED_VIEWS) {
+            requestView();
+            return;
+          }
           failed(failure);
         }
       }
     }
+    outdatedViews = 0;
   }
 
   private void finish(Applier.ViewResult.Taken taken, StateMachine.View view) throws IOException {
@@ -383,7 +394,7 @@ public final class SnapshotTaker implements Applier.Progress {
       complete(newest.get());
       return;
     }
-    Snapshot written = write(point.get(), view, taken.totalBytes());
+    Snapshot written = write(point.get(), view, taken);
     backoff.succeeded();
     node.unreadable().remove(point.get().position());
     long entries = Math.max(1, point.get().position().index() - lastIndex);
@@ -397,7 +408,9 @@ public final class SnapshotTaker implements Applier.Progress {
   private boolean isCurrent(Snapshot newest, Position wanted) {
     long index = newest.point().position().index();
     return index > wanted.index()
-        || (index == wanted.index() && !node.unreadable().contains(newest));
+        || (index == wanted.index()
+            && !node.unreadable().contains(newest)
+            && !(portable && cost.isNative()));
   }
 
   /// Deletes old snapshots, unless a received one has yet to be restored: there may be two of
@@ -408,7 +421,7 @@ public final class SnapshotTaker implements Applier.Progress {
     boolean installed =
         node.store().latest().filter(it -> it.point().position().index() <= reached).isPresent();
     if (installed) {
-      int count = olderAreWrong ? 1 : node.options().retainCount();
+      int count = olderAreWrong ? 1 : cost.retainCount(node.options().retainCount());
       node.store().retain(count);
       if (count == 1) {
         olderAreWrong = false;
@@ -426,15 +439,14 @@ public final class SnapshotTaker implements Applier.Progress {
     }
   }
 
-  /// @param bytes of entries applied up to `point`
-  private Snapshot write(SnapshotPoint point, StateMachine.View view, long bytes)
+  private Snapshot write(
+      SnapshotPoint point, StateMachine.View view, Applier.ViewResult.Taken taken)
       throws IOException {
     long start = node.clock().nanoTime();
-    Snapshot written;
-    try (SnapshotStore.Writing writing = node.store().create(point)) {
-      copy(view, writing, () -> pace(point.position().index(), bytes), mismatchTolerated);
-      written = writing.finish();
-    }
+    Supplier<Pace> pace = () -> pace(point.position().index(), taken.totalBytes());
+    Snapshot written =
+        new ViewWriter(node, view, pace, mismatchTolerated)
+            .write(point, taken.asParts() && !portable);
     long millis = (node.clock().nanoTime() - start) / 1_000_000;
     node.counters().taken.increment();
     node.counters().lastBytes = written.bytes();
@@ -445,21 +457,6 @@ public final class SnapshotTaker implements Applier.Progress {
             "node=%d event=snapshot-taken index=%d bytes=%d millis=%d"
                 .formatted(node.id(), point.position().index(), written.bytes(), millis));
     return written;
-  }
-
-  /// @param anyState whether a state that does not match its digest is accepted too
-  private void copy(
-      StateMachine.View view, SnapshotStore.Writing writing, Supplier<Pace> pace, boolean anyState)
-      throws IOException {
-    try {
-      view.writeTo(
-          new ThrottledOutputStream(
-              writing.stream(), node.options().writeBytesPerSecond(), node.clock(), pace));
-    } catch (DigestMismatchException mismatch) {
-      if (!anyState) {
-        throw mismatch;
-      }
-    }
   }
 
   /// How fast to write. When the next snapshot is due already, at full speed: throttling must not

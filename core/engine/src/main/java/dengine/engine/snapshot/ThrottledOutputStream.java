@@ -4,6 +4,7 @@ import dengine.engine.spi.Clock;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
@@ -27,15 +28,22 @@ final class ThrottledOutputStream extends FilterOutputStream {
   private final Supplier<Pace> paceSource;
   private final Clock clock;
   private final TokenBucket bucket;
+  private final LongAdder written;
 
-  /// @param bytesPerSecond the rate while the pace is [Pace#THROTTLED]
+  /// @param bucket limits the rate while the pace is [Pace#THROTTLED]
   /// @param paceSource asked at each write
+  /// @param written counts the bytes
   ThrottledOutputStream(
-      OutputStream out, long bytesPerSecond, Clock clock, Supplier<Pace> paceSource) {
+      OutputStream out,
+      TokenBucket bucket,
+      Clock clock,
+      Supplier<Pace> paceSource,
+      LongAdder written) {
     super(out);
     this.paceSource = paceSource;
     this.clock = clock;
-    this.bucket = new TokenBucket(bytesPerSecond, clock.nanoTime());
+    this.bucket = bucket;
+    this.written = written;
   }
 
   @Override
@@ -43,6 +51,7 @@ final class ThrottledOutputStream extends FilterOutputStream {
     pause();
     out.write(b);
     bucket.pass(1);
+    written.increment();
   }
 
   @Override
@@ -50,6 +59,7 @@ final class ThrottledOutputStream extends FilterOutputStream {
     pause();
     out.write(bytes, offset, length);
     bucket.pass(length);
+    written.add(length);
   }
 
   /// Only flushes: the caller closes the stream below.

@@ -72,6 +72,14 @@ final class TransferWindow {
     requestAgain(Long.MAX_VALUE);
   }
 
+  /// Continues at a later offset. Chunks that were requested before are ignored when they arrive.
+  void skipTo(long offset) {
+    requested.clear();
+    outOfOrder.clear();
+    repeated.clear();
+    next = offset;
+  }
+
   /// Removes the piece that begins here and returns it; null if it has not arrived.
   byte @Nullable [] take(long offset) {
     return outOfOrder.remove(offset);

@@ -4,7 +4,6 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.raft.Position;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.System.Logger;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -16,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 final class UnreadableSnapshots {
 
   private static final Logger LOG = System.getLogger(UnreadableSnapshots.class.getName());
-  private static final int READ_BYTES = 64 << 10;
 
   private final int node;
   private final SnapshotStore store;
@@ -43,8 +41,17 @@ final class UnreadableSnapshots {
     wake.run();
   }
 
-  /// A peer received all of this snapshot and rejected it. The snapshot worker reads it once more
-  /// to find out whether it is damaged here.
+  /// The same, with a warning.
+  void add(Position position, Exception cause) {
+    LOG.log(
+        Logger.Level.WARNING,
+        () -> "node=" + node + " event=snapshot-unreadable index=" + position.index(),
+        cause);
+    add(position);
+  }
+
+  /// A peer has rejected this snapshot as corrupt. The snapshot worker reads it once more to find
+  /// out whether it is corrupt here.
   void suspect(Position position) {
     suspected = position;
     wake.run();
@@ -94,18 +101,10 @@ final class UnreadableSnapshots {
       return;
     }
     suspected = null;
-    try (SnapshotStore.Reading reading = store.open(position);
-        InputStream stream = reading.stream()) {
-      byte[] buffer = new byte[READ_BYTES];
-      while (!givenUp.getAsBoolean() && stream.read(buffer) >= 0) {
-        // Reading verifies the checksums; the bytes are not needed.
-      }
+    try (SnapshotStore.Reading reading = store.open(position)) {
+      reading.verify(givenUp);
     } catch (IOException | RuntimeException failure) {
-      mark(position);
-      LOG.log(
-          Logger.Level.WARNING,
-          () -> "node=" + node + " event=snapshot-unreadable index=" + position.index(),
-          failure);
+      add(position, failure);
     }
   }
 }

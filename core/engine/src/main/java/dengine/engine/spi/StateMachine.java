@@ -211,6 +211,7 @@ public interface StateMachine extends AutoCloseable {
     ///
     /// @return the format of the parts, with the same syntax as their names
     /// @throws OutdatedViewException to be called again on a newer view
+    /// @throws DigestMismatchException after adding all parts, and only for [SnapshotParts#STREAM]
     default String writeParts(SnapshotParts.Writer parts) throws IOException {
       parts.write("state", this::writeTo);
       return SnapshotParts.STREAM;

@@ -258,7 +258,16 @@ public class InterleavedEventLoopTest {
           new Ticker("ticker", threads, threads, () -> {}, unused -> {}),
           new MembershipView(1, configuration, configuration, this, tasks::add),
           new NodeSnapshots(
-              "snapshots", 1, memory.snapshots, options, threads, threads, this, 0, self));
+              "snapshots",
+              1,
+              memory.snapshots,
+              unused -> {},
+              options,
+              threads,
+              threads,
+              this,
+              0,
+              self));
     }
 
     final void submit(Function<Completion, PendingCall> call) {

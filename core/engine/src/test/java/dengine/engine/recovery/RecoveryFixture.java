@@ -46,7 +46,8 @@ final class RecoveryFixture {
             Clock.SYSTEM,
             Execution.THREADS,
             new Random(1),
-            "here:1"));
+            "here:1"),
+        true);
   }
 
   static Effect.Persist persist(long sequence, Entry... entries) {

@@ -101,6 +101,7 @@ public class InterleavedSnapshotTakerTest {
           new SnapshotContext(
               1,
               store,
+              unused -> {},
               SnapshotOptions.DEFAULT.withPolicy(policy),
               threads,
               this,
@@ -131,7 +132,7 @@ public class InterleavedSnapshotTakerTest {
           new SnapshotPoint(new Position(appliedIndex, 1), 0, Membership.of(1), 0);
       answer.accept(
           new Applier.ViewResult.Taken(
-              Optional.of(point), Optional.of(new OneByte()), 1, point.position().index()));
+              Optional.of(point), Optional.of(new OneByte()), false, 1, point.position().index()));
     }
 
     void mustBeWhole() {

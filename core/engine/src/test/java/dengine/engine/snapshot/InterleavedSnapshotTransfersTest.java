@@ -12,6 +12,7 @@ import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
+import java.util.concurrent.CompletableFuture;
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -63,6 +64,7 @@ public class InterleavedSnapshotTransfersTest {
           new SnapshotContext(
               1,
               store,
+              unused -> {},
               options,
               threads,
               this,
@@ -73,7 +75,7 @@ public class InterleavedSnapshotTransfersTest {
               "transfer",
               threads,
               threads,
-              new SnapshotSender(node, this, () -> 0),
+              new SnapshotSender(node, this, () -> 0, CompletableFuture::new),
               new SnapshotReceiver(node, this));
       ModelThreads.share(this, transfers);
     }

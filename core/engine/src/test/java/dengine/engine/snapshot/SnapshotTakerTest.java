@@ -273,7 +273,8 @@ final class SnapshotTakerTest {
     threads.settle();
     asked
         .remove()
-        .accept(new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), 1, 0));
+        .accept(
+            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, 1, 0));
 
     taker.applied(1000, 0);
     threads.pass(Duration.ofHours(1));
@@ -283,7 +284,8 @@ final class SnapshotTakerTest {
     threads.settle();
     asked
         .remove()
-        .accept(new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), 1, 0));
+        .accept(
+            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, 1, 0));
     threads.settle();
     assertThatThrownBy(answer::join).hasMessageContaining("does not support snapshots");
   }
@@ -432,7 +434,7 @@ final class SnapshotTakerTest {
     SnapshotOptions options =
         SnapshotOptions.DEFAULT.withPolicy(policy).withRetention(2, 0, 0).withWriting(64 << 10);
     SnapshotContext node =
-        new SnapshotContext(1, store, options, threads, events, counters, unreadable);
+        new SnapshotContext(1, store, unused -> {}, options, threads, events, counters, unreadable);
     SnapshotTaker taker = new SnapshotTaker("snapshot", node, threads);
     taker.start(
         answer -> {
@@ -467,7 +469,8 @@ final class SnapshotTakerTest {
             openViews--;
           }
         };
-    return new Applier.ViewResult.Taken(Optional.of(point(index)), Optional.of(view), 3, index);
+    return new Applier.ViewResult.Taken(
+        Optional.of(point(index)), Optional.of(view), false, 3, index);
   }
 
   private static void muchInTwoSteps(OutputStream out) throws IOException {

@@ -8,6 +8,7 @@ import dengine.engine.spi.Clock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -38,7 +39,8 @@ final class ThrottledOutputStreamTest {
       };
 
   private ThrottledOutputStream stream() {
-    return new ThrottledOutputStream(written, 64 * MIB, clock, () -> pace);
+    return new ThrottledOutputStream(
+        written, new TokenBucket(64 * MIB, clock.nanoTime()), clock, () -> pace, new LongAdder());
   }
 
   @Test

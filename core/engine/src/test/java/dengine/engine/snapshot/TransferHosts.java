@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 
@@ -68,13 +69,14 @@ class TransferHosts {
     private SnapshotTransfers start() {
       Transport transport = new Loopback(id);
       SnapshotContext node =
-          new SnapshotContext(id, store, options, threads, events, counters, unreadable);
+          new SnapshotContext(
+              id, store, unused -> {}, options, threads, events, counters, unreadable);
       SnapshotTransfers started =
           new SnapshotTransfers(
               "transfer",
               threads,
               threads,
-              new SnapshotSender(node, transport, () -> logBase),
+              new SnapshotSender(node, transport, () -> logBase, CompletableFuture::new),
               new SnapshotReceiver(node, transport));
       started.start();
       return started;

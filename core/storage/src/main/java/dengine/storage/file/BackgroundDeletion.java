@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -66,16 +67,24 @@ public final class BackgroundDeletion {
   /// @return the renamed files, to be passed to [#delete] once they have no reader
   public List<Path> retire(List<Path> files) throws IOException {
     for (Path file : files) {
-      if (inBackground) {
-        long bytes = size(file);
-        disk.rename(file, retired(file));
-        retired.put(retired(file), bytes);
-      } else {
-        disk.delete(file);
-      }
+      var unused = retireAs(file, file);
     }
     disk.forceDirectory(directory);
     return inBackground ? files.stream().map(BackgroundDeletion::retired).toList() : List.of();
+  }
+
+  /// Like [#retire], for a file that does no harm if a crash brings it back.
+  ///
+  /// @param name from which the new name is derived; no other retired file may have had it
+  public Optional<Path> retireAs(Path file, Path name) throws IOException {
+    if (!inBackground) {
+      disk.delete(file);
+      return Optional.empty();
+    }
+    long bytes = size(file);
+    disk.rename(file, retired(name));
+    retired.put(retired(name), bytes);
+    return Optional.of(retired(name));
   }
 
   /// The size is only a metric: a file whose size cannot be read is deleted like any other.

@@ -75,6 +75,15 @@ public final class DiskErrors {
     }
   }
 
+  /// Deletes a file that is of no use, and ignores errors: the next start deletes what is left.
+  public static void deleteAfter(Disk disk, Path file) {
+    try {
+      disk.delete(file);
+    } catch (IOException e) {
+      // If there was an earlier failure, that one is reported.
+    }
+  }
+
   /// Closes a file after an earlier failure, and ignores errors: the earlier one is reported.
   public static void closeAfter(@Nullable Closeable file) {
     try {

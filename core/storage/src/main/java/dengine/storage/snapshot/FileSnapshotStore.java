@@ -1,18 +1,18 @@
 package dengine.storage.snapshot;
 
 import dengine.engine.spi.MetaStore.Identity;
+import dengine.engine.spi.SnapshotPart;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import dengine.storage.DamagedSnapshot;
 import dengine.storage.Disk;
-import dengine.storage.SnapshotFile;
 import dengine.storage.StorageOptions;
 import dengine.storage.file.BackgroundDeletion;
 import dengine.storage.file.DiskErrors;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -21,13 +21,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
-/// Keeps each snapshot of a node in a file of the data directory. Several threads use the store;
-/// the monitor guards its lists, and no file content is read or written under it.
+/// Keeps the snapshots of a node in the data directory, each as one file or as a manifest with
+/// parts. Several threads use the store; the monitor guards its lists, and no state is read or
+/// written under it.
 public final class FileSnapshotStore implements SnapshotStore {
-
-  private static final System.Logger LOGGER = System.getLogger("dengine.storage");
 
   private final Disk disk;
   private final Path directory;
@@ -37,6 +41,16 @@ public final class FileSnapshotStore implements SnapshotStore {
   private final TreeMap<Position, Snapshot> finished = new TreeMap<>(SnapshotNames.BY_INDEX);
   private final List<DamagedSnapshot> damaged = new ArrayList<>();
   private final BackgroundDeletion deletion;
+  private final PartFiles parts;
+  private final SnapshotInbox inbox;
+
+  /// The parts that are held for each manifest that may be on disk, even if it is not listed.
+  private final TreeMap<Position, List<SnapshotPart>> partsOnDisk =
+      new TreeMap<>(SnapshotNames.BY_INDEX);
+
+  /// Held while snapshots are named or deleted, so that [#partsOnDisk] follows the directory. The
+  /// monitor cannot do that, because listing must not wait for a sync.
+  private final ReentrantLock publishing = new ReentrantLock();
 
   /// Number of open readers of each snapshot. A deleted snapshot gets no new ones.
   private final Map<Position, Integer> readers = new HashMap<>();
@@ -44,8 +58,8 @@ public final class FileSnapshotStore implements SnapshotStore {
   /// Deleted snapshots with open readers, and the renamed files that hold them.
   private final Map<Position, Path> deletedWithReaders = new HashMap<>();
 
-  /// Finds the snapshots in a directory. One with a damaged header or footer is not listed, and is
-  /// deleted in its turn. The caller decides what it means if it is the newest.
+  /// Finds the snapshots in a directory. One with a corrupt header or footer, or a missing part, is
+  /// not listed, and is deleted in its turn. The caller decides what it means if it is the newest.
   ///
   /// @param found the files in the directory
   /// @throws StorageException when one belongs to another cluster
@@ -61,9 +75,13 @@ public final class FileSnapshotStore implements SnapshotStore {
     this.options = options;
     this.reserve = new FreeSpaceReserve(disk, directory, options.segmentBytes());
     this.deletion = deletion;
+    this.parts = new PartFiles(disk, directory, deletion);
+    this.inbox = new SnapshotInbox(owner, reserve, parts, this::finish, this::finishParts);
+    inbox.recover(found);
+    Set<Path> existing = Set.copyOf(found);
     for (Path path : SnapshotNames.newestFirst(found)) {
       try {
-        add(path);
+        add(path, existing);
       } catch (StorageException.Corrupt e) {
         damaged.add(new DamagedSnapshot(SnapshotNames.position(path).orElseThrow(), e));
       }
@@ -75,10 +93,15 @@ public final class FileSnapshotStore implements SnapshotStore {
     return List.copyOf(damaged);
   }
 
-  private void add(Path path) {
-    try (SnapshotFile file = SnapshotFile.open(disk, path)) {
-      if (file.clusterId() != owner.clusterId()) {
-        Identity other = new Identity(file.clusterId(), owner.nodeId());
+  /// The parts among the files found at startup that no snapshot or transfer needs.
+  public List<Path> unusedParts(List<Path> found) {
+    return parts.unused(found);
+  }
+
+  private void add(Path path, Set<Path> existing) {
+    try (StoredSnapshot file = StoredSnapshot.open(disk, path)) {
+      if (file.header().clusterId() != owner.clusterId()) {
+        Identity other = new Identity(file.header().clusterId(), owner.nodeId());
         throw new StorageException.ForeignIdentity(directory, other, owner);
       }
       Position position = file.snapshot().point().position();
@@ -88,10 +111,22 @@ public final class FileSnapshotStore implements SnapshotStore {
             0,
             "the file name does not match its contents, which are the snapshot at " + position);
       }
+      parts.recover(partsOf(file), existing);
+      partsOnDisk.put(position, partsOf(file));
+      for (SnapshotPart part : partsOf(file)) {
+        if (!parts.has(part)) {
+          throw new StorageException.Corrupt(
+              path, 0, "the snapshot's part " + parts.path(part).getFileName() + " is missing");
+        }
+      }
       finished.put(position, file.snapshot());
     } catch (IllegalArgumentException e) {
       throw new StorageException.Corrupt(path, 0, "the snapshot has no cluster id");
     }
+  }
+
+  private static List<SnapshotPart> partsOf(Reading snapshot) {
+    return snapshot.parts().map(SnapshotParts::list).orElse(List.of());
   }
 
   private Path path(Position position) {
@@ -121,6 +156,19 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public Optional<WritingParts> createParts(
+      SnapshotPoint point, UnaryOperator<OutputStream> throttle) {
+    var header = new SnapshotHeader(owner.clusterId(), point, options.wallClock().millis());
+    return Optional.of(
+        new PartsWriter(options, parts, reserve, header, throttle, this::finishParts));
+  }
+
+  @Override
+  public void requireSpace(long bytes) {
+    reserve.require(directory, bytes);
+  }
+
+  @Override
   public Optional<Writing> createEvidence(SnapshotPoint point) {
     SnapshotWriter.Finishing rename =
         (written, snapshot) -> {
@@ -137,13 +185,16 @@ public final class FileSnapshotStore implements SnapshotStore {
       if (!finished.containsKey(position)) {
         throw new StorageException.IoFailure("open", path, new NoSuchFileException("no snapshot"));
       }
-      Opened opened = new Opened(SnapshotFile.open(disk, path), position);
+      Reading opened =
+          StoredSnapshot.open(disk, path, parts::markCorrupt, file -> release(position, file));
+      parts.hold(partsOf(opened));
       readers.merge(position, 1, Integer::sum);
       return opened;
     }
   }
 
-  private void release(Position position) {
+  private void release(Position position, Reading closed) {
+    parts.release(partsOf(closed));
     Path unread = null;
     synchronized (this) {
       readers.computeIfPresent(position, (unused, count) -> count == 1 ? null : count - 1);
@@ -169,49 +220,7 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public Receiving receive(Snapshot wanted) {
-    Path path = directory.resolve(SnapshotNames.partial(wanted));
-    boolean exists = false;
-    long kept = 0;
-    try {
-      for (Path other : disk.list(directory)) {
-        if (SnapshotNames.isPartial(other) && !other.equals(path)) {
-          disk.delete(other);
-        }
-        exists |= other.equals(path);
-      }
-      if (exists) {
-        try (Disk.File file = disk.openToRead(path)) {
-          kept = file.size();
-        }
-      }
-      makeRoom(path, wanted.bytes() - kept);
-      PartialSnapshot partial =
-          new PartialSnapshot(disk, path, exists, wanted, owner.clusterId(), reserve, this::finish);
-      if (!exists) {
-        disk.forceDirectory(directory);
-      }
-      return partial;
-    } catch (IOException e) {
-      throw DiskErrors.of("receiving a snapshot", path, wanted.bytes(), e);
-    }
-  }
-
-  /// Deletes the evidence of a wrong state rather than let it block the repair.
-  private void makeRoom(Path path, long bytes) throws IOException {
-    try {
-      reserve.require(path, bytes);
-    } catch (StorageException.DiskFull full) {
-      Path evidence = directory.resolve(SnapshotNames.EVIDENCE);
-      if (!DiskErrors.listOrThrow(disk, directory).contains(evidence)) {
-        throw full;
-      }
-      disk.delete(evidence);
-      LOGGER.log(
-          System.Logger.Level.WARNING,
-          "node=%d event=evidence-deleted detail=\"a snapshot needs the disk space of %s\""
-              .formatted(owner.nodeId(), evidence));
-      reserve.require(path, bytes);
-    }
+    return inbox.receive(wanted);
   }
 
   @Override
@@ -219,7 +228,18 @@ public final class FileSnapshotStore implements SnapshotStore {
     if (count < 1) {
       throw new IllegalArgumentException("cannot retain " + count + " snapshots: the minimum is 1");
     }
+    publishing.lock();
+    try {
+      deleteAllBut(count);
+    } finally {
+      publishing.unlock();
+    }
+    latest().ifPresent(newest -> inbox.dropUpTo(newest.point().position().index()));
+  }
+
+  private void deleteAllBut(int count) {
     List<Path> files = SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory));
+    Position oldest;
     synchronized (this) {
       while (finished.size() > count) {
         finished.pollFirstEntry();
@@ -227,10 +247,23 @@ public final class FileSnapshotStore implements SnapshotStore {
       if (finished.isEmpty()) {
         return;
       }
-      Position oldest = finished.firstKey();
-      files = files.stream().filter(it -> isOlder(it, oldest)).toList();
+      oldest = finished.firstKey();
     }
+    files = files.stream().filter(it -> isOlder(it, oldest)).toList();
     delete(files.reversed());
+    if (!files.isEmpty()) { // only then are all earlier deletions known to be durable
+      releasePartsBefore(oldest);
+    }
+  }
+
+  private void releasePartsBefore(Position oldest) {
+    List<SnapshotPart> released = new ArrayList<>();
+    synchronized (this) {
+      SortedMap<Position, List<SnapshotPart>> deleted = partsOnDisk.headMap(oldest);
+      deleted.values().forEach(released::addAll);
+      deleted.clear();
+    }
+    parts.release(released);
   }
 
   private static boolean isOlder(Path file, Position oldest) {
@@ -251,13 +284,43 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /// Gives a durable file its final name. It is a snapshot once the name is durable too.
   private Snapshot finish(Path temporary, Snapshot snapshot) {
-    rename(temporary, path(snapshot.point().position()));
-    synchronized (this) {
-      finished.put(snapshot.point().position(), snapshot);
-    }
+    publish(temporary, snapshot, List.of());
     return snapshot;
+  }
+
+  /// The names of the parts must be durable before the manifest's name can be (rule C5).
+  private void finishParts(Path temporary, Manifest manifest) {
+    try {
+      disk.forceDirectory(directory);
+    } catch (IOException e) {
+      throw DiskErrors.of("finish", directory, 0, e);
+    }
+    publish(temporary, manifest.snapshot(), manifest.parts());
+  }
+
+  /// Gives a durable file its final name. It is a snapshot once the name is durable too. It may
+  /// replace one at the same position; after a failure either may be on disk, so the parts of both
+  /// stay.
+  private void publish(Path temporary, Snapshot snapshot, List<SnapshotPart> itsParts) {
+    Position position = snapshot.point().position();
+    parts.hold(itsParts);
+    List<SnapshotPart> replaced;
+    publishing.lock();
+    try {
+      synchronized (this) {
+        replaced = partsOnDisk.getOrDefault(position, List.of());
+        partsOnDisk.put(position, Stream.concat(replaced.stream(), itsParts.stream()).toList());
+      }
+      rename(temporary, path(position));
+      synchronized (this) {
+        finished.put(position, snapshot);
+        partsOnDisk.put(position, itsParts);
+      }
+    } finally {
+      publishing.unlock();
+    }
+    parts.release(replaced);
   }
 
   private void rename(Path temporary, Path path) {
@@ -266,55 +329,6 @@ public final class FileSnapshotStore implements SnapshotStore {
       disk.forceDirectory(directory);
     } catch (IOException e) {
       throw DiskErrors.of("finish", path, 0, e);
-    }
-  }
-
-  /// An open snapshot. Its file stays whole until the last reader closes it.
-  private final class Opened implements Reading {
-    private final SnapshotFile file;
-    private final Position position;
-    private boolean closed;
-
-    Opened(SnapshotFile file, Position position) {
-      this.file = file;
-      this.position = position;
-    }
-
-    @Override
-    public Snapshot snapshot() {
-      return file.snapshot();
-    }
-
-    @Override
-    public byte[] read(long offset, int length) {
-      return file.read(offset, length);
-    }
-
-    @Override
-    public InputStream stream() throws IOException {
-      return file.stream();
-    }
-
-    @Override
-    public byte[] readState(long offset, int length) {
-      return file.readState(offset, length);
-    }
-
-    @Override
-    public Snapshot export(OutputStream out, StateFilter filter) throws IOException {
-      return file.export(out, filter);
-    }
-
-    @Override
-    public void close() {
-      if (!closed) {
-        closed = true;
-        try {
-          file.close();
-        } finally {
-          release(position);
-        }
-      }
     }
   }
 }

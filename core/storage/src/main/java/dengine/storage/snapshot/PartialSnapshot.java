@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// A snapshot that is being received from another node. Its file survives a restart: the transfer
+/// A single file that is being received from another node. It survives a restart: the transfer
 /// resumes after the part that verifies. After a failed write or sync the state of the file is
 /// unknown, so it is deleted, if the disk permits that. Belongs to one thread.
 public final class PartialSnapshot implements SnapshotStore.Receiving {
@@ -108,7 +108,9 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
   }
 
   private boolean belongs(SnapshotHeader header) {
-    return header.clusterId() == clusterId && header.point().equals(wanted.point());
+    return !header.hasParts()
+        && header.clusterId() == clusterId
+        && header.point().equals(wanted.point());
   }
 
   @Override
@@ -119,11 +121,6 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
   @Override
   public void write(long offset, byte[] bytes) {
     requireOpen();
-    if (offset != received || bytes.length > wanted.bytes() - received) {
-      throw new IllegalArgumentException(
-          "received %d bytes at offset %d, but expected the bytes from %d to %d"
-              .formatted(bytes.length, offset, received, wanted.bytes()));
-    }
     try {
       file.write(ByteBuffer.wrap(bytes), offset);
     } catch (IOException e) {
@@ -208,10 +205,6 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
   private void discard() {
     ended = true;
     DiskErrors.closeAfter(file);
-    try {
-      disk.delete(path);
-    } catch (IOException e) {
-      // The earlier failure is reported.
-    }
+    DiskErrors.deleteAfter(disk, path);
   }
 }

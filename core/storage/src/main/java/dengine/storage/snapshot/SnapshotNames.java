@@ -1,18 +1,20 @@
 package dengine.storage.snapshot;
 
+import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.raft.Position;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The names of snapshot files: finished ones, those being written, and those being received. All
-/// names begin with the snapshot's position, in fixed-width digits, so they sort by it.
+/// The names of snapshot files: finished ones, those being written, those being received, and their
+/// parts. A snapshot's name begins with its position, in fixed-width digits, so names sort by it.
 public final class SnapshotNames {
 
   /// The order of snapshots: by index, then by term.
@@ -23,6 +25,9 @@ public final class SnapshotNames {
   private static final Pattern WRITING = Pattern.compile("snapshot-\\d{20}-\\d{20}\\.tmp");
   private static final Pattern PARTIAL =
       Pattern.compile("snapshot-\\d{20}-\\d{20}-[0-9a-f]{16}-\\d{1,19}\\.part");
+
+  private static final Pattern PART =
+      Pattern.compile("part-([0-9a-f]{8}-\\d{1,19}-.+\\.(dat|part)|\\d{1,19}\\.tmp)");
 
   /// The copy of a state that was found to be wrong. It has the format of a snapshot.
   static final String EVIDENCE = "evidence.snap";
@@ -48,6 +53,27 @@ public final class SnapshotNames {
         stem(wanted.point().position()),
         wanted.fingerprint(),
         wanted.bytes());
+  }
+
+  /// The name of a part. It states all that identifies the part, so a file is never taken for
+  /// another part that a state machine has given the same name.
+  public static String part(SnapshotPart part) {
+    return stem(part) + ".dat";
+  }
+
+  /// The name of a part that is being received.
+  static String partialPart(SnapshotPart part) {
+    return stem(part) + ".part";
+  }
+
+  /// The name of a part or a manifest that is being written.
+  static String temporaryPart(long number) {
+    return "part-" + number + ".tmp";
+  }
+
+  /// Whether this is the file of a part, finished or not.
+  public static boolean isPart(Path file) {
+    return PART.matcher(name(file)).matches();
   }
 
   /// The position in the name of a finished snapshot; empty for any other file.
@@ -103,6 +129,15 @@ public final class SnapshotNames {
 
   private static String stem(Position position) {
     return String.format(Locale.ROOT, "snapshot-%020d-%020d", position.index(), position.term());
+  }
+
+  private static String stem(SnapshotPart part) {
+    return "part-"
+        + HexFormat.of().toHexDigits(part.checksum())
+        + "-"
+        + part.bytes()
+        + "-"
+        + part.name();
   }
 
   private static String name(Path file) {

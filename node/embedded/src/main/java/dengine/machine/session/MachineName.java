@@ -99,7 +99,9 @@ public final class MachineName {
       return Optional.empty();
     }
     try (SnapshotStore.Reading reading = snapshots.open(newest.get().point().position())) {
-      return Optional.of(inSnapshot(reading.stream()).orElse(STORE));
+      // A replica writes no parts, and reading the first of them could take long.
+      return Optional.of(
+          reading.parts().isPresent() ? STORE : inSnapshot(reading.stream()).orElse(STORE));
     } catch (IOException | StorageException unreadable) {
       // A machine with its own storage may start without the snapshot; otherwise recovery fails.
       return Optional.empty();

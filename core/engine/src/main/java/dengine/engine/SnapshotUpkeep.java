@@ -1,0 +1,8 @@
+package dengine.engine;
+
+/// What a node has done since its start to write its snapshots and keep their data intact.
+///
+/// @param bytesWritten by snapshots, without the parts that they reused or linked
+/// @param scrubs finished verifications of the data that snapshots reuse
+/// @param scrubsFailed verifications that found corrupt data, or could not read it
+public record SnapshotUpkeep(long bytesWritten, long scrubs, long scrubsFailed) {}
