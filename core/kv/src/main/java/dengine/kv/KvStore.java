@@ -13,8 +13,8 @@ import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.history.History;
-import dengine.kv.history.HistoryView;
 import dengine.kv.history.MemoryChangeLog;
+import dengine.kv.history.PinnedHistory;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.MvccState;
 import dengine.kv.watch.ChangeRecorder;
@@ -49,6 +49,7 @@ public final class KvStore implements KeyValueStore {
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
+  private volatile boolean writesParts;
 
   /// Null while a snapshot is restored for which the old state had to go.
   private volatile @Nullable MvccState state;
@@ -118,12 +119,18 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return LeaseTable.PERMISSIONS_VERSION;
+    return StateOutput.PARTS_VERSION;
   }
 
   @Override
   public void setVersion(int version) {
     history.setVersion(version);
+    writesParts = version >= StateOutput.PARTS_VERSION;
+  }
+
+  @Override
+  public boolean writesParts() {
+    return writesParts;
   }
 
   @Override
@@ -175,14 +182,13 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public Optional<View> view() {
+    MvccState now = present();
     History past = history.current();
-
     return Optional.of(
-        present()
-            .view(
-                history.isDurable() && past.log() instanceof MemoryChangeLog log
-                    ? new HistoryView(past.header(), log.pin())
-                    : HistoryView.EMPTY));
+        now.view(
+            history.isDurable() && past.log() instanceof MemoryChangeLog log
+                ? log.pin(past.header(), now.revision())
+                : PinnedHistory.empty()));
   }
 
   @Override
@@ -195,7 +201,9 @@ public final class KvStore implements KeyValueStore {
     makeRoom(index);
     MvccState fresh = new MvccState(seed, budget);
     StateInput input = new StateInput(snapshot, index, time);
-    History restored = new History(new MemoryChangeLog());
+    MemoryChangeLog log = new MemoryChangeLog();
+    log.markRestored(index);
+    History restored = new History(log);
     if (history.isDurable()) {
       input.loadHistoryInto(
           restored,

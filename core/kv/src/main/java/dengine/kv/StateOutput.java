@@ -42,7 +42,7 @@ public final class StateOutput {
   static final byte LEASE = 3;
   static final byte SESSION = 4;
   static final byte HISTORY = 5;
-  static final byte CHANGE = 6;
+  static final byte CHANGE = LoggedChange.TAG;
   static final byte HISTORY_END = 7;
 
   /// Kind, number, time to live, deadline.
@@ -63,7 +63,7 @@ public final class StateOutput {
   private static final byte[] MAGIC = {'d', 'e', 'n', 'g', 'k', 'e', 'y'};
   private static final int BUFFER_BYTES = 1 << 16;
 
-  private final OutputStream out;
+  private OutputStream out;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private final StateDigest digest = new StateDigest();
   private int end;
@@ -178,33 +178,62 @@ public final class StateOutput {
     }
   }
 
+  /// A lower bound of the length of a stream with this many records.
+  ///
+  /// @param contentBytes the total length of their keys and values
+  public static long minBytes(long records, long contentBytes) {
+    return HEADER_BYTES + records * RECORD_BYTES + contentBytes + END_BYTES;
+  }
+
   /// Writes the end marker and flushes. A stream without the marker is treated as truncated.
   public void finish() throws IOException {
+    CRC32C crc = new CRC32C();
     if (hasContent(history)) {
-      writeHistory();
+      HistoryHeader header = history.header();
+      writeHistory(HISTORY, header.encode(), 0, HistoryHeader.BYTES, crc);
+      try {
+        history.records().scan(header.start(), change -> writeChange(change, crc));
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
+      }
     }
-    makeRoom(END_BYTES);
+    writeEnd((int) crc.getValue());
+  }
+
+  /// Writes everything that precedes the history's changes, and flushes. Instead of [#finish], the
+  /// caller then writes the changes and calls [#writeAfterChanges].
+  public void finishBeforeChanges() throws IOException {
+    if (hasContent(history)) {
+      writeHistory(HISTORY, history.header().encode(), 0, HistoryHeader.BYTES, new CRC32C());
+    }
+    flush();
+  }
+
+  /// Writes everything that follows the history's changes to another stream, and flushes.
+  ///
+  /// @param historyChecksum the CRC32C of the history's header and changes, without their tags
+  public void writeAfterChanges(OutputStream rest, int historyChecksum) throws IOException {
+    out = rest;
+    writeEnd(historyChecksum);
+  }
+
+  private void writeEnd(int historyChecksum) throws IOException {
+    makeRoom(1 + Integer.BYTES + END_BYTES);
+    if (hasContent(history)) {
+      buffer[end] = HISTORY_END;
+      BigEndian.INT.set(buffer, end + 1, historyChecksum);
+      end += 1 + Integer.BYTES;
+    }
     buffer[end] = END;
     BigEndian.LONG.set(buffer, end + 1, records);
     BigEndian.LONG.set(buffer, end + 9, digest.value() + leasesDigest);
     end += END_BYTES;
-    makeRoom(buffer.length);
-    out.flush();
+    flush();
   }
 
-  private void writeHistory() throws IOException {
-    CRC32C crc = new CRC32C();
-    HistoryHeader header = history.header();
-    writeHistory(HISTORY, header.encode(), 0, HistoryHeader.BYTES, crc);
-    try {
-      history.records().scan(header.start(), change -> writeChange(change, crc));
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
-    makeRoom(1 + Integer.BYTES);
-    buffer[end] = HISTORY_END;
-    BigEndian.INT.set(buffer, end + 1, (int) crc.getValue());
-    end += 1 + Integer.BYTES;
+  private void flush() throws IOException {
+    makeRoom(buffer.length);
+    out.flush();
   }
 
   private boolean writeChange(LoggedChange change, CRC32C crc) {

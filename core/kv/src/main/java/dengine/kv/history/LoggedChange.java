@@ -33,6 +33,9 @@ public record LoggedChange(byte[] bytes, int at) {
   /// The length of the fields before the key.
   public static final int HEADER_BYTES = 51;
 
+  /// The byte that precedes each record in a snapshot.
+  public static final byte TAG = 6;
+
   private static final int ORDINAL = 8;
   private static final int KIND = 12;
   private static final int KEY_LENGTH = 13;
@@ -147,6 +150,12 @@ public record LoggedChange(byte[] bytes, int at) {
 
   public Position position() {
     return new Position(revision(), ordinal());
+  }
+
+  boolean isBefore(Position position) {
+    long revision = revision();
+    return revision < position.revision()
+        || (revision == position.revision() && ordinal() < position.ordinal());
   }
 
   public Kind kind() {

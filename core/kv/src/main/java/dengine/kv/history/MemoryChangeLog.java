@@ -1,7 +1,6 @@
 package dengine.kv.history;
 
 import dengine.api.Bytes;
-import dengine.kv.encoding.BigEndian;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
@@ -20,111 +19,76 @@ public final class MemoryChangeLog implements ChangeLog {
   /// A larger record gets a chunk of its own, so that the previous one wastes little space.
   private static final int MAX_PACKED_BYTES = MAX_CHUNK_BYTES / 8;
 
-  /// Records from the start of an array, and their offsets backwards from its end.
-  private static final class Chunk {
-    private final byte[] bytes;
-    private volatile int count;
-    private int end;
-
-    Chunk(int size) {
-      bytes = new byte[size];
-    }
-
-    int free() {
-      return bytes.length - end - (count + 1) * Integer.BYTES;
-    }
-
-    LoggedChange get(int i) {
-      return new LoggedChange(bytes, (int) BigEndian.INT.get(bytes, offsetAt(i)));
-    }
-
-    private int offsetAt(int i) {
-      return bytes.length - (i + 1) * Integer.BYTES;
-    }
-
-    void add(int size) {
-      int i = count;
-      BigEndian.INT.set(bytes, offsetAt(i), end);
-      end += size;
-      count = i + 1;
-    }
-
-    /// The number of records before a position.
-    int countBefore(Position position) {
-      int low = 0;
-      int high = count;
-      while (low < high) {
-        int middle = (low + high) >>> 1;
-        if (get(middle).position().isBefore(position)) {
-          low = middle + 1;
-        } else {
-          high = middle;
-        }
-      }
-      return low;
-    }
-  }
-
   /// By the position of their first record.
-  private final NavigableMap<Position, Chunk> chunks = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Position, ChangeChunk> chunks = new ConcurrentSkipListMap<>();
 
   private final NavigableSet<IndexEntry> index = new ConcurrentSkipListSet<>();
-  private Chunk last = new Chunk(0);
+  private final SegmentCache segments = new SegmentCache();
+  private ChangeChunk last = new ChangeChunk(0);
 
   public MemoryChangeLog() {}
 
   @Override
   public LoggedChange reserve(int size) {
-    if (last.free() < size) {
-      long grown = last.count > 1 ? 2L * last.bytes.length : 2L * size;
+    if (!last.hasSpaceFor(size)) {
+      long grown = last.count() > 1 ? 2L * last.capacity() : 2L * size;
       int packed = Math.clamp(grown, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
       int exact = size + Integer.BYTES;
-      last = new Chunk(size > MAX_PACKED_BYTES ? exact : Math.max(exact, packed));
+      last = new ChangeChunk(size > MAX_PACKED_BYTES ? exact : Math.max(exact, packed));
     }
-    return new LoggedChange(last.bytes, last.end);
+    return last.next();
   }
 
   @Override
   public void append(LoggedChange change) {
     last.add(change.size());
-    if (last.count == 1) {
+    if (last.count() == 1) {
       chunks.put(change.position(), last);
     }
   }
 
   @Override
   public void dropBefore(Position position) {
+    segments.dropBefore(position);
     for (var first = chunks.firstEntry(); first != null; first = chunks.firstEntry()) {
-      Chunk chunk = first.getValue();
-      if (chunk.countBefore(position) < chunk.count) {
+      ChangeChunk chunk = first.getValue();
+      if (!chunk.isBefore(position)) {
         return;
       }
       chunks.remove(first.getKey());
+      chunk.release();
     }
-    last = new Chunk(0);
+    last = new ChangeChunk(0);
   }
 
   @Override
   public void scan(Position from, Predicate<LoggedChange> visitor) {
-    scan(chunks, from, visitor);
+    ChangeChunk.scan(chunks, from, visitor);
   }
 
-  private static void scan(
-      NavigableMap<Position, Chunk> chunks, Position from, Predicate<LoggedChange> visitor) {
-    Position start = chunks.floorKey(from);
-    for (Chunk chunk : chunks.tailMap(start == null ? from : start, true).values()) {
-      for (int i = chunk.countBefore(from); i < chunk.count; i++) {
-        if (!visitor.test(chunk.get(i))) {
-          return;
-        }
-      }
-    }
-  }
-
-  /// A reader that keeps the current records, even if they are dropped later.
+  /// A reader that keeps the current records, even if they are dropped later. For the thread that
+  /// applies entries.
   public ChangeReader pin() {
-    NavigableMap<Position, Chunk> pinned = new TreeMap<>(chunks);
-    return (from, visitor) -> scan(pinned, from, visitor);
+    NavigableMap<Position, ChangeChunk> pinned = pinChunks();
+    return (from, visitor) -> ChangeChunk.scan(pinned, from, visitor);
+  }
+
+  /// Like [#pin()], for a snapshot that may consist of parts.
+  ///
+  /// @param revision of the store
+  public PinnedHistory pin(HistoryHeader header, long revision) {
+    return new PinnedHistory(header, revision, pinChunks(), segments);
+  }
+
+  private NavigableMap<Position, ChangeChunk> pinChunks() {
+    NavigableMap<Position, ChangeChunk> pinned = new TreeMap<>(chunks);
+    pinned.replaceAll((unused, chunk) -> chunk.pin());
+    return pinned;
+  }
+
+  /// Notes that the records up to a revision came from a snapshot, whose parts may be on disk.
+  public void markRestored(long revision) {
+    segments.markStored(revision);
   }
 
   @Override

@@ -18,23 +18,19 @@ import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
 import dengine.kv.StateDigest;
 import dengine.kv.StateInput;
-import dengine.kv.StateOutput;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.ByteHash;
 import dengine.kv.encoding.RecordSink;
-import dengine.kv.encoding.RecordSum;
 import dengine.kv.encoding.StoredDeadline;
-import dengine.kv.history.HistoryView;
+import dengine.kv.history.PinnedHistory;
 import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.Slabs.Slab;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -284,10 +280,15 @@ public final class MvccState {
   }
 
   /// The state as it is now, pinned until the view is closed.
-  public StateMachine.View view(HistoryView history) {
+  public StateMachine.View view(PinnedHistory history) {
     int pin = pins.pin(published.revision());
     openViews.incrementAndGet();
-    return new PinnedView(published, pin, leases().stored(), history);
+    Runnable unpin =
+        () -> {
+          pins.release(pin);
+          openViews.decrementAndGet();
+        };
+    return new SnapshotView(records, published, leases().stored(), history, unpin);
   }
 
   /// What a read makes of the record it found.
@@ -350,74 +351,6 @@ public final class MvccState {
     @Override
     public LeaseTable leases() {
       return writer.leases();
-    }
-  }
-
-  /// A view for snapshots. The writer goes on beside it, and keeps what the view needs.
-  private final class PinnedView implements StateMachine.View {
-
-    private final PublishedRevision pinned;
-    private final int pin;
-    private final List<LeaseTable.Stored> leases;
-    private final HistoryView history;
-    private final AtomicBoolean closed = new AtomicBoolean();
-
-    /// @param pinned loaded after `pin` was taken
-    PinnedView(
-        PublishedRevision pinned, int pin, List<LeaseTable.Stored> leases, HistoryView history) {
-      this.history = history;
-      this.leases = leases;
-      this.pinned = pinned;
-      this.pin = pin;
-    }
-
-    @Override
-    public void writeTo(OutputStream out) throws IOException {
-      StateOutput stream = new StateOutput(out, pinned.revision(), pinned.time(), leases, history);
-      RecordSink<IOException> sink = stream::add;
-      RecordSum recount = new RecordSum(0);
-      VersionedRecords.Cursor record = records.new Cursor(pinned.revision());
-      IOException[] failure = new IOException[1];
-      pinned
-          .keys()
-          .visitAll(
-              slot -> {
-                try {
-                  moveTo(slot, record);
-                  record.passTo(sink);
-                  recount.add(RecordLayout.hash(record.slab, record.at, recount));
-                  return true;
-                } catch (IOException e) {
-                  failure[0] = e;
-                  return false;
-                }
-              });
-      if (failure[0] != null) {
-        throw failure[0];
-      }
-      stream.finish();
-      recount.verify(LeaseTable.digestOf(leases), pinned.digest());
-    }
-
-    private void moveTo(int slot, VersionedRecords.Cursor record) throws IOException {
-      try {
-        record.moveTo(slot);
-      } catch (IllegalStateException gone) {
-        // Without the pin records are freed; one that is still found is the right one all the same.
-        if (closed.get()) {
-          throw new IOException("the view was closed before all of it was written", gone);
-        }
-        throw gone;
-      }
-    }
-
-    @Override
-    public void close() {
-      // Only once: after that another reader may have the pin's cell.
-      if (closed.compareAndSet(false, true)) {
-        pins.release(pin);
-        openViews.decrementAndGet();
-      }
     }
   }
 }

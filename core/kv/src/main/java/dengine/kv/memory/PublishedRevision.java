@@ -13,6 +13,7 @@ import dengine.kv.Footprint;
 ///     not after `time` if expired keys are left
 /// @param leasesDigest see [dengine.kv.lease.LeaseTable#digest]
 /// @param recordSum see [dengine.kv.encoding.RecordSum]
+/// @param contentBytes the total length of all keys and values
 record PublishedRevision(
     long revision,
     long time,
@@ -20,11 +21,12 @@ record PublishedRevision(
     Footprint footprint,
     long nextDeadline,
     long leasesDigest,
-    long recordSum) {
+    long recordSum,
+    long contentBytes) {
 
   static final PublishedRevision EMPTY =
       new PublishedRevision(
-          0, 0, OrderedIndex.Leaf.EMPTY, new Footprint(0, 0, 0, 0), Long.MAX_VALUE, 0, 0);
+          0, 0, OrderedIndex.Leaf.EMPTY, new Footprint(0, 0, 0, 0), Long.MAX_VALUE, 0, 0, 0);
 
   /// See [dengine.engine.spi.StateMachine#digest].
   long digest() {

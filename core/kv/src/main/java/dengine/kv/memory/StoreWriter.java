@@ -61,6 +61,9 @@ final class StoreWriter implements CommandInterpreter.Records {
   /// Number of keys.
   private long count;
 
+  /// The total length of all keys and values.
+  private long contentBytes;
+
   /// Bytes that the current batch wrote.
   private long written;
 
@@ -128,7 +131,8 @@ final class StoreWriter implements CommandInterpreter.Records {
         new Footprint(count, records.slabs.liveBytes(), records.slabs.heapBytes(), indexBytes()),
         Math.min(deadlines.earliest(), leases.earliest()),
         leases.digest(),
-        sum.value());
+        sum.value(),
+        contentBytes);
   }
 
   private long indexBytes() {
@@ -230,7 +234,7 @@ final class StoreWriter implements CommandInterpreter.Records {
       orderedIndex.add(command.bytes, command.keyAt, command.keyLength, slot);
       count++;
     } else {
-      sum.add(-RecordLayout.hash(slab.bytes, at, sum));
+      subtract(slab, at);
     }
     if (!StoredDeadline.isTime(command.deadline)) {
       unschedule(slab, at);
@@ -252,9 +256,17 @@ final class StoreWriter implements CommandInterpreter.Records {
     written += records.write(command, slot, false, mod, previous, create, version);
     // From the command, not from the copy: a recount then also detects a faulty copy.
     sum.add(sum.hash(command, create, mod, version));
+    contentBytes += command.keyLength + command.valueLength;
     if (StoredDeadline.isTime(command.deadline)) {
       deadlines.set(slot, command.deadline, mod);
     }
+  }
+
+  /// Removes a record that is replaced or deleted from the running totals.
+  private void subtract(Slab slab, int at) {
+    sum.add(-RecordLayout.hash(slab.bytes, at, sum));
+    contentBytes -=
+        RecordLayout.keyLength(slab.bytes, at) + RecordLayout.valueLength(slab.bytes, at);
   }
 
   private void unschedule(Slab slab, int at) {
@@ -268,7 +280,7 @@ final class StoreWriter implements CommandInterpreter.Records {
     Slab slab = records.slabOfNewest(newest);
     int at = Slabs.offset(newest);
     int slot = RecordLayout.slot(slab.bytes, at);
-    sum.add(-RecordLayout.hash(slab.bytes, at, sum));
+    subtract(slab, at);
     written += records.write(key, slot, true, revision, previous(slab, at), 0, 0);
     orderedIndex.remove(key.bytes, key.keyAt, key.keyLength, slot);
     unschedule(slab, at);

@@ -10,11 +10,12 @@ import dengine.engine.spi.StateMachine.View;
 import dengine.kv.Command;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.KvStore;
+import dengine.kv.RecordedParts;
 import dengine.kv.Snapshots;
 import dengine.kv.TestBatch;
 import dengine.kv.VersionHistory;
 import dengine.kv.encoding.RecordSum;
-import dengine.kv.history.HistoryView;
+import dengine.kv.history.PinnedHistory;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Field;
@@ -64,12 +65,15 @@ class RecordSumTest {
     VersionedRecords records = (VersionedRecords) field.get(state);
     long address = records.slots.get(0);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
+    RecordedParts parts = new RecordedParts(128);
 
     records.slabOfNewest(address).bytes[Slabs.offset(address) + RecordLayout.HEADER_BYTES + 1] ^= 1;
 
-    try (View view = state.view(HistoryView.EMPTY)) {
+    try (View view = state.view(PinnedHistory.empty())) {
       assertThatThrownBy(() -> view.writeTo(out)).isInstanceOf(DigestMismatchException.class);
+      assertThatThrownBy(() -> view.writeParts(parts)).isInstanceOf(DigestMismatchException.class);
     }
+    assertThat(parts.concatenation()).isEqualTo(out.toByteArray());
     KvStore evidence = new KvStore();
     Snapshots.restore(evidence, out.toByteArray(), 1);
     assertThat(evidence.value(Bytes.of("k"))).asString().isEqualTo("c");
