@@ -63,6 +63,11 @@ public final class MemorySnapshots implements SnapshotStore {
     };
   }
 
+  @Override
+  public void requireSpace(long bytes) {
+    requireRoom(bytes);
+  }
+
   /// Stores a snapshot with an old creation time.
   public Snapshot add(SnapshotPoint point, byte[] bytes, long createdMillis) {
     Snapshot snapshot = new Snapshot(point, bytes.length, Arrays.hashCode(bytes), createdMillis);

@@ -50,6 +50,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
   private final List<String> violations = new ArrayList<>();
   private final Set<Long> seen = new HashSet<>();
   private Totals totals = Totals.NONE;
+  private Optional<PartBug> bug = Optional.empty();
 
   // A crash may now leave any of these models from `acknowledged` to `issued`. Each but the
   // first is the one before it after the next appended change.
@@ -88,7 +89,17 @@ final class CrashExplorer implements SimulatedDisk.Faults {
   ///
   /// @param lies whether the disk reports syncs without doing them
   static CrashExplorer explore(long seed, boolean lies) {
-    CrashExplorer explorer = new CrashExplorer(seed, lies);
+    return explore(new CrashExplorer(seed, lies), lies);
+  }
+
+  /// Explores the runs of one seed, in a store with a bug.
+  static CrashExplorer explore(long seed, PartBug bug) {
+    CrashExplorer explorer = new CrashExplorer(seed, false);
+    explorer.bug = Optional.of(bug);
+    return explore(explorer, false);
+  }
+
+  private static CrashExplorer explore(CrashExplorer explorer, boolean lies) {
     int runs = 1 + explorer.random.nextInt(3);
     for (int i = 1; i < runs; i++) {
       if (!explorer.run(explorer.random.nextInt(90))) {
@@ -133,7 +144,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
   }
 
   private void write() {
-    FileStorageEngine engine = open(disk);
+    FileStorageEngine engine = open(bug.map(it -> it.injectInto(disk)).orElse(disk));
     if (!established) {
       if (engine.meta().identity().isEmpty()) {
         engine.meta().establish(Changes.OWNER, Changes.INCARNATION);
@@ -198,7 +209,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
       return;
     }
     floor += 1 + random.nextLong(last - floor);
-    snapshots.take(engine.snapshots(), model.entry(floor).position());
+    snapshots.take(engine.snapshots(), disk, model.entry(floor).position());
     compactedTo = Math.max(compactedTo, floor - random.nextInt(4));
     engine.log().compact(new Position(compactedTo, 1));
     engine.snapshots().retain(1 + random.nextInt(2));
@@ -225,7 +236,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
     log.append(changes);
   }
 
-  private FileStorageEngine open(SimulatedDisk on) {
+  private FileStorageEngine open(Disk on) {
     return FileStorageEngine.recover(Workload.DIRECTORY, Changes.OWNER, options.withDisk(on));
   }
 
@@ -240,6 +251,9 @@ final class CrashExplorer implements SimulatedDisk.Faults {
   }
 
   private void explorePoint(int call, String path) {
+    if (bug.isPresent() && !(violations.isEmpty() && PartBug.isRelevant(path))) {
+      return; // one violation is enough, and the search must stay short
+    }
     seen.clear();
     check(disk.afterKill(), call, path, -1);
     boolean all =

@@ -10,9 +10,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Kills and power cuts before every call to the disk, see [CrashExplorer].
 /// For the long search, `-Dcrash.states=1000000` sets the number of states to open, and
@@ -74,6 +77,16 @@ class CrashTest {
       explorers.add(explorer);
     }
     return explorers;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void theCheckNoticesABugInTheHandlingOfParts(PartBug bug) {
+    LongStream seeds = LongStream.range(0, 100);
+
+    assertThat(seeds.anyMatch(seed -> !CrashExplorer.explore(seed, bug).violations().isEmpty()))
+        .isTrue();
   }
 
   @Test

@@ -69,6 +69,23 @@ class SegmentReuseTest {
     }
   }
 
+  @Test
+  void asManyFilesAreKeptAsTheLogFillsBetweenTwoCompactions() throws IOException {
+    try (FileStorageEngine engine = Changes.open(directory, SMALL)) {
+      write(engine, 1, 7);
+      compact(engine, 6);
+      assertThat(waiting()).as("one large compaction may be an exception").isEqualTo(2);
+
+      write(engine, 8, 13);
+      compact(engine, 12);
+      assertThat(waiting()).isEqualTo(6);
+
+      write(engine, 14, 14);
+      compact(engine, 13);
+      assertThat(waiting()).isEqualTo(2);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFileWithAnotherHardLinkIsNot(boolean sinceItWasDropped) throws IOException {

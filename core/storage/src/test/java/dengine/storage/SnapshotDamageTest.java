@@ -160,7 +160,7 @@ class SnapshotDamageTest {
   void anotherFormatIsNamedAsSuch() {
     byte[] whole = file(10);
     ByteBuffer header = ByteBuffer.wrap(whole);
-    header.putInt(8, 3);
+    header.putInt(8, 4);
     int checked = header.getInt(12) - Integer.BYTES;
     header.putInt(checked, new Checksum().of(header.getLong(0), 0, header, 0, checked));
     disk.put(FILE, whole);
@@ -168,7 +168,7 @@ class SnapshotDamageTest {
     try (SnapshotFile opened = SnapshotFile.open(disk, FILE)) {
       surprises.add("opened " + opened.snapshot());
     } catch (StorageException.ForeignFormat e) {
-      assertThat(e).hasMessageContaining("has format 3, but this version reads 2");
+      assertThat(e).hasMessageContaining("has format 4, but this version reads 2 and 3");
     }
     nothingWasServedThatIsWrong();
   }

@@ -98,8 +98,9 @@ class SnapshotTransferTest {
     Receiving other = store.receive(second.snapshot());
 
     assertThat(other.received()).isZero();
-    assertThat(TestSnapshots.files(disk)).hasSize(1);
+    assertThat(TestSnapshots.files(disk)).isEmpty();
     TestSnapshots.send(other, second, 150_000);
+    assertThat(TestSnapshots.files(disk)).hasSize(1);
     other.close();
     assertThat(open(disk.afterKill()).snapshots().receive(second.snapshot()).received())
         .isGreaterThan(100_000);

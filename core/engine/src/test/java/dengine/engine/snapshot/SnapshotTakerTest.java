@@ -9,8 +9,10 @@ import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.RecordedEvents;
+import dengine.engine.spi.OutdatedViewException;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageException;
 import dengine.engine.testing.SteppedExecution;
 import dengine.raft.Event;
 import dengine.raft.Membership;
@@ -39,6 +41,7 @@ final class SnapshotTakerTest {
   private final Queue<Consumer<Applier.ViewResult>> asked = new ArrayDeque<>();
   private int openViews;
   private int askedInAll;
+  private long minBytes;
 
   @Test
   void theThresholdsOfALargeStateAreBoundedAndStayRaisedAfterARestart() {
@@ -54,7 +57,7 @@ final class SnapshotTakerTest {
 
     SnapshotTaker restarted = start(SnapshotOptions.DEFAULT.policy());
 
-    assertThat(restarted.policy().maxEntries()).isBetween(110_000L, 111_000L);
+    assertThat(restarted.policy().maxEntries()).isBetween(220_000L, 221_000L);
   }
 
   @Test
@@ -74,12 +77,12 @@ final class SnapshotTakerTest {
   }
 
   @Test
-  void theDefaultPolicyWaitsUntilTheLogHasHalfTheSizeOfTheState() {
+  void theDefaultPolicyWaitsUntilTheLogHasGrownByWhatASnapshotRewrites() {
     SnapshotTaker taker = start(SnapshotOptions.DEFAULT.policy());
     taker.applied(100_000, 100_000);
     threads.settle();
     taker.applied(200_000, 200_000); // the next one is due, so this one is not throttled
-    asked.remove().accept(taken(100_000, out -> out.write(new byte[600_000])));
+    asked.remove().accept(taken(100_000, out -> out.write(new byte[300_000])));
     threads.settle();
 
     taker.applied(399_000, 399_000);
@@ -89,6 +92,56 @@ final class SnapshotTakerTest {
     threads.settle();
 
     assertThat(asked).hasSize(1);
+  }
+
+  @Test
+  void anOutdatedViewIsReplacedAtOnceButNotWithoutEnd() {
+    SnapshotTaker taker = start(SnapshotPolicy.onDemand());
+    Writes outdated =
+        unused -> {
+          throw new OutdatedViewException("the files have moved on");
+        };
+
+    CompletableFuture<Snapshot> first = taker.request();
+    threads.settle();
+    asked.remove().accept(taken(1, outdated));
+    threads.settle();
+    answer(2);
+    CompletableFuture<Snapshot> second = taker.request();
+    for (threads.settle(); !asked.isEmpty(); threads.settle()) {
+      asked.remove().accept(taken(3, outdated));
+    }
+
+    assertThat(first.join().point()).isEqualTo(point(2));
+    assertThat(second).isCompletedExceptionally();
+    assertThat(counters.failed.sum()).isEqualTo(1);
+    assertThat(openViews).isZero();
+  }
+
+  @Test
+  void aSnapshotThatCannotFitIsNotStarted() {
+    SnapshotTaker taker = start(SnapshotPolicy.onDemand());
+    store.room = 99;
+    minBytes = 100;
+
+    CompletableFuture<Snapshot> requested = taker.request();
+    threads.settle();
+    answer(1);
+
+    assertThat(requested.exceptionNow()).isInstanceOf(StorageException.DiskFull.class);
+    assertThat(store.writes).hasValue(0);
+  }
+
+  @Test
+  void nativeSnapshotsAreTakenSoonerAndOnlyOneIsKeptUnlessTheUserSaysOtherwise() {
+    SnapshotCost cost = new SnapshotCost(1000, true);
+    SnapshotPolicy chosen = new SnapshotPolicy.Bytes(1L << 30);
+
+    assertThat(cost.adapt(SnapshotOptions.DEFAULT.policy(), 300, 1_000_000).maxBytes())
+        .isEqualTo(64L << 20);
+    assertThat(cost.adapt(chosen, 300, 1_000_000)).isEqualTo(chosen);
+    assertThat(cost.retainCount(SnapshotOptions.DEFAULT.retainCount())).isEqualTo(1);
+    assertThat(cost.retainCount(3)).isEqualTo(3);
   }
 
   @Test
@@ -462,6 +515,11 @@ final class SnapshotTakerTest {
           @Override
           public void writeTo(OutputStream out) throws IOException {
             writes.to(out);
+          }
+
+          @Override
+          public long minBytes(boolean asParts) {
+            return minBytes;
           }
 
           @Override

@@ -103,7 +103,7 @@ public final class BackgroundDeletion {
 
   /// Frees the space of a retired file soon.
   public void delete(Path file) {
-    if (!enqueue(file)) {
+    if (!inBackground || !enqueue(file)) {
       deleteNow(file);
     }
   }

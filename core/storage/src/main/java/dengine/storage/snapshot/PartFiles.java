@@ -138,10 +138,14 @@ final class PartFiles {
 
   /// Creates a held part as a hard link, and returns whether that was possible. A corrupt part may
   /// be a link to this very file, so it has to be copied, which verifies it.
-  synchronized boolean link(Path file, SnapshotPart held) throws IOException {
+  synchronized boolean link(Path file, SnapshotPart held) {
     Usage usage = usage(held);
-    if (usage.exists || !disk.link(file, path(held))) {
-      return false;
+    try {
+      if (usage.exists || !disk.link(file, path(held))) {
+        return false;
+      }
+    } catch (IOException e) {
+      throw DiskErrors.of("link", file, 0, e);
     }
     usage.exists = true;
     usage.corrupt = false;
