@@ -2,6 +2,7 @@ package dengine.bench;
 
 import dengine.bench.etcd.EtcdCommand;
 import dengine.bench.etcd.HistoryCommand;
+import dengine.bench.etcd.ScaleCommand;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Report;
 import dengine.bench.suite.EmbeddedThroughput;
@@ -32,6 +33,7 @@ import picocli.CommandLine.ScopeType;
     subcommands = {
       EtcdCommand.class,
       HistoryCommand.class,
+      ScaleCommand.class,
       FailoverCommand.class,
       RestartCommand.class
     })

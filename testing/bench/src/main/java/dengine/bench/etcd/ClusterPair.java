@@ -1,65 +1,120 @@
 package dengine.bench.etcd;
 
-import dengine.bench.measure.BenchOptions;
-import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Report;
-import dengine.bench.measure.Sample;
 import dengine.fixtures.load.ClosedLoop;
 import java.time.Duration;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Compares our cluster with another under one load at a time, and prints a table row for each.
-record ClusterPair(BenchOptions options, ServerCluster ours, ServerCluster other) {
+/// Runs our cluster and another in turns, and prints their results next to each other.
+///
+/// A cluster is suspended outside its turns. Its snapshots, compactions and JIT compilation
+/// therefore continue in its own next turn, and cannot slow down the other side.
+record ClusterPair(ServerCluster ours, ServerCluster other) {
+
+  /// etcd has no JIT compiler, so it only needs to open connections and fill its caches.
+  private static final Duration MAX_ETCD_WARM_UP = Duration.ofSeconds(2);
+
+  /// Rounds that take this long are printed as they end.
+  private static final Duration LONG_SLOT = Duration.ofSeconds(5);
+
+  /// Work on one running cluster.
+  @FunctionalInterface
+  interface Turn {
+    void run(ServerCluster cluster) throws Exception;
+  }
+
+  /// Waits until both new clusters have a leader, and suspends them.
+  static ClusterPair suspended(ServerCluster ours, ServerCluster other) {
+    ClusterPair clusters = new ClusterPair(ours, other);
+    for (ServerCluster cluster : List.of(other, ours)) {
+      var _ = cluster.leader();
+      cluster.suspend();
+    }
+    return clusters;
+  }
 
   String heading() {
     return """
-      | %s / %s | per second | ratio | p99, ms | servers' CPU time, us each |
+      | %s / %s | per second | ratio (range of the rounds) | p99, ms | servers' CPU time, us each |
       |---|---|---|---|---|\
       """
         .formatted(ours.name(), other.name());
   }
 
-  List<ServerCluster> both() {
-    return List.of(ours, other);
-  }
-
-  /// @param load creates the load for a cluster, before each of its slots
-  void compare(String name, Function<ServerCluster, ClosedLoop> load) throws Exception {
-    Comparison comparison = new Comparison();
-    for (ServerCluster cluster : both()) {
-      comparison.add(
-          cluster.name(),
-          time -> {
-            awaitIdle(cluster == ours ? other : ours);
-            return Sample.timed(load.apply(cluster), time, cluster::processorTime);
-          });
+  /// Gives each cluster one turn, ours first.
+  void inTurns(Turn turn) throws Exception {
+    for (ServerCluster cluster : List.of(ours, other)) {
+      cluster.resume();
+      turn.run(cluster);
+      cluster.suspend();
     }
-    comparison.run(options);
-    System.out.printf(
-        Locale.ROOT,
-        "| %s | %s / %s | %.2f | %.1f / %.1f | %.0f / %.0f |%n",
-        name,
-        Report.rate(comparison.median(ours.name(), Sample::perSecond)),
-        Report.rate(comparison.median(other.name(), Sample::perSecond)),
-        comparison.ratio(ours.name(), other.name()),
-        comparison.median(ours.name(), Sample::p99Millis),
-        comparison.median(other.name(), Sample::p99Millis),
-        comparison.median(ours.name(), Sample::cpuMicros),
-        comparison.median(other.name(), Sample::cpuMicros));
   }
 
-  /// Compilers, collectors and followers work on after a turn, and would slow the other side down.
-  private static void awaitIdle(ServerCluster other) throws InterruptedException {
-    for (int tries = 0; tries < 50; tries++) {
-      Duration before = other.processorTime();
-      TimeUnit.MILLISECONDS.sleep(100);
-      if (other.processorTime().minus(before).toMillis() <= 20) {
-        return;
+  /// Measures a load in the order A B, B A, A B and so on, and prints a table row.
+  ///
+  /// @param load creates the load for a cluster, before each of its slots
+  /// @return our totals, then the other side's
+  List<SlotTotals> compare(String name, Schedule schedule, Function<ServerCluster, ClosedLoop> load)
+      throws Exception {
+    warmUp(schedule.warmUp(), load);
+    SlotTotals first = new SlotTotals();
+    SlotTotals second = new SlotTotals();
+    DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
+    for (int round = 0; round < schedule.slots(); round++) {
+      double ourRate;
+      double otherRate;
+      if (round % 2 == 0) {
+        ourRate = first.run(ours, load, schedule.slot());
+        otherRate = second.run(other, load, schedule.slot());
+      } else {
+        otherRate = second.run(other, load, schedule.slot());
+        ourRate = first.run(ours, load, schedule.slot());
+      }
+      ratios.accept(ourRate / otherRate);
+      if (schedule.slot().compareTo(LONG_SLOT) >= 0) {
+        print("round " + (round + 1) + ", per second", List.of(ourRate, otherRate));
       }
     }
-    System.out.println("    " + other.name() + " is still busy in the other side's turn");
+    System.out.printf(
+        Locale.ROOT,
+        "| %s | %s / %s | %.2f (%.2f to %.2f) | %.1f / %.1f | %.0f / %.0f |%n",
+        name,
+        Report.rate(first.perSecond()),
+        Report.rate(second.perSecond()),
+        first.perSecond() / second.perSecond(),
+        ratios.getMin(),
+        ratios.getMax(),
+        first.p99Millis(),
+        second.p99Millis(),
+        first.cpuMicros(),
+        second.cpuMicros());
+    return List.of(first, second);
+  }
+
+  /// Prints our figure, the other side's, and their ratio.
+  void print(String what, List<Double> figures) {
+    System.out.printf(
+        Locale.ROOT,
+        "    %s: %s %.2f, %s %.2f, ratio %.2f%n",
+        what,
+        ours.name(),
+        figures.getFirst(),
+        other.name(),
+        figures.getLast(),
+        figures.getFirst() / figures.getLast());
+  }
+
+  /// Runs in two halves, so that neither side is alone in meeting a cold client.
+  private void warmUp(Duration time, Function<ServerCluster, ClosedLoop> load) throws Exception {
+    if (time.isZero()) {
+      return;
+    }
+    for (ServerCluster cluster : List.of(ours, other, other, ours)) {
+      boolean capped = !cluster.isDengine() && time.compareTo(MAX_ETCD_WARM_UP) > 0;
+      var _ = new SlotTotals().run(cluster, load, (capped ? MAX_ETCD_WARM_UP : time).dividedBy(2));
+    }
   }
 }

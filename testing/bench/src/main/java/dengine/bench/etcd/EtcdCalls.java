@@ -14,6 +14,7 @@ import dengine.proto.etcd.LockGrpc;
 import dengine.proto.etcd.LockRequest;
 import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.RangeRequest;
+import dengine.proto.etcd.RangeResponse;
 import dengine.proto.etcd.RequestOp;
 import dengine.proto.etcd.TxnRequest;
 import dengine.proto.etcd.UnlockRequest;
@@ -34,7 +35,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /// The calls that are measured, on the connection to one node. A wrong answer is a failure.
@@ -43,7 +43,9 @@ record EtcdCalls(Channel channel, Duration deadline) {
   /// How many small keys there are.
   static final int KEYS = 10_000;
 
-  private static final int PUTS_TOGETHER = 100;
+  /// The size of the transactions that load data. etcd accepts up to 128 operations.
+  static final int PUTS_TOGETHER = 100;
+
   private static final int FILLERS = 16;
   private static final List<ByteString> NAMES =
       IntStream.range(0, KEYS).mapToObj(i -> text("k" + (1_000_000 + i))).toList();
@@ -68,24 +70,29 @@ record EtcdCalls(Channel channel, Duration deadline) {
 
   /// Stores so many further keys, by some transactions at a time.
   void fill(int keys) throws InterruptedException {
-    fill(0, keys, key -> "m" + (1_000_000 + key), () -> VALUE);
+    fill(0, keys, PUTS_TOGETHER, key -> "m" + (1_000_000 + key), _ -> VALUE);
   }
 
-  void fill(int from, int to, IntFunction<String> name, Supplier<ByteString> value)
+  /// Stores all small keys.
+  void fillSmallKeys() throws InterruptedException {
+    fill(0, KEYS, PUTS_TOGETHER, key -> NAMES.get(key).toStringUtf8(), _ -> VALUE);
+  }
+
+  void fill(int from, int to, int together, IntFunction<String> name, IntFunction<ByteString> value)
       throws InterruptedException {
     ClosedLoop.futures(
             FILLERS,
             caller -> {
-              int first = from + (int) caller.sequence() * PUTS_TOGETHER;
+              int first = from + (int) caller.sequence() * together;
               TxnRequest.Builder request = TxnRequest.newBuilder();
-              for (int key = first; key < Math.min(to, first + PUTS_TOGETHER); key++) {
+              for (int key = first; key < Math.min(to, first + together); key++) {
                 request
                     .addSuccessBuilder()
-                    .setRequestPut(putRequest(text(name.apply(key)), value.get()));
+                    .setRequestPut(putRequest(text(name.apply(key)), value.apply(key)));
               }
               return call(KVGrpc.getTxnMethod(), request.build());
             })
-        .fill(Math.ceilDiv(to - from, PUTS_TOGETHER));
+        .fill(Math.ceilDiv(to - from, together));
   }
 
   CompletableFuture<?> get(String key) {
@@ -103,7 +110,15 @@ record EtcdCalls(Channel channel, Duration deadline) {
   }
 
   CompletableFuture<?> scan(String from, String to, int keys) {
-    return range(RangeRequest.newBuilder().setKey(text(from)).setRangeEnd(text(to)), keys);
+    return range(rangeRequest(from, to), keys);
+  }
+
+  CompletableFuture<RangeResponse> read(RangeRequest.Builder request) {
+    return call(KVGrpc.getRangeMethod(), request.build());
+  }
+
+  static RangeRequest.Builder rangeRequest(String from, String to) {
+    return RangeRequest.newBuilder().setKey(text(from)).setRangeEnd(text(to));
   }
 
   /// A transaction with one condition and two puts.
@@ -197,7 +212,7 @@ record EtcdCalls(Channel channel, Duration deadline) {
   }
 
   private CompletableFuture<?> range(RangeRequest.Builder request, int keys) {
-    return call(KVGrpc.getRangeMethod(), request.build())
+    return read(request)
         .thenAccept(answer -> expect(answer.getKvsCount() == keys, "all keys that were asked for"));
   }
 

@@ -3,29 +3,29 @@ package dengine.bench.etcd;
 import com.google.protobuf.ByteString;
 import dengine.bench.cluster.BenchCluster;
 import dengine.bench.measure.BenchOptions;
-import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Payload;
 import dengine.bench.measure.Report;
 import dengine.bench.suite.ServerThroughput;
-import dengine.chaos.cluster.Await;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.fixtures.process.Launcher;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,6 +38,9 @@ public final class EtcdCommand implements Callable<Integer> {
   private static final int LEASES = 100_000;
   private static final int LOCK_CONTENDERS = 10;
   private static final int WARM_UP_PUTS = 100_000;
+
+  /// How long `data` and `growth` leave a cluster idle before they measure its memory.
+  private static final Duration REST = Duration.ofSeconds(5);
 
   /// A group of rows. They are measured in this order: large values leave the heap while later work
   /// runs, which would spoil the figure for the heap per lease.
@@ -55,15 +58,34 @@ public final class EtcdCommand implements Callable<Integer> {
     FAILOVER,
     RECOVERY,
     LARGE,
-    /// Runs on new clusters.
+    /// Unary puts in long slots.
+    SUSTAINED,
+    /// The same through `GrpcClient`.
+    CLIENT,
+    /// A whole list, read in pages.
+    LIST,
+    /// A load of ascending keys into a single node.
+    ASCENDING,
+    /// Range reads of those keys.
+    RANGE,
+    /// A load of random keys into a single node.
+    RANDOM,
+    /// Memory, disk use and speed at several sizes.
     DATA,
     /// RocksDB on a single node, because six copies of this much data need a very large disk.
     GROWTH,
     /// Compared with our own plaintext cluster.
-    TLS
+    TLS;
+
+    /// Whether its slots are too short to warm up a new cluster.
+    boolean needsWarmCluster() {
+      return this == LARGE || EnumSet.range(PUT, LEASE).contains(this);
+    }
   }
 
   @Mixin BenchOptions options = new BenchOptions();
+
+  @Mixin SustainedPuts sustained = new SustainedPuts();
 
   @Option(names = "--etcd", paramLabel = "PROGRAM", description = "etcd's server, 3.5 or later.")
   String binary = "etcd";
@@ -71,7 +93,11 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--nodes", paramLabel = "N", description = "Nodes of each cluster, from 3.")
   int nodes = 3;
 
-  @Option(names = "--work", paramLabel = "KIND", split = ",", description = "What is measured.")
+  @Option(
+      names = "--work",
+      paramLabel = "KIND",
+      split = ",",
+      description = "What is measured: ${COMPLETION-CANDIDATES}.")
   List<Work> work = List.of(Work.values());
 
   @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
@@ -98,6 +124,15 @@ public final class EtcdCommand implements Callable<Integer> {
   int largestSize = 4000;
 
   @Option(
+      names = "--load",
+      paramLabel = "MB",
+      description = "The size for `ascending`, `range` and `random`.")
+  int loadSize = 400;
+
+  @Option(names = "--listed", paramLabel = "N", description = "Keys that `list` reads.")
+  int listedKeys = 60_000;
+
+  @Option(
       names = "--baseline",
       paramLabel = "LAUNCHER",
       description = "Compare with this bin/dengine instead of etcd.")
@@ -122,15 +157,22 @@ public final class EtcdCommand implements Callable<Integer> {
       report.finish(null);
     }
     for (String store : stores) {
-      run(store, nodes, kind -> kind.compareTo(Work.DATA) < 0);
-      run(store, nodes, kind -> kind == Work.DATA);
+      run(store, nodes, EnumSet.range(Work.IDLE, Work.LARGE));
+      run(store, nodes, Set.of(Work.SUSTAINED, Work.CLIENT));
+      run(store, nodes, Set.of(Work.LIST));
+      run(store, 1, Set.of(Work.ASCENDING, Work.RANGE));
+      run(store, 1, Set.of(Work.RANDOM));
+      run(store, nodes, Set.of(Work.DATA));
     }
-    run("rocksdb", 1, kind -> kind == Work.GROWTH && stores.contains("rocksdb"));
+    if (stores.contains("rocksdb")) {
+      run("rocksdb", 1, Set.of(Work.GROWTH));
+    }
     return 0;
   }
 
-  private void run(String store, int size, Predicate<Work> selected) throws Exception {
-    List<Work> kinds = work.stream().filter(selected).distinct().sorted().toList();
+  /// Measures the selected rows of a group on one new pair of clusters.
+  private void run(String store, int size, Set<Work> group) throws Exception {
+    List<Work> kinds = work.stream().filter(group::contains).distinct().sorted().toList();
     if (kinds.isEmpty()) {
       return;
     }
@@ -143,12 +185,10 @@ public final class EtcdCommand implements Callable<Integer> {
     Path directory = Files.createTempDirectory(options.dir(), "dengine-bench-");
     try (var other = new ServerCluster(reference, size, directory);
         var ours = new ServerCluster(program, size, directory)) {
-      ClusterPair clusters = new ClusterPair(options, ours, other);
-      if (kinds.getFirst().compareTo(Work.DATA) < 0) {
-        for (ServerCluster cluster : clusters.both()) {
-          EtcdCalls calls = leader(cluster);
-          EtcdCalls.each(WARM_UP_PUTS, i -> calls.put(i % EtcdCalls.KEYS));
-        }
+      ClusterPair clusters = ClusterPair.suspended(ours, other);
+      if (group.contains(Work.PUT)) {
+        boolean warmUp = kinds.stream().anyMatch(Work::needsWarmCluster);
+        clusters.inTurns(cluster -> prepare(cluster, warmUp));
       }
       System.out.println(clusters.heading());
       for (Work each : kinds) {
@@ -157,6 +197,14 @@ public final class EtcdCommand implements Callable<Integer> {
     }
     // After a failure the logs stay.
     BenchCluster.delete(directory);
+  }
+
+  private static void prepare(ServerCluster cluster, boolean warmUp) throws InterruptedException {
+    EtcdCalls calls = cluster.atLeader();
+    calls.fillSmallKeys();
+    if (warmUp && cluster.isDengine()) {
+      EtcdCalls.each(WARM_UP_PUTS, i -> calls.put(i % EtcdCalls.KEYS));
+    }
   }
 
   private boolean isInstalled() {
@@ -188,18 +236,38 @@ public final class EtcdCommand implements Callable<Integer> {
       case GROWTH -> data(clusters, List.of(largestSize / 10, largestSize));
       case TLS -> throw new IllegalArgumentException("TLS starts its own clusters");
       case LEASE -> leases(clusters);
-      case FAILOVER -> failover(clusters);
-      case RECOVERY -> recovery(clusters);
+      case FAILOVER -> RecoveryTimes.failover(clusters, options.slots());
+      case RECOVERY -> RecoveryTimes.recovery(clusters, keys);
+      case SUSTAINED -> sustained.unary(clusters);
+      case CLIENT -> sustained.client(clusters, 100);
+      case LIST -> PagedList.compare(clusters, Schedule.of(options), listedKeys);
+      case ASCENDING -> ascending(clusters);
+      case RANGE -> {
+        // If both are selected, `ascending` has measured the ranges already.
+        if (!work.contains(Work.ASCENDING)) {
+          ascending(clusters);
+        }
+      }
+      case RANDOM -> growth(clusters, Dataset.RANDOM).growTo(loadSize, Duration.ZERO);
       case IDLE -> idle(clusters);
       case LARGE -> largeValues(clusters);
     }
   }
 
-  private static EtcdCalls leader(ServerCluster cluster) {
-    return new EtcdCalls(cluster.channel(cluster.leader()));
+  private DataGrowth growth(ClusterPair clusters, Dataset dataset) {
+    return new DataGrowth(clusters, Schedule.of(options), dataset);
   }
 
-  private static void atLeader(
+  /// One load serves both `ascending` and `range`.
+  private void ascending(ClusterPair clusters) throws Exception {
+    DataGrowth growth = growth(clusters, Dataset.ASCENDING);
+    growth.growTo(loadSize, Duration.ZERO);
+    if (work.contains(Work.RANGE)) {
+      growth.ranges();
+    }
+  }
+
+  private void atLeader(
       ClusterPair clusters,
       String name,
       BiFunction<EtcdCalls, Integer, CompletableFuture<?>> call,
@@ -211,14 +279,14 @@ public final class EtcdCommand implements Callable<Integer> {
           name + ", " + callers + " in flight",
           callers,
           cluster -> {
-            EtcdCalls calls = leader(cluster);
+            EtcdCalls calls = cluster.atLeader();
             return key -> call.apply(calls, key);
           });
     }
   }
 
   /// @param calls for a cluster, the call that takes a random number below [EtcdCalls#KEYS]
-  private static void async(
+  private void async(
       ClusterPair clusters,
       String name,
       int callers,
@@ -226,13 +294,14 @@ public final class EtcdCommand implements Callable<Integer> {
       throws Exception {
     clusters.compare(
         name,
+        Schedule.of(options),
         cluster -> {
           IntFunction<CompletableFuture<?>> call = calls.apply(cluster);
           return ClosedLoop.futures(callers, caller -> call.apply(caller.random(EtcdCalls.KEYS)));
         });
   }
 
-  private static void largeValues(ClusterPair clusters) throws Exception {
+  private void largeValues(ClusterPair clusters) throws Exception {
     for (int kib : new int[] {64, 1024}) {
       ByteString value = ByteString.copyFrom(Payload.random(kib << 10));
       atLeader(
@@ -240,14 +309,17 @@ public final class EtcdCommand implements Callable<Integer> {
     }
   }
 
-  private static void watches(ClusterPair clusters) throws Exception {
+  private void watches(ClusterPair clusters) throws Exception {
     for (int count : new int[] {10_000, 100, 1}) {
-      try (var ours = leader(clusters.ours()).watch(count);
-          var etcd = leader(clusters.other()).watch(count)) {
+      Map<ServerCluster, EtcdCalls.Watchers> open = new HashMap<>();
+      clusters.inTurns(cluster -> open.put(cluster, cluster.atLeader().watch(count)));
+      try (var ours = Objects.requireNonNull(open.get(clusters.ours()));
+          var other = Objects.requireNonNull(open.get(clusters.other()))) {
         clusters.compare(
             "put delivered to " + count + " watches",
+            Schedule.of(options),
             cluster -> {
-              EtcdCalls.Watchers watchers = cluster == clusters.ours() ? ours : etcd;
+              EtcdCalls.Watchers watchers = cluster == clusters.ours() ? ours : other;
               return ClosedLoop.blocking(1, Thread::new, _ -> watchers.deliver());
             });
       }
@@ -255,12 +327,10 @@ public final class EtcdCommand implements Callable<Integer> {
   }
 
   /// Each contender needs a lease of its own: the lease is its identity.
-  private static void lock(ClusterPair clusters) throws Exception {
+  private void lock(ClusterPair clusters) throws Exception {
     List<Integer> leases =
         IntStream.rangeClosed(1, LOCK_CONTENDERS).map(i -> LEASES + i).boxed().toList();
-    for (ServerCluster cluster : clusters.both()) {
-      leases.forEach(lease -> leader(cluster).grant(lease).join());
-    }
+    clusters.inTurns(cluster -> leases.forEach(lease -> cluster.atLeader().grant(lease).join()));
     Queue<Integer> free = new ConcurrentLinkedQueue<>(leases);
     atLeader(
         clusters,
@@ -270,40 +340,40 @@ public final class EtcdCommand implements Callable<Integer> {
           return calls.lockAndUnlock(lease).whenComplete((_, _) -> free.add(lease));
         },
         LOCK_CONTENDERS);
-    for (ServerCluster cluster : clusters.both()) {
-      leases.forEach(lease -> leader(cluster).revoke(lease).join());
-    }
+    clusters.inTurns(cluster -> leases.forEach(lease -> cluster.atLeader().revoke(lease).join()));
   }
 
   /// Opens a stream for each keep-alive, as etcd's own benchmark does.
-  private static void keepAlives(ClusterPair clusters) throws Exception {
-    for (ServerCluster cluster : clusters.both()) {
-      EtcdCalls calls = leader(cluster);
-      EtcdCalls.each(100, i -> calls.grant(2L * LEASES + i));
-    }
+  private void keepAlives(ClusterPair clusters) throws Exception {
+    clusters.inTurns(
+        cluster -> {
+          EtcdCalls calls = cluster.atLeader();
+          EtcdCalls.each(100, i -> calls.grant(2L * LEASES + i));
+        });
     atLeader(
         clusters, "keep-alive", (calls, key) -> calls.renew(2L * LEASES + key % 100, 1), 100, 10);
   }
 
-  private static void data(ClusterPair clusters, List<Integer> sizes) throws Exception {
-    DataGrowth growth = new DataGrowth(clusters);
-    growth.growTo(0);
+  private void data(ClusterPair clusters, List<Integer> sizes) throws Exception {
+    DataGrowth growth = growth(clusters, Dataset.ASCENDING);
+    growth.growTo(0, REST);
     for (int megabytes : sizes.stream().sorted().toList()) {
-      growth.growTo(megabytes);
+      growth.growTo(megabytes, REST);
       growth.measure();
       lock(clusters);
     }
   }
 
-  private static void leases(ClusterPair clusters) throws Exception {
-    for (ServerCluster cluster : clusters.both()) {
-      int node = cluster.leader();
-      EtcdCalls calls = new EtcdCalls(cluster.channel(node));
-      long before = cluster.liveHeap(node);
-      EtcdCalls.each(LEASES, i -> calls.grant(i + 1L));
-      long each = (cluster.liveHeap(node) - before) / LEASES;
-      System.out.println("    " + cluster.name() + ": " + each + " bytes of heap per lease");
-    }
+  private void leases(ClusterPair clusters) throws Exception {
+    clusters.inTurns(
+        cluster -> {
+          int node = cluster.leader();
+          EtcdCalls calls = new EtcdCalls(cluster.channel(node));
+          long before = cluster.liveHeap(node);
+          EtcdCalls.each(LEASES, i -> calls.grant(i + 1L));
+          long each = (cluster.liveHeap(node) - before) / LEASES;
+          System.out.println("    " + cluster.name() + ": " + each + " bytes of heap per lease");
+        });
     atLeader(
         clusters,
         "renewal of 1000 of 100,000 leases",
@@ -311,82 +381,16 @@ public final class EtcdCommand implements Callable<Integer> {
         4);
   }
 
-  /// Kills the leader once for each slot, writes at another node, and starts the first one again.
-  private void failover(ClusterPair clusters) {
-    for (ServerCluster cluster : clusters.both()) {
-      double[] gaps = new double[options.slots()];
-      double[] starts = new double[options.slots()];
-      for (int i = 0; i < gaps.length; i++) {
-        int leader = cluster.leader();
-        long killed = System.nanoTime();
-        cluster.kill(leader);
-        gaps[i] = secondsUntil(killed, cluster, (leader + 1) % nodes, calls -> calls.put(0));
-        starts[i] = secondsToRestart(cluster, leader);
-      }
-      System.out.printf(
-          Locale.ROOT,
-          "    %s: writes %.2f s after its leader is killed, which reads %.2f s after its start%n",
-          cluster.name(),
-          Comparison.median(gaps),
-          Comparison.median(starts));
-    }
-  }
-
-  /// A follower misses the writing of all keys and catches up; then it is killed, and stopped.
-  private void recovery(ClusterPair clusters) throws InterruptedException {
-    for (ServerCluster cluster : clusters.both()) {
-      int follower = (cluster.leader() + 1) % nodes;
-      cluster.kill(follower);
-      long start = System.nanoTime();
-      leader(cluster).fill(keys);
-      double written = (System.nanoTime() - start) / 1e9;
-      double caughtUp = secondsToRestart(cluster, follower);
-      cluster.kill(follower);
-      double afterKill = secondsToRestart(cluster, follower);
-      cluster.stop(follower);
-      System.out.printf(
-          Locale.ROOT,
-          "    %s: takes %,d keys in %.1f s; a follower without them reads %.1f s after its start,"
-              + " %.1f s after a kill, %.1f s after a stop%n",
-          cluster.name(),
-          keys,
-          written,
-          caughtUp,
-          afterKill,
-          secondsToRestart(cluster, follower));
-    }
-  }
-
-  static double secondsToRestart(ServerCluster cluster, int node) {
-    cluster.restart(node);
-    return secondsUntil(System.nanoTime(), cluster, node, calls -> calls.get(0));
-  }
-
-  private void idle(ClusterPair clusters) throws InterruptedException {
-    Thread.sleep(options.warmUp());
+  private void idle(ClusterPair clusters) throws Exception {
     Duration time = options.slot().multipliedBy(options.slots());
-    List<Duration> before = clusters.both().stream().map(ServerCluster::processorTime).toList();
-    Thread.sleep(time);
-    for (int i = 0; i < before.size(); i++) {
-      ServerCluster cluster = clusters.both().get(i);
-      double share =
-          100.0 * cluster.processorTime().minus(before.get(i)).toNanos() / time.toNanos();
-      System.out.printf(
-          Locale.ROOT, "    %s: idle, %.1f %% of a processor%n", cluster.name(), share);
-    }
-  }
-
-  /// Calls are given up soon: one that was passed on to a dead leader may never be answered.
-  private static double secondsUntil(
-      long start, ServerCluster cluster, int node, Function<EtcdCalls, CompletableFuture<?>> call) {
-    EtcdCalls calls = new EtcdCalls(cluster.channel(node), Duration.ofMillis(100));
-    Await.await("an answer of " + cluster.name(), ServerCluster.PATIENCE)
-        .ignoreExceptionsInstanceOf(CompletionException.class)
-        .untilAsserted(
-            () -> {
-              cluster.channel(node).resetConnectBackoff();
-              call.apply(calls).join();
-            });
-    return (System.nanoTime() - start) / 1e9;
+    clusters.inTurns(
+        cluster -> {
+          Thread.sleep(options.warmUp());
+          Duration before = cluster.processorTime();
+          Thread.sleep(time);
+          double share = 100.0 * cluster.processorTime().minus(before).toNanos() / time.toNanos();
+          System.out.printf(
+              Locale.ROOT, "    %s: idle, %.1f %% of a core%n", cluster.name(), share);
+        });
   }
 }

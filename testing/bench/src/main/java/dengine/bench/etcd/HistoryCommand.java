@@ -8,7 +8,6 @@ import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Payload;
 import dengine.bench.measure.Sample;
-import dengine.bench.measure.StoreLoads;
 import dengine.client.GrpcClient;
 import dengine.fixtures.load.ClosedLoop;
 import java.nio.file.Files;
@@ -27,7 +26,6 @@ import picocli.CommandLine.Option;
 public final class HistoryCommand implements Callable<Integer> {
 
   private static final String STORE = "DENGINE__STORAGE__STATE_MACHINE";
-  private static final String ENABLE = "DENGINE__STORAGE__HISTORY__ENABLE";
   private static final String RETENTION = "DENGINE__STORAGE__HISTORY__RETENTION";
   private static final int RANGE_KEYS = 100;
   private static final int RESTARTS = 3;
@@ -44,6 +42,8 @@ public final class HistoryCommand implements Callable<Integer> {
   }
 
   @Mixin BenchOptions options = new BenchOptions();
+
+  @Mixin SustainedPuts sustained = new SustainedPuts();
 
   @Option(
       names = "--baseline",
@@ -84,26 +84,17 @@ public final class HistoryCommand implements Callable<Integer> {
   }
 
   private void puts(boolean history, Path directory) throws Exception {
-    Map<String, String> settings = Map.of(STORE, store, ENABLE, String.valueOf(history));
+    Map<String, String> settings = Map.of(STORE, store, Dengine.HISTORY, String.valueOf(history));
     Dengine current = new Dengine("current", Dengine.LAUNCHER, settings);
     Dengine earlier = new Dengine("baseline", String.valueOf(baseline), settings);
     try (var ours = new ServerCluster(current, 3, directory);
-        var other = new ServerCluster(earlier, 3, directory);
-        GrpcClient toOurs = connect(ours);
-        GrpcClient toOther = connect(other)) {
-      ClusterPair clusters = new ClusterPair(options, ours, other);
+        var other = new ServerCluster(earlier, 3, directory)) {
+      ClusterPair clusters = ClusterPair.suspended(ours, other);
+      System.out.println("History " + (history ? "on" : "off"));
       System.out.println(clusters.heading());
-      clusters.compare(
-          "history " + (history ? "on" : "off") + ", GrpcClient, 1000 in flight",
-          cluster ->
-              new StoreLoads(cluster == ours ? toOurs : toOther, EtcdCalls.KEYS).asyncPuts(1000));
+      sustained.client(clusters, 1000);
       if (history) {
-        clusters.compare(
-            "history on, etcd's protocol, 100 in flight",
-            cluster -> {
-              EtcdCalls calls = new EtcdCalls(cluster.channel(cluster.leader()));
-              return ClosedLoop.futures(100, caller -> calls.put(caller.random(EtcdCalls.KEYS)));
-            });
+        sustained.unary(clusters);
       }
     }
   }
@@ -111,8 +102,8 @@ public final class HistoryCommand implements Callable<Integer> {
   private void growth(Path directory) throws Exception {
     Dengine program =
         new Dengine(store, Dengine.LAUNCHER, Map.of(STORE, store, RETENTION, "manual"));
-    try (var node = new ServerCluster(program, 1, directory);
-        GrpcClient client = connect(node)) {
+    try (var node = new ServerCluster(program, 1, directory)) {
+      GrpcClient client = node.client();
       RangeQuery now = RangeQuery.of(KeyRange.prefix("range/"));
       RangeQuery past = now.at(writeRange(client));
       var _ = writeRange(client);
@@ -120,7 +111,7 @@ public final class HistoryCommand implements Callable<Integer> {
       System.out.println("|---|---|---|---|");
       long written = 0;
       for (long total : new long[] {changes, 10L * changes}) {
-        EtcdCalls calls = new EtcdCalls(node.channel(node.leader()));
+        EtcdCalls calls = node.atLeader();
         for (; written < total; written += EtcdCalls.KEYS) {
           calls.fill(EtcdCalls.KEYS);
         }
@@ -164,12 +155,8 @@ public final class HistoryCommand implements Callable<Integer> {
     double[] seconds = new double[RESTARTS];
     for (int i = 0; i < RESTARTS; i++) {
       node.kill(0);
-      seconds[i] = EtcdCommand.secondsToRestart(node, 0);
+      seconds[i] = RecoveryTimes.secondsToRestart(node, 0, ServerCluster.PATIENCE);
     }
     return Comparison.median(seconds);
-  }
-
-  private static GrpcClient connect(ServerCluster cluster) {
-    return GrpcClient.builder(cluster.endpoints()).deadline(ServerCluster.PATIENCE).connect();
   }
 }

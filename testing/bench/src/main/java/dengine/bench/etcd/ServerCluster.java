@@ -1,6 +1,9 @@
 package dengine.bench.etcd;
 
+import dengine.api.Bytes;
+import dengine.api.ReadPolicy;
 import dengine.chaos.cluster.Await;
+import dengine.client.GrpcClient;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.process.ChildProcess;
 import dengine.fixtures.process.Launcher;
@@ -11,7 +14,6 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The processes of one [ServerProgram] on loopback, and a connection to each. Nodes are numbered
 /// from 0. The benchmark's thread starts and kills them; any thread may use the connections.
@@ -32,12 +37,20 @@ final class ServerCluster implements AutoCloseable {
 
   private static final long MB = 1_000_000;
 
+  /// Long enough for the timers that expired during a suspension to fire.
+  private static final Duration LEAD_IN = Duration.ofMillis(100);
+
+  private static final int MAX_IDLE_WAIT_SECONDS = 300;
+  private static final int IDLE_CPU_MILLIS_PER_SECOND = 150;
+
   private final ServerProgram program;
   private final Path directory;
   private final List<String> clients;
   private final List<String> peers;
   private final List<ChildProcess> processes = new ArrayList<>();
   private final List<ManagedChannel> channels;
+  private @Nullable GrpcClient client;
+  private int lastLeader;
 
   ServerCluster(ServerProgram program, int nodes, Path parent) throws IOException {
     this.program = program;
@@ -67,8 +80,117 @@ final class ServerCluster implements AutoCloseable {
     return channels.get(node);
   }
 
-  /// Waits until a node leads. It asks through etcd's protocol, which turns the history on.
+  boolean isDengine() {
+    return program instanceof ServerProgram.Dengine;
+  }
+
+  boolean isRunning(int node) {
+    return processes.get(node).isAlive();
+  }
+
+  /// The number of nodes that have not been killed or shut down.
+  long running() {
+    return processes.stream().filter(ChildProcess::isAlive).count();
+  }
+
+  /// A native client, which is valid until the cluster is suspended.
+  GrpcClient client() {
+    if (client == null) {
+      client = GrpcClient.builder(endpoints()).deadline(PATIENCE).connect();
+    }
+    return client;
+  }
+
+  EtcdCalls atLeader() {
+    return new EtcdCalls(channel(leader()));
+  }
+
+  /// Waits until a node leads, and returns it.
   int leader() {
+    // A call through etcd's protocol would turn the history on.
+    boolean historyOff = "false".equals(program.environment().get(ServerProgram.Dengine.HISTORY));
+    lastLeader = historyOff ? leaderForNativeClient() : leaderForEtcdClient();
+    return lastLeader;
+  }
+
+  /// Stops all nodes with SIGSTOP. They keep their state, and use no CPU time.
+  void suspend() {
+    signal("STOP");
+    closeClient();
+  }
+
+  /// Resumes a suspended cluster, and waits until it serves requests.
+  ///
+  /// If that causes an election, d-engine's leadership is moved back: the JIT compiler of another
+  /// node has not compiled a leader's code yet.
+  void resume() throws InterruptedException {
+    int previous = lastLeader;
+    signal("CONT");
+    Thread.sleep(LEAD_IN);
+    if (leader() != previous && isDengine()) {
+      System.out.println("    " + name() + " elected another leader when it was resumed");
+      client().admin().transferLeadership(previous + 1);
+      var _ = leader();
+    }
+  }
+
+  /// Waits until the nodes have finished their snapshots and compactions.
+  void awaitIdle() throws IOException, InterruptedException {
+    for (int i = 0; i < MAX_IDLE_WAIT_SECONDS; i++) {
+      Duration cpuTime = processorTime();
+      long output = bytesPassedToWrite();
+      Thread.sleep(1000);
+      if (processorTime().minus(cpuTime).toMillis() < IDLE_CPU_MILLIS_PER_SECOND
+          && bytesPassedToWrite() - output < MB) {
+        return;
+      }
+    }
+    System.out.println("    " + name() + " is still busy after " + MAX_IDLE_WAIT_SECONDS + " s");
+  }
+
+  /// See [DiskUsage#bytesWritten].
+  long bytesWritten() throws IOException {
+    return DiskUsage.bytesWritten(directory);
+  }
+
+  long diskSpace(int node) throws IOException {
+    return DiskUsage.size(directory.resolve("node-" + (node + 1)));
+  }
+
+  private long bytesPassedToWrite() throws IOException {
+    long bytes = 0;
+    for (ChildProcess process : processes) {
+      if (process.isAlive()) {
+        Path counters = Path.of("/proc", String.valueOf(process.pid()), "io");
+        bytes += ServerProgram.number("wchar: (\\d+)", Files.readString(counters));
+      }
+    }
+    return bytes;
+  }
+
+  /// Uses one command for all nodes, so that none of them runs alone and times out.
+  private void signal(String name) {
+    String pids =
+        processes.stream()
+            .filter(ChildProcess::isAlive)
+            .map(process -> String.valueOf(process.pid()))
+            .collect(Collectors.joining(" "));
+    var _ = Launcher.program("sh", "-c", "kill -s " + name + " " + pids).run().requireSuccess();
+  }
+
+  private void closeClient() {
+    if (client != null) {
+      client.close();
+      client = null;
+    }
+  }
+
+  private int leaderForNativeClient() {
+    var _ = client().get(Bytes.of("leader"), ReadPolicy.LINEARIZABLE);
+    return client().leader().orElseThrow().id() - 1;
+  }
+
+  private int leaderForEtcdClient() {
     return Await.await("a leader of " + name() + ", whose logs are in " + directory, PATIENCE)
         .until(
             () -> IntStream.range(0, size()).filter(this::leads).findFirst(),
@@ -94,15 +216,7 @@ final class ServerCluster implements AutoCloseable {
             ServerProgram.number("VmRSS:\\s+(\\d+)", facts) * 1024 / MB,
             ServerProgram.number("VmHWM:\\s+(\\d+)", facts) * 1024 / MB,
             ServerProgram.number("RssFile:\\s+(\\d+)", facts) * 1024 / MB,
-            size(directory.resolve("node-" + (node + 1)).toFile()) / MB);
-  }
-
-  /// Unlike `Files.walk`, this tolerates files that are deleted meanwhile.
-  private static long size(File file) {
-    File[] children = file.listFiles();
-    return children == null
-        ? file.length()
-        : Stream.of(children).mapToLong(ServerCluster::size).sum();
+            diskSpace(node) / MB);
   }
 
   void kill(int node) {
@@ -122,6 +236,7 @@ final class ServerCluster implements AutoCloseable {
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
     processes.forEach(ChildProcess::close);
+    closeClient();
   }
 
   private boolean leads(int node) {
@@ -131,8 +246,16 @@ final class ServerCluster implements AutoCloseable {
           MaintenanceGrpc.newBlockingStub(channel(node))
               .withDeadlineAfter(2, TimeUnit.SECONDS)
               .status(StatusRequest.getDefaultInstance());
-      return status.getLeader() == status.getHeader().getMemberId();
-    } catch (StatusRuntimeException down) {
+      if (status.getLeader() != status.getHeader().getMemberId()) {
+        return false;
+      }
+      // A linearizable read shows that a majority still follows this node.
+      var _ =
+          new EtcdCalls(channel(node), Duration.ofSeconds(2))
+              .read(EtcdCalls.rangeRequest("leader", ""))
+              .join();
+      return true;
+    } catch (StatusRuntimeException | CompletionException down) {
       return false;
     }
   }

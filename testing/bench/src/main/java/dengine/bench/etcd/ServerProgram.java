@@ -38,6 +38,9 @@ sealed interface ServerProgram {
     /// The launcher of this build.
     static final String LAUNCHER = System.getProperty("dengine.launcher", "bin/dengine");
 
+    /// The variable that turns the history on or off.
+    static final String HISTORY = "DENGINE__STORAGE__HISTORY__ENABLE";
+
     @Override
     public List<String> command(int node, Path data, List<String> clients, List<String> peers) {
       return List.of(

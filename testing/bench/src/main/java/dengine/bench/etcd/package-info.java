@@ -1,4 +1,5 @@
-/// Compares d-engine with etcd, using the same client and the same etcd API calls for both.
+/// Measures server processes through etcd's protocol: alone, or compared with etcd or another
+/// build, using the same client and the same calls for both.
 @NullMarked
 package dengine.bench.etcd;
 

@@ -1,0 +1,101 @@
+package dengine.bench.etcd;
+
+import dengine.bench.measure.Comparison;
+import dengine.chaos.cluster.Await;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import java.util.function.ObjDoubleConsumer;
+
+/// Measures how long failovers, restarts and catch-ups take.
+final class RecoveryTimes {
+
+  private RecoveryTimes() {}
+
+  /// Kills the leader, writes at another node, and restarts the first one. Prints the medians.
+  static void failover(ClusterPair clusters, int kills) throws Exception {
+    clusters.inTurns(
+        cluster -> {
+          double[] gaps = new double[kills];
+          double[] starts = new double[kills];
+          for (int i = 0; i < kills; i++) {
+            int leader = cluster.leader();
+            long killed = System.nanoTime();
+            cluster.kill(leader);
+            await(cluster, (leader + 1) % cluster.size(), ServerCluster.PATIENCE, at -> at.put(0));
+            gaps[i] = secondsSince(killed);
+            starts[i] = secondsToRestart(cluster, leader, ServerCluster.PATIENCE);
+          }
+          System.out.printf(
+              Locale.ROOT,
+              "    %s: writes %.2f s after its leader is killed, which reads %.2f s after its"
+                  + " start%n",
+              cluster.name(),
+              Comparison.median(gaps),
+              Comparison.median(starts));
+        });
+  }
+
+  /// A follower misses the load of all keys and catches up. Then it is killed, and shut down.
+  static void recovery(ClusterPair clusters, int keys) throws Exception {
+    Map<String, List<Double>> results = new LinkedHashMap<>();
+    clusters.inTurns(
+        cluster -> {
+          ObjDoubleConsumer<String> report =
+              (what, seconds) -> {
+                System.out.printf(
+                    Locale.ROOT, "    %s: %s, %.1f s%n", cluster.name(), what, seconds);
+                results.computeIfAbsent(what, _ -> new ArrayList<>()).add(seconds);
+              };
+          int follower = (cluster.leader() + 1) % cluster.size();
+          DoubleSupplier restart =
+              () -> secondsToRestart(cluster, follower, ServerCluster.PATIENCE);
+          cluster.kill(follower);
+          long start = System.nanoTime();
+          cluster.atLeader().fill(keys);
+          report.accept("load of " + keys + " keys", secondsSince(start));
+          report.accept("catch-up", restart.getAsDouble());
+          cluster.kill(follower);
+          report.accept("restart after a kill", restart.getAsDouble());
+          cluster.stop(follower);
+          report.accept("restart after a clean shutdown", restart.getAsDouble());
+        });
+    results.forEach((what, seconds) -> clusters.print(what + ", s", seconds));
+  }
+
+  /// Starts a node, and returns the time until its first linearizable read of small key 0.
+  static double secondsToRestart(ServerCluster cluster, int node, Duration timeout) {
+    cluster.restart(node);
+    long start = System.nanoTime();
+    await(cluster, node, timeout, calls -> calls.get(0));
+    return secondsSince(start);
+  }
+
+  static double secondsSince(long startNanos) {
+    return (System.nanoTime() - startNanos) / 1e9;
+  }
+
+  /// Uses a short deadline, because a call that was forwarded to a dead leader may never complete.
+  private static void await(
+      ServerCluster cluster,
+      int node,
+      Duration timeout,
+      Function<EtcdCalls, CompletableFuture<?>> call) {
+    EtcdCalls calls = new EtcdCalls(cluster.channel(node), Duration.ofMillis(100));
+    Await.await("a response from " + cluster.name(), timeout)
+        .failFast("node " + (node + 1) + " has exited", () -> !cluster.isRunning(node))
+        .ignoreExceptionsInstanceOf(CompletionException.class)
+        .untilAsserted(
+            () -> {
+              cluster.channel(node).resetConnectBackoff();
+              call.apply(calls).join();
+            });
+  }
+}
