@@ -17,20 +17,17 @@ record ClusterPair(ServerCluster ours, ServerCluster other) {
   /// etcd has no JIT compiler, so it only needs to open connections and fill its caches.
   private static final Duration MAX_ETCD_WARM_UP = Duration.ofSeconds(2);
 
-  /// Rounds that take this long are printed as they end.
-  private static final Duration LONG_SLOT = Duration.ofSeconds(5);
-
   /// Work on one running cluster.
   @FunctionalInterface
   interface Turn {
     void run(ServerCluster cluster) throws Exception;
   }
 
-  /// Waits until both new clusters have a leader, and suspends them.
+  /// Waits until both new clusters have started, and suspends them.
   static ClusterPair suspended(ServerCluster ours, ServerCluster other) {
     ClusterPair clusters = new ClusterPair(ours, other);
     for (ServerCluster cluster : List.of(other, ours)) {
-      var _ = cluster.leader();
+      cluster.awaitStarted();
       cluster.suspend();
     }
     return clusters;
@@ -60,8 +57,8 @@ record ClusterPair(ServerCluster ours, ServerCluster other) {
   List<SlotTotals> compare(String name, Schedule schedule, Function<ServerCluster, ClosedLoop> load)
       throws Exception {
     warmUp(schedule.warmUp(), load);
-    SlotTotals first = new SlotTotals();
-    SlotTotals second = new SlotTotals();
+    SlotTotals first = new SlotTotals(schedule.sustained());
+    SlotTotals second = new SlotTotals(schedule.sustained());
     DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
     for (int round = 0; round < schedule.slots(); round++) {
       double ourRate;
@@ -74,7 +71,7 @@ record ClusterPair(ServerCluster ours, ServerCluster other) {
         ourRate = first.run(ours, load, schedule.slot());
       }
       ratios.accept(ourRate / otherRate);
-      if (schedule.slot().compareTo(LONG_SLOT) >= 0) {
+      if (schedule.sustained()) {
         print("round " + (round + 1) + ", per second", List.of(ourRate, otherRate));
       }
     }
@@ -114,7 +111,8 @@ record ClusterPair(ServerCluster ours, ServerCluster other) {
     }
     for (ServerCluster cluster : List.of(ours, other, other, ours)) {
       boolean capped = !cluster.isDengine() && time.compareTo(MAX_ETCD_WARM_UP) > 0;
-      var _ = new SlotTotals().run(cluster, load, (capped ? MAX_ETCD_WARM_UP : time).dividedBy(2));
+      var _ =
+          new SlotTotals(false).run(cluster, load, (capped ? MAX_ETCD_WARM_UP : time).dividedBy(2));
     }
   }
 }

@@ -83,6 +83,7 @@ public final class ScaleCommand implements Callable<Integer> {
             String.valueOf(PUTS_PER_TRANSACTION));
     try (var scratch = new ScratchDirectory(dir)) {
       var cluster = scratch.start(new ServerProgram.Dengine(store, launcher, settings), nodes);
+      cluster.awaitStarted();
       cluster.atLeader().fillSmallKeys();
       int loaded = 0;
       for (int megabytes : steps) {
@@ -180,7 +181,7 @@ public final class ScaleCommand implements Callable<Integer> {
         Files.size(file) / 1_000_000,
         RecoveryTimes.secondsSince(start),
         cluster.usage(cluster.leader()));
-    String verdict = run("snapshot", "verify", file.toString(), "--json");
+    String verdict = run("snapshot", "verify", file.toString(), "-o", "json");
     EtcdCalls.expect(
         ServerProgram.number("\"keys\": ?\"?(\\d+)", verdict) == keys,
         keys + " keys in the backup: " + verdict);

@@ -8,10 +8,11 @@ import java.time.Duration;
 /// @param warmUp the unmeasured time for each side
 /// @param slots the number of measured slots for each side
 /// @param slot the length of each
-record Schedule(Duration warmUp, int slots, Duration slot) {
+/// @param sustained whether the slots are long enough to include the background work of writes
+record Schedule(Duration warmUp, int slots, Duration slot, boolean sustained) {
 
   /// Short slots, for reads and for bursts of writes.
   static Schedule of(BenchOptions options) {
-    return new Schedule(options.warmUp(), options.slots(), options.slot());
+    return new Schedule(options.warmUp(), options.slots(), options.slot(), false);
   }
 }

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -105,11 +104,19 @@ final class ServerCluster implements AutoCloseable {
     return new EtcdCalls(channel(leader()));
   }
 
+  /// Waits for a leader and for all other nodes. A node that is still starting would take CPU time
+  /// from the first measurement, and keep the cluster at an old version.
+  void awaitStarted() {
+    var _ = leader();
+    if (!historyOff()) {
+      Await.await("all nodes of " + name() + ", whose logs are in " + directory, PATIENCE)
+          .until(() -> IntStream.range(0, size()).allMatch(this::servesReads));
+    }
+  }
+
   /// Waits until a node leads, and returns it.
   int leader() {
-    // A call through etcd's protocol would turn the history on.
-    boolean historyOff = "false".equals(program.environment().get(ServerProgram.Dengine.HISTORY));
-    lastLeader = historyOff ? leaderForNativeClient() : leaderForEtcdClient();
+    lastLeader = historyOff() ? leaderForNativeClient() : leaderForEtcdClient();
     return lastLeader;
   }
 
@@ -121,14 +128,14 @@ final class ServerCluster implements AutoCloseable {
 
   /// Resumes a suspended cluster, and waits until it serves requests.
   ///
-  /// If that causes an election, d-engine's leadership is moved back: the JIT compiler of another
-  /// node has not compiled a leader's code yet.
+  /// A d-engine leader steps down when it is resumed, because it has not heard from a majority. If
+  /// another node wins the election, leadership is moved back: the JIT compiler of that node has
+  /// not compiled a leader's code yet.
   void resume() throws InterruptedException {
     int previous = lastLeader;
     signal("CONT");
     Thread.sleep(LEAD_IN);
     if (leader() != previous && isDengine()) {
-      System.out.println("    " + name() + " elected another leader when it was resumed");
       client().admin().transferLeadership(previous + 1);
       var _ = leader();
     }
@@ -183,6 +190,11 @@ final class ServerCluster implements AutoCloseable {
       client.close();
       client = null;
     }
+  }
+
+  /// If so, no call may use etcd's protocol, which would turn the history on.
+  private boolean historyOff() {
+    return "false".equals(program.environment().get(ServerProgram.Dengine.HISTORY));
   }
 
   private int leaderForNativeClient() {
@@ -246,18 +258,20 @@ final class ServerCluster implements AutoCloseable {
           MaintenanceGrpc.newBlockingStub(channel(node))
               .withDeadlineAfter(2, TimeUnit.SECONDS)
               .status(StatusRequest.getDefaultInstance());
-      if (status.getLeader() != status.getHeader().getMemberId()) {
-        return false;
-      }
-      // A linearizable read shows that a majority still follows this node.
-      var _ =
-          new EtcdCalls(channel(node), Duration.ofSeconds(2))
-              .read(EtcdCalls.rangeRequest("leader", ""))
-              .join();
-      return true;
-    } catch (StatusRuntimeException | CompletionException down) {
+      // The read shows that a majority still follows this node.
+      return status.getLeader() == status.getHeader().getMemberId() && servesReads(node);
+    } catch (StatusRuntimeException down) {
       return false;
     }
+  }
+
+  private boolean servesReads(int node) {
+    channel(node).resetConnectBackoff();
+    EtcdCalls calls = new EtcdCalls(channel(node), Duration.ofSeconds(2));
+    return calls
+        .read(EtcdCalls.rangeRequest("leader", ""))
+        .handle((_, failure) -> failure == null)
+        .join();
   }
 
   private ChildProcess launch(int node) {

@@ -11,21 +11,27 @@ import org.HdrHistogram.Histogram;
 /// compaction. The benchmark's thread owns the sums; any thread may record a latency.
 final class SlotTotals {
   private final Histogram latencyNanos = new ConcurrentHistogram(3);
+  private final boolean countsLeadIn;
   private long operations;
   private Duration elapsed = Duration.ZERO;
   private Duration cpuTime = Duration.ZERO;
   private long bytesWritten;
 
+  /// @param countsLeadIn whether the CPU time for resuming counts. It includes background work, but
+  ///     also an election, which would distort a short slot.
+  SlotTotals(boolean countsLeadIn) {
+    this.countsLeadIn = countsLeadIn;
+  }
+
   /// Resumes a suspended cluster for one slot, and returns the operations per second in that slot.
-  ///
-  /// CPU time and bytes written are counted from suspension to suspension, so they include all
-  /// background work.
   double run(ServerCluster cluster, Function<ServerCluster, ClosedLoop> load, Duration time)
       throws IOException, InterruptedException {
     long bytesBefore = cluster.bytesWritten();
-    Duration cpuBefore = cluster.processorTime();
+    Duration cpuSuspended = cluster.processorTime();
     cluster.resume();
-    ClosedLoop.Totals slot = load.apply(cluster).withLatencies(latencyNanos::recordValue).run(time);
+    ClosedLoop loop = load.apply(cluster).withLatencies(latencyNanos::recordValue);
+    Duration cpuBefore = countsLeadIn ? cpuSuspended : cluster.processorTime();
+    ClosedLoop.Totals slot = loop.run(time);
     cluster.suspend();
     cpuTime = cpuTime.plus(cluster.processorTime().minus(cpuBefore));
     bytesWritten += cluster.bytesWritten() - bytesBefore;

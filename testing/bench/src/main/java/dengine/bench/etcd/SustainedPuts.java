@@ -48,7 +48,8 @@ final class SustainedPuts {
   private void compare(ClusterPair clusters, String name, Function<ServerCluster, ClosedLoop> load)
       throws Exception {
     Schedule schedule =
-        new Schedule(Duration.ofSeconds(warmUpSeconds), slots, Duration.ofSeconds(slotSeconds));
+        new Schedule(
+            Duration.ofSeconds(warmUpSeconds), slots, Duration.ofSeconds(slotSeconds), true);
     List<SlotTotals> sides = clusters.compare(name, schedule, load);
     clusters.print("CPU time per put, us", sides.stream().map(SlotTotals::cpuMicros).toList());
     clusters.print("p99 latency, ms", sides.stream().map(SlotTotals::p99Millis).toList());
