@@ -289,7 +289,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     return snapshot;
   }
 
-  /// The names of the parts must be durable before the manifest's name can be (rule C5).
+  /// The names of the parts must be durable before the manifest's name can be (rule C11).
   private void finishParts(Path temporary, Manifest manifest) {
     try {
       disk.forceDirectory(directory);

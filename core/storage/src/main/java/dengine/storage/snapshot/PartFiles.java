@@ -160,7 +160,8 @@ final class PartFiles {
     usage(held).partlyReceived = partly;
   }
 
-  /// Undoes [#hold]. The deletion of a manifest must be durable before its parts are released.
+  /// Undoes [#hold]. The deletion of a manifest must be durable before its parts are released
+  /// (rule C12).
   void release(Collection<SnapshotPart> held) {
     List<Path> retired = new ArrayList<>();
     synchronized (this) {
