@@ -111,6 +111,14 @@ groups:
           summary: "Node {{ $labels.node }} of {{ $labels.job }} cannot take a snapshot."
           description: "The node retries automatically. Look for event=snapshot-failed in its log; the usual cause is a full disk. The log grows until a snapshot succeeds."
 
+      - alert: DEngineScrubFails
+        expr: increase(dengine_scrub_failed_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} has found corrupt data on its disk."
+          description: "Check the disk. Look for event=scrub-failed or event=snapshot-unreadable in the node's log. A single node on RocksDB needs a backup."
+
       - alert: DEngineTransferFails
         expr: increase(dengine_transfer_failed_total[15m]) > 3
         labels:
