@@ -1,6 +1,7 @@
 package dengine.kv;
 
 import dengine.kv.encoding.BigEndian;
+import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.history.History;
 import dengine.kv.history.HistoryHeader;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the stream that [StateOutput] wrote, record by record, and verifies it: the stream is the
 /// complete state at the requested revision, or an [IOException] says what is wrong and at which
-/// byte. The digest comes last, so do not commit any record until [#next] has returned false.
+/// byte. The digest comes last, so do not commit any record until [#next()] has returned false.
 ///
 /// Holds one record at a time, in memory that grows with the bytes received: a corrupt length
 /// cannot make it allocate more. Not thread-safe. Does not close the underlying stream.
@@ -48,6 +49,11 @@ public final class StateInput {
   private long received;
 
   private byte[] content = new byte[1 << 12];
+
+  /// Where the current record's key and value are: in the buffer, or else in [#content].
+  private byte[] source = content;
+
+  private int sourceAt;
   private byte[] previousKey = {};
   private int previousKeyLength;
   private int keyLength;
@@ -182,7 +188,8 @@ public final class StateInput {
     return leases.values();
   }
 
-  /// Makes the last call of [#next] load the state's history, if it has one. Otherwise the history
+  /// Makes the last call of [#next()] load the state's history, if it has one. Otherwise the
+  // history
   /// is verified and skipped.
   ///
   /// @param maxBytes given the size of the data, the size above which old changes are dropped
@@ -195,6 +202,22 @@ public final class StateInput {
   ///
   /// @return false at the end of the stream, which is then known to be complete and intact
   public boolean next() throws IOException {
+    return advance(false);
+  }
+
+  /// Like [#next()], but avoids a copy: points a put at the record's key and value, instead of
+  /// filling [#content]. They are valid until the next call.
+  public boolean next(EncodedCommand put) throws IOException {
+    if (!advance(true)) {
+      return false;
+    }
+    put.setPut(source, keyLength, valueLength, deadline);
+    put.keyAt += sourceAt;
+    put.valueAt += sourceAt;
+    return true;
+  }
+
+  private boolean advance(boolean inPlace) throws IOException {
     if (ended) {
       return false;
     }
@@ -210,13 +233,15 @@ public final class StateInput {
     if (buffer[from] != StateOutput.RECORD) {
       throw malformed(at, "unknown kind of record " + (buffer[from] & 0xff));
     }
-    keepKey();
-    readRecord();
+    readRecord(inPlace);
+    int keyEnd = sourceAt + keyLength;
     if (records > 0
-        && Arrays.compareUnsigned(previousKey, 0, previousKeyLength, content, 0, keyLength) >= 0) {
+        && Arrays.compareUnsigned(previousKey, 0, previousKeyLength, source, sourceAt, keyEnd)
+            >= 0) {
       throw malformed(at, "the record's key is not greater than the previous key");
     }
-    digest.add(content, 0, keyLength, valueLength, create, mod, version, deadline);
+    keepKey();
+    digest.add(source, sourceAt, keyLength, valueLength, create, mod, version, deadline);
     records++;
     return true;
   }
@@ -224,17 +249,17 @@ public final class StateInput {
   /// Makes an earlier record the current one again, for readers that need another order. Only after
   /// the end of the stream.
   ///
-  /// @param record the stream between the [#position] before and after [#next] read it
+  /// @param record the stream between the [#position] before and after [#next()] read it
   public void reread(byte[] record) throws IOException {
     if (!ended) {
       throw new IllegalStateException("a record was reread before the end of the stream");
     }
     in = new ByteArrayInputStream(record);
     from = upTo;
-    readRecord();
+    readRecord(false);
   }
 
-  /// The current record's key, directly followed by its value. [#next] overwrites the array.
+  /// The current record's key, directly followed by its value. [#next()] overwrites the array.
   public byte[] content() {
     return content;
   }
@@ -274,17 +299,26 @@ public final class StateInput {
     return records;
   }
 
-  private void readRecord() throws IOException {
+  private void readRecord(boolean inPlace) throws IOException {
     require(StateOutput.RECORD_BYTES, "a record's header");
     header(position());
-    fill(0, keyLength + valueLength, keyLength, "a record's key", "a record's value");
+    int length = keyLength + valueLength;
+    if (inPlace && length <= upTo - from) {
+      source = buffer;
+      sourceAt = from;
+      from += length;
+    } else {
+      fill(0, length, keyLength, "a record's key", "a record's value");
+      source = content;
+      sourceAt = 0;
+    }
   }
 
   private void keepKey() {
     if (previousKey.length < keyLength) {
       previousKey = new byte[Math.min(Limits.LONGEST_KEY, 2 * keyLength)];
     }
-    System.arraycopy(content, 0, previousKey, 0, keyLength);
+    System.arraycopy(source, sourceAt, previousKey, 0, keyLength);
     previousKeyLength = keyLength;
   }
 
@@ -380,7 +414,7 @@ public final class StateInput {
         throw malformed(position(), "a change at revision " + at.revision() + " is out of order");
       }
       last = at;
-      crc.update(content, 0, change.size());
+      crc.update(change.bytes(), change.at(), change.size());
       if (history != null) {
         history.load(change, maxBytes);
       }
@@ -393,9 +427,17 @@ public final class StateInput {
     from += 1 + Integer.BYTES;
   }
 
+  /// The change is valid until the next read.
   private LoggedChange readChange() throws IOException {
     long at = position();
     from++;
+    LoggedChange buffered = new LoggedChange(buffer, from);
+    if (upTo - from >= LoggedChange.HEADER_BYTES
+        && buffered.headerFault(Limits.LONGEST_VALUE) == null
+        && upTo - from >= buffered.size()) {
+      from += buffered.size();
+      return buffered;
+    }
     fill(0, LoggedChange.HEADER_BYTES, 0, "", "a change's header");
     LoggedChange header = new LoggedChange(content, 0);
     String fault = header.headerFault(Limits.LONGEST_VALUE);

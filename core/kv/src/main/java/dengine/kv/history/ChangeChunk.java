@@ -16,8 +16,8 @@ final class ChangeChunk {
   private volatile int count;
   private int end;
 
-  ChangeChunk(int capacity) {
-    bytes = new byte[capacity];
+  ChangeChunk(byte[] bytes) {
+    this.bytes = bytes;
   }
 
   private ChangeChunk(ChangeChunk original) {

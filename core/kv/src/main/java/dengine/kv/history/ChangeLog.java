@@ -18,11 +18,13 @@ public interface ChangeLog extends ChangeReader {
   /// Removes the records before a position. Some may remain until a later call.
   void dropBefore(Position position);
 
+  /// Indexes the record that was appended last.
   void addToIndex(IndexEntry entry);
 
   void removeFromIndex(IndexEntry entry);
 
-  /// Passes the entries of the index from one on, until the visitor returns false.
+  /// Passes the entries of the index from one on, until the visitor returns false. Entries of
+  /// revisions before that of `from` may be left out, and those of dropped records may be included.
   ///
   /// @param end the key at which to stop, exclusive and above that of `from`; null for none
   void scanIndex(IndexEntry from, @Nullable Bytes end, Predicate<IndexEntry> visitor);

@@ -278,7 +278,7 @@ public final class History {
     latest = null;
     if (hasGarbage) {
       hasGarbage = false;
-      needsSweep = true;
+      needsSweep = !isInMemory();
       log.dropBefore(header().start());
       Position start = Position.startOf(Math.max(floor, oldestChanges));
       LoggedChange first = log.first(start, one -> one.keyLength() > 0 || one.revision() > floor);
@@ -290,7 +290,7 @@ public final class History {
     sweepIndex();
   }
 
-  /// Removes some index entries of dropped changes. Until then, readers skip them.
+  /// Removes some index entries of dropped changes from disk. Until then, readers skip them.
   private void sweepIndex() {
     IndexEntry from = sweep;
     if (from == null && needsSweep) {

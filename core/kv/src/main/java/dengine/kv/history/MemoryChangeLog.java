@@ -1,11 +1,11 @@
 package dengine.kv.history;
 
 import dengine.api.Bytes;
+import dengine.kv.heap.HeapRegions;
+import dengine.kv.heap.RegionArrays;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -14,29 +14,51 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryChangeLog implements ChangeLog {
 
   private static final int MIN_CHUNK_BYTES = 1 << 10;
+
+  /// Chunks double up to this size. Those of a long history then fill heap regions.
   private static final int MAX_CHUNK_BYTES = 256 << 10;
 
-  /// A larger record gets a chunk of its own, so that the previous one wastes little space.
+  /// A larger record that does not fit gets a chunk of its own, so that little space is wasted.
   private static final int MAX_PACKED_BYTES = MAX_CHUNK_BYTES / 8;
 
   /// By the position of their first record.
   private final NavigableMap<Position, ChangeChunk> chunks = new ConcurrentSkipListMap<>();
 
-  private final NavigableSet<IndexEntry> index = new ConcurrentSkipListSet<>();
+  private final GenerationalIndex index = new GenerationalIndex();
+  private final RegionArrays arrays = new RegionArrays(HeapRegions.regionBytes());
   private final SegmentCache segments = new SegmentCache();
-  private ChangeChunk last = new ChangeChunk(0);
+  private ChangeChunk last = new ChangeChunk(new byte[0]);
+
+  /// The capacity of all chunks.
+  private long heldBytes;
+
+  /// The capacity of the chunks since the last record that got its own. Such a record leaves the
+  /// rest of the previous chunk unused, so chunks must stay small where that is frequent.
+  private long packedBytes;
 
   public MemoryChangeLog() {}
 
   @Override
   public LoggedChange reserve(int size) {
     if (!last.hasSpaceFor(size)) {
-      long grown = last.count() > 1 ? 2L * last.capacity() : 2L * size;
-      int packed = Math.clamp(grown, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
-      int exact = size + Integer.BYTES;
-      last = new ChangeChunk(size > MAX_PACKED_BYTES ? exact : Math.max(exact, packed));
+      last = new ChangeChunk(allocate(size));
+      heldBytes += last.capacity();
+      packedBytes += size > MAX_PACKED_BYTES ? 0 : last.capacity();
     }
     return last.next();
+  }
+
+  private byte[] allocate(int size) {
+    int exact = size + Integer.BYTES;
+    if (size > MAX_PACKED_BYTES) {
+      packedBytes = 0;
+      arrays.trim(0);
+      return new byte[exact];
+    }
+    long grown = last.count() > 1 ? 2L * last.capacity() : 2L * size;
+    return grown > MAX_CHUNK_BYTES
+        ? arrays.allocate(MAX_CHUNK_BYTES, Math.min(heldBytes, packedBytes))
+        : new byte[Math.max(exact, Math.max(MIN_CHUNK_BYTES, (int) grown))];
   }
 
   @Override
@@ -50,15 +72,18 @@ public final class MemoryChangeLog implements ChangeLog {
   @Override
   public void dropBefore(Position position) {
     segments.dropBefore(position);
-    for (var first = chunks.firstEntry(); first != null; first = chunks.firstEntry()) {
-      ChangeChunk chunk = first.getValue();
-      if (!chunk.isBefore(position)) {
-        return;
-      }
+    index.dropThrough(position.revision());
+    var first = chunks.firstEntry();
+    while (first != null && first.getValue().isBefore(position)) {
       chunks.remove(first.getKey());
-      chunk.release();
+      heldBytes -= first.getValue().capacity();
+      first.getValue().release();
+      first = chunks.firstEntry();
     }
-    last = new ChangeChunk(0);
+    if (first == null) {
+      last = new ChangeChunk(new byte[0]);
+    }
+    arrays.trim(heldBytes);
   }
 
   @Override
@@ -96,17 +121,12 @@ public final class MemoryChangeLog implements ChangeLog {
     index.add(entry);
   }
 
+  /// Does nothing, because [#dropBefore] removes index entries.
   @Override
-  public void removeFromIndex(IndexEntry entry) {
-    index.remove(entry);
-  }
+  public void removeFromIndex(IndexEntry entry) {}
 
   @Override
   public void scanIndex(IndexEntry from, @Nullable Bytes end, Predicate<IndexEntry> visitor) {
-    for (IndexEntry entry : index.tailSet(from, true)) {
-      if ((end != null && entry.key().compareTo(end) >= 0) || !visitor.test(entry)) {
-        return;
-      }
-    }
+    index.scan(from, end, visitor);
   }
 }

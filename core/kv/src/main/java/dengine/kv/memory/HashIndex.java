@@ -112,9 +112,14 @@ final class HashIndex {
     while (count * 8L > length * 5L) {
       length *= 2;
     }
+    return replace(index, old, length);
+  }
+
+  /// Replaces a segment by an array of this length with the live entries of another array.
+  private long[] replace(int index, long[] source, int length) {
     long[] fresh = new long[length];
     int mask = length - 1;
-    for (long entry : old) {
+    for (long entry : source) {
       if (entry != EMPTY && entry != DELETED) {
         int place = (int) (entry >>> 32) & mask;
         while (fresh[place] != EMPTY) {
@@ -124,9 +129,43 @@ final class HashIndex {
       }
     }
     filled[index] = live[index];
-    entries += length - old.length;
+    entries += length - segments[index].length;
     SEGMENT.setRelease(segments, index, fresh);
     return fresh;
+  }
+
+  /// Fills the empty index in bulk. Adding keys one by one would cost a cache miss each. Instead,
+  /// they are collected by segment, and each segment is built once, at its final size.
+  final class Loader {
+
+    private final long[][] collected = new long[SEGMENTS][];
+
+    Loader() {
+      Arrays.fill(collected, new long[0]);
+    }
+
+    /// Adds a key that differs from all others.
+    void add(long hash, int slot) {
+      int index = segmentOf(hash);
+      int count = live[index]++;
+      if (count == collected[index].length) {
+        collected[index] = Arrays.copyOf(collected[index], 2 * count + 2);
+      }
+      collected[index][count] = entry(hash, slot);
+    }
+
+    void finish() {
+      for (int index = 0; index < SEGMENTS; index++) {
+        if (live[index] > 0) {
+          int length = SMALLEST;
+          while (live[index] * 4L > length * 3L) {
+            length *= 2;
+          }
+          replace(index, collected[index], length);
+          collected[index] = NO_ENTRIES;
+        }
+      }
+    }
   }
 
   private static int segmentOf(long hash) {

@@ -67,6 +67,40 @@ final class OrderedIndex {
     return leaves * LEAF_BYTES + branches * BRANCH_BYTES;
   }
 
+  /// Builds the empty tree bottom-up from the slots `[0, count)`, whose keys must ascend.
+  void load(int count) {
+    Node[] nodes = new Node[Math.ceilDiv(count, CAPACITY)];
+    byte[][] bounds = new byte[nodes.length][];
+    int[] slots = new int[CAPACITY];
+    for (int i = 0; i < nodes.length; i++) {
+      int first = i * CAPACITY;
+      Arrays.setAll(slots, place -> first + place);
+      nodes[i] = new Leaf(batch, slots, Math.min(CAPACITY, count - first));
+      bounds[i] = i == 0 ? Branch.NO_BOUND : between(records.key(first - 1), records.key(first));
+    }
+    leaves = nodes.length;
+    root = count == 0 ? Leaf.EMPTY : rootOf(nodes, bounds);
+  }
+
+  /// @param bounds the lower bound of each node
+  private Node rootOf(Node[] nodes, byte[][] bounds) {
+    if (nodes.length == 1) {
+      return nodes[0];
+    }
+    Node[] parents = new Node[Math.ceilDiv(nodes.length, CAPACITY)];
+    byte[][] parentBounds = new byte[parents.length][];
+    for (int i = 0; i < parents.length; i++) {
+      int from = i * CAPACITY;
+      int to = Math.min(nodes.length, from + CAPACITY);
+      byte[][] own = Arrays.copyOfRange(bounds, from, to);
+      own[0] = Branch.NO_BOUND;
+      parents[i] = new Branch(batch, Arrays.copyOfRange(nodes, from, to), own, to - from);
+      parentBounds[i] = bounds[from];
+    }
+    branches += parents.length;
+    return rootOf(parents, parentBounds);
+  }
+
   /// Adds a key that is not there; its record must be in the slot already.
   void add(byte[] key, int offset, int length, int slot) {
     ascending = isAboveAll(key, offset, length);
@@ -82,8 +116,8 @@ final class OrderedIndex {
         new Branch(batch, new Node[] {left, right}, new byte[][] {Branch.NO_BOUND, splitBound}, 2);
   }
 
-  /// Keys of a snapshot come in order, and so do many others: they need no search. The last bound
-  /// of a branch is not above the keys of its last child, and no node is empty.
+  /// Keys that arrive in ascending order need no search. The last bound of a branch is not above
+  /// the keys of its last child, and no node is empty.
   private boolean isAboveAll(byte[] key, int offset, int length) {
     Node node = root;
     while (node instanceof Branch branch) {

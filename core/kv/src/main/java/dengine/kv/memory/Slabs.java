@@ -1,5 +1,7 @@
 package dengine.kv.memory;
 
+import dengine.kv.heap.HeapRegions;
+import dengine.kv.heap.RegionArrays;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
@@ -100,6 +102,9 @@ public final class Slabs {
 
   private final long regionBytes = HeapRegions.regionBytes();
 
+  /// Allocates the slabs while a snapshot loads, and is null otherwise.
+  private @Nullable RegionArrays loading;
+
   Slabs() {
     // Has no room: the first record opens a real one.
     open = new Slab(new byte[0], 0);
@@ -131,9 +136,15 @@ public final class Slabs {
     }
     if (!open.hasRoom(size)) {
       seal(open);
-      open = add(new byte[SLAB_BYTES]);
+      open = add(loading == null ? new byte[SLAB_BYTES] : loading.allocate(SLAB_BYTES, allBytes));
     }
     return open;
+  }
+
+  /// Sets whether a snapshot is loading. Its records are all live, so they go into slabs that the
+  /// garbage collector does not copy. Later slabs often die young, and are then never copied.
+  void setLoading(boolean isLoading) {
+    loading = isLoading ? new RegionArrays(regionBytes) : null;
   }
 
   /// Notes that a record is no longer the newest version of its key.
@@ -166,7 +177,7 @@ public final class Slabs {
     return !emptied.isEmpty() || !retired.isEmpty();
   }
 
-  /// The sealed slab with the fewest live bytes, or null.
+  /// The sealed slab with the smallest share of live bytes, or null.
   @Nullable Slab emptiest() {
     @Nullable Slab[] slabs = directory;
     Slab best = null;
@@ -175,8 +186,8 @@ public final class Slabs {
       if (slab != null
           && slab.sealed
           && slab.live > 0
-          && slab.bytes.length == SLAB_BYTES
-          && (best == null || slab.live < best.live)) {
+          && (best == null
+              || (long) slab.live * best.bytes.length < (long) best.live * slab.bytes.length)) {
         best = slab;
       }
     }

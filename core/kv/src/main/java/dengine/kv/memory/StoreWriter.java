@@ -110,14 +110,21 @@ final class StoreWriter implements CommandInterpreter.Records {
     state.leases().forEach(leases::load);
     leases.continueAfter(term);
     EncodedCommand command = new EncodedCommand();
-    while (state.next()) {
-      command.setPut(state.content(), state.keyLength(), state.valueLength(), state.deadline());
-      hash = hashOf(command);
-      create(command, state.mod(), state.create(), state.version());
+    HashIndex.Loader hashes = hashIndex.new Loader();
+    records.slabs.setLoading(true);
+    while (state.next(command)) {
+      int slot = records.slots.allocate();
+      write(command, slot, state.mod(), Slabs.NONE, state.create(), state.version());
+      hashes.add(hashOf(command), slot);
       if (StoredDeadline.isLease(command.deadline)) {
         leases.written(StoredDeadline.NONE, command.deadline, command.key());
       }
     }
+    records.slabs.setLoading(false);
+    count = state.records();
+    hashes.finish();
+    // An empty slot table allocates consecutive slots, so their order is that of the keys.
+    orderedIndex.load(Math.toIntExact(count));
     published = revision;
     interpreter = new CommandInterpreter(this, leases, budget, time);
     return publish(revision, time);

@@ -2,6 +2,7 @@ package dengine.kv.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.kv.heap.HeapRegions;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;
 

@@ -1,4 +1,4 @@
-package dengine.kv.memory;
+package dengine.kv.heap;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.PlatformManagedObject;
@@ -7,7 +7,7 @@ import java.lang.reflect.Method;
 /// Calculates how much heap an array actually occupies. G1 divides the heap into regions, and gives
 /// an array that is larger than half a region whole regions of its own: with regions of 1 MiB, a
 /// value of 1 MiB takes 2 MiB.
-final class HeapRegions {
+public final class HeapRegions {
 
   private static final int OBJECT_HEADER = 16;
   private static final long REGION_BYTES = readRegionBytes();
@@ -15,14 +15,14 @@ final class HeapRegions {
   private HeapRegions() {}
 
   /// The size of this heap's regions. The first call takes long: it must not be part of a write.
-  static long regionBytes() {
+  public static long regionBytes() {
     return REGION_BYTES;
   }
 
   /// Bytes of heap that a byte array of this length takes.
   ///
   /// @param region size of a region in bytes, 0 for a heap without regions
-  static long bytesOf(int length, long region) {
+  public static long bytesOf(int length, long region) {
     long object = (long) length + OBJECT_HEADER;
     return object <= region / 2 || region == 0 ? length : (object + region - 1) / region * region;
   }
