@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.api.Scan;
+import dengine.kv.range.ReadBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,7 @@ public final class PageBuilder {
   private final int limit;
   private final int maxBytes;
   private final List<KeyValue> entries = new ArrayList<>();
+  private final ReadBudget budget = ReadBudget.current();
   private long bytes;
   private int skipped;
   private @Nullable Bytes next;
@@ -58,6 +60,7 @@ public final class PageBuilder {
       next = key;
       return false;
     }
+    budget.spend((long) ReadBudget.RECORD_BYTES + key.length() + valueLength);
     return true;
   }
 
@@ -66,6 +69,7 @@ public final class PageBuilder {
   /// @return whether to continue with the next record; if not, the page ends before this one,
   ///     because there may be very many expired keys
   public boolean goesOnAfter(Bytes key) {
+    budget.spend(ReadBudget.RECORD_BYTES);
     skipped++;
     if (skipped > MAX_SKIPPED) {
       next = key;

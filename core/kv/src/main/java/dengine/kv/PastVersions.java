@@ -11,7 +11,10 @@ import dengine.kv.history.History;
 import dengine.kv.history.IndexEntry;
 import dengine.kv.history.Position;
 import dengine.kv.history.VersionLookup;
+import dengine.kv.range.ReadBudget;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
@@ -36,13 +39,18 @@ public final class PastVersions implements RecordVisitor {
     void visit(long time, RecordVisitor visitor);
   }
 
+  /// The most that a current value costs when it is copied and then discarded.
+  private static final long MAX_CHARGE_BYTES = 64 << 10;
+
   private final History history;
   private final VersionLookup lookup;
   private final long revision;
   private final @Nullable Bytes end;
   private final RecordVisitor visitor;
+  private final ReadBudget budget = ReadBudget.current();
 
-  /// The next key with an indexed change after the revision; null if none is left.
+  /// The next entry of the history's index; null if the range has no more. It may be older than the
+  /// revision: searching ahead for a later one would make every page read the whole index.
   private @Nullable IndexEntry indexed;
 
   private boolean stopped;
@@ -57,7 +65,7 @@ public final class PastVersions implements RecordVisitor {
     this.revision = revision;
     this.end = keys.to().orElse(null);
     this.visitor = visitor;
-    this.indexed = present == revision ? null : lookup.nextIndexed(keys.from(), end);
+    this.indexed = present == revision ? null : seek(keys.from());
   }
 
   /// Runs a query at the current revision or a past one.
@@ -75,6 +83,8 @@ public final class PastVersions implements RecordVisitor {
     if (at > revision) {
       throw new InvalidRequestException("revision", at, "0 to " + revision);
     }
+    collector.limitWork(ReadBudget.current());
+    collector.useCounts(history.counts(), revision);
     if (at == 0 || at == revision) {
       records.visit(time, collector);
     } else {
@@ -82,28 +92,53 @@ public final class PastVersions implements RecordVisitor {
       records.visit(past.lookup.time(), past);
       past.finish();
     }
+    collector.cacheCount();
     return collector.result(revision);
   }
 
   @Override
   public boolean visit(long create, long mod, Supplier<Entry> entry) {
-    if (indexed == null && (mod <= revision || create > revision || visitor.onlyCounts())) {
-      stopped = create <= revision && !visitor.visit(create, mod, entry);
-      return !stopped;
+    if (visitor.onlyCounts()) {
+      // The rest of the range is read anyway, and without a later change it needs no keys.
+      while (indexed != null && !isLater(indexed)) {
+        indexed = seek(indexed.key());
+      }
     }
-    Entry current = entry.get();
+    if (indexed == null && create > revision) {
+      budget.spend(ReadBudget.RECORD_BYTES);
+    } else if (indexed == null && isUsable(create, mod)) {
+      stopped = !visitor.visit(create, mod, entry);
+    } else {
+      merge(create, mod, entry.get());
+    }
+    return !stopped;
+  }
+
+  /// Whether the current record can stand for the past one. While the visitor only counts, the
+  /// store need not pass a valid `mod`.
+  private boolean isUsable(long create, long mod) {
+    return (visitor.onlyCounts() ? create : mod) <= revision;
+  }
+
+  private void merge(long create, long mod, Entry current) {
     Bytes key = current.key();
     passDeletedBefore(key);
     if (stopped) {
-      return false;
+      return;
     }
-    IndexEntry own = indexed != null && indexed.key().equals(key) ? takeIndexed(indexed) : null;
-    if (mod <= revision || (create <= revision && visitor.onlyCounts())) {
+    IndexEntry own = null;
+    while (indexed != null && indexed.key().equals(key)) {
+      own = advance(indexed);
+    }
+    if (isUsable(create, mod)) {
       stopped = !visitor.visit(create, mod, () -> current);
-    } else if (own != null || create <= revision) {
+      return;
+    }
+    // A single large value must not exhaust the budget before its past version is found.
+    budget.spend(ReadBudget.RECORD_BYTES + Math.min(current.value().length(), MAX_CHARGE_BYTES));
+    if (own != null || create <= revision) {
       pass(key, own != null ? own.position() : Position.startOf(mod));
     }
-    return !stopped;
   }
 
   @Override
@@ -114,18 +149,43 @@ public final class PastVersions implements RecordVisitor {
   /// Passes the keys that the store no longer has, up to a key or to the end of the range.
   private void passDeletedBefore(@Nullable Bytes key) {
     while (!stopped && indexed != null && (key == null || indexed.key().compareTo(key) < 0)) {
-      IndexEntry deleted = takeIndexed(indexed);
-      pass(deleted.key(), deleted.position());
+      IndexEntry deleted = advance(indexed);
+      if (deleted != null) {
+        pass(deleted.key(), deleted.position());
+      }
     }
   }
 
-  private IndexEntry takeIndexed(IndexEntry next) {
-    Bytes following = Bytes.wrap(Arrays.copyOf(next.key().unsafeArray(), next.key().length() + 1));
-    indexed = lookup.nextIndexed(following, end);
-    return next;
+  /// Moves past an index entry, and returns it if its change is after the revision.
+  private @Nullable IndexEntry advance(IndexEntry entry) {
+    Bytes key = entry.key();
+    if (!isLater(entry)) {
+      indexed = seek(key);
+      return null;
+    }
+    indexed = seek(Bytes.wrap(Arrays.copyOf(key.unsafeArray(), key.length() + 1)));
+    return entry;
+  }
+
+  private boolean isLater(IndexEntry entry) {
+    return entry.position().revision() > revision;
+  }
+
+  /// Finds a key's first indexed change after the revision, or else the first indexed change of the
+  /// next key in the range.
+  private @Nullable IndexEntry seek(Bytes key) {
+    if (end != null && key.compareTo(end) >= 0) {
+      return null;
+    }
+    budget.spend(ReadBudget.SEEK_BYTES);
+    List<IndexEntry> found = new ArrayList<>(1);
+    IndexEntry from = new IndexEntry(key, Position.startOf(revision + 1));
+    history.log().scanIndex(from, end, entry -> !found.add(entry));
+    return found.isEmpty() ? null : found.getFirst();
   }
 
   private void pass(Bytes key, Position laterChange) {
+    budget.spend(ReadBudget.SEEK_BYTES);
     StoredRecord old = lookup.version(key, laterChange);
     stopped = old != null && !visitor.visit(old.create, old.mod, () -> old.entry(key));
   }

@@ -11,6 +11,9 @@ import dengine.api.RangeQuery.Order;
 import dengine.api.RangeResult;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
+import dengine.kv.range.CountCache;
+import dengine.kv.range.RangeCount;
+import dengine.kv.range.ReadBudget;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -61,7 +64,8 @@ public final class RangeCollector implements RecordVisitor {
   /// The first entry that has no room any more: neither has any that comes after it.
   private @Nullable Entry leftOut;
 
-  private long count;
+  private RangeCount count = new RangeCount();
+  private ReadBudget budget = ReadBudget.UNLIMITED;
   private long bytes;
   private boolean lacksMemory;
 
@@ -135,24 +139,50 @@ public final class RangeCollector implements RecordVisitor {
     return keys.from().length() == 0 ? FIRST : keys.from();
   }
 
+  /// Makes the collector account for its work. Call this before the first record.
+  void limitWork(ReadBudget available) {
+    budget = available;
+  }
+
+  /// Lets the collector stop once its page is full, if the size of the range is cached. Call this
+  /// before the first record.
+  ///
+  /// @param current the revision of the store that the read has pinned
+  void useCounts(CountCache cache, long current) {
+    boolean mayOnlyCount = query.content() == Content.COUNT || (inOrder && query.limit() > 0);
+    if (mayOnlyCount && excess == Excess.REFUSED && !query.keys().isOneKey()) {
+      long revision = query.revision() == 0 ? current : query.revision();
+      count = cache.count(current, revision, query.keys().to().orElse(null));
+    }
+  }
+
+  /// Caches the count. Call this only after the read has succeeded.
+  void cacheCount() {
+    count.cache();
+  }
+
   /// @param entry must include the value if [#needsValue]
   /// @throws InvalidRequestException if the result becomes too large
   @Override
   public boolean visit(long create, long mod, Supplier<Entry> entry) {
-    count++;
     if (onlyCounts() || !query.changed().include(create, mod)) {
-      return true;
+      budget.spend(ReadBudget.RECORD_BYTES);
+      count.add(count.needsKey() ? entry.get().key() : null);
+      return !(onlyCounts() && count.isKnown());
     }
     Entry next = needsValue() ? entry.get() : withoutValue(entry.get());
+    budget.spend((long) ReadBudget.RECORD_BYTES + next.key().length() + next.value().length());
+    count.add(next.key());
     if (leftOut != null && order.compare(next, leftOut) > 0) {
       return true;
     }
     long size = bytesOf(next);
     if (inOrder && (isFull() || (mayEndHere() && !fits(bytes + size, entries.size() + 1)))) {
       leftOut = next;
-      return excess != Excess.NEXT_PAGE;
+      return excess != Excess.NEXT_PAGE && !count.isKnown();
     }
     entries.add(next);
+    count.extendPage();
     bytes += size;
     if (entries instanceof PriorityQueue<Entry> lastFirst) {
       shorten(lastFirst);
@@ -256,7 +286,7 @@ public final class RangeCollector implements RecordVisitor {
     if (query.content() == Content.KEYS && needsValue()) {
       all.replaceAll(RangeCollector::withoutValue);
     }
-    return new RangeResult(revision, all, count, leftOut != null);
+    return new RangeResult(revision, all, count.total(), leftOut != null);
   }
 
   private static Entry withoutValue(Entry entry) {

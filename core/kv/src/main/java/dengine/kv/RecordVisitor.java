@@ -20,8 +20,8 @@ public interface RecordVisitor {
   /// @return whether to continue
   boolean visit(long create, long mod, Supplier<Entry> entry);
 
-  /// Whether the visitor only counts the remaining records, and so needs neither their values nor
-  /// their revisions.
+  /// Whether the visitor only counts the remaining records. It then uses only `create` and the key
+  /// of the entry, and asks for the entry only if it needs that key. Once true, it stays true.
   default boolean onlyCounts() {
     return false;
   }

@@ -18,6 +18,7 @@ import dengine.kv.history.HistoryLogger.Reason;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.history.Position;
+import dengine.kv.range.CountCache;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -131,6 +132,7 @@ public final class VersionHistory {
   private volatile long compactedAt;
   private volatile long published;
   private volatile int generation;
+  private volatile CountCache counts = new CountCache();
 
   // These belong to the thread that applies entries.
 
@@ -375,6 +377,11 @@ public final class VersionHistory {
     return generation;
   }
 
+  /// The cached counts of the store's current state.
+  CountCache counts() {
+    return counts;
+  }
+
   /// Runs a task after each batch, on the thread that applied it. It must be quick.
   public void whenPublished(Runnable listener) {
     listeners.add(listener);
@@ -472,6 +479,8 @@ public final class VersionHistory {
   /// @param restored the history of the snapshot, which is off if it had none
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the applying thread writes it
   public void replace(History restored, long revision, long time) {
+    // A store that was just opened has published nothing, but never restores an older snapshot.
+    counts = counts.afterReplacement(Math.max(published, revision));
     lastForgotten = revision;
     latestTime = time;
     if (!restored.isOn() && bounds.versions > 0 && (wanted || restored.compactions().started())) {
