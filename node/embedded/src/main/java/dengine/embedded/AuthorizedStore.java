@@ -26,7 +26,6 @@ import dengine.engine.NodeException;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.Limits;
-import dengine.kv.RangeCollector;
 import dengine.kv.TransactionCommand;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
@@ -56,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param caller null for the application
 /// @param gate closed while the node may not know the rules
-/// @param rangeReads runs the reads of many keys for callers other than the application
+/// @param queues runs the asynchronous reads that would stall a thread of the node
 /// @param number identifies a deduplicated write; otherwise null
 /// @param delivery where the futures of the asynchronous client complete
 /// @param largeQueries whether queries may exceed the usual size of a response
@@ -65,7 +64,7 @@ record AuthorizedStore(
     Node node,
     Watches watches,
     AccessGate gate,
-    RangeReads rangeReads,
+    ReadQueues queues,
     @Nullable Caller caller,
     Route route,
     @Nullable WriteNumber number,
@@ -73,31 +72,22 @@ record AuthorizedStore(
     boolean largeQueries)
     implements NodeReads.Reader {
 
-  /// A range that takes no more memory is read in about the time that its call takes anyway.
-  private static final int SMALL_RANGE_BYTES = 128 << 10;
-
-  /// The same for a query that returns one entry: a lock's line of some thousand waiters.
-  private static final int SMALL_LINE_BYTES = 1 << 20;
-
-  /// A read of the past goes through all changes since.
-  private static final int RECENT_REVISIONS = 4096;
-
   /// The same store for a write that may come more than once.
   AuthorizedStore numbered(WriteNumber which) {
     return new AuthorizedStore(
-        store, node, watches, gate, rangeReads, caller, route, which, delivery, largeQueries);
+        store, node, watches, gate, queues, caller, route, which, delivery, largeQueries);
   }
 
   /// The same store for another caller.
   AuthorizedStore as(Caller other) {
     return new AuthorizedStore(
-        store, node, watches, gate, rangeReads, other, route, null, delivery, largeQueries);
+        store, node, watches, gate, queues, other, route, null, delivery, largeQueries);
   }
 
   /// The same store with futures that complete on other threads.
   AuthorizedStore withDelivery(Delivery other) {
     return new AuthorizedStore(
-        store, node, watches, gate, rangeReads, caller, route, number, other, largeQueries);
+        store, node, watches, gate, queues, caller, route, number, other, largeQueries);
   }
 
   /// The same store with commands that the leader gets, whichever node that is.
@@ -107,7 +97,7 @@ record AuthorizedStore(
         node,
         watches,
         gate,
-        rangeReads,
+        queues,
         caller,
         Route.VIA_LEADER,
         number,
@@ -117,7 +107,7 @@ record AuthorizedStore(
 
   AuthorizedStore withLargeQueries() {
     return new AuthorizedStore(
-        store, node, watches, gate, rangeReads, caller, route, number, delivery, true);
+        store, node, watches, gate, queues, caller, route, number, delivery, true);
   }
 
   boolean hasCaughtUp() {
@@ -351,36 +341,11 @@ record AuthorizedStore(
   Supplier<RangeResult> lookup(RangeQuery query) {
     store.limits().checkRange(query.keys());
     return () -> {
-      RangeResult found = largeQueries ? rangeReads.queryLarge(store, query) : store.query(query);
+      RangeResult found =
+          largeQueries ? queues.largeQueries().query(store, query) : store.query(query);
       checkReadAll(query.keys());
       return found;
     };
-  }
-
-  /// Whether a query is quickly answered. It goes through its whole range, whatever its limit.
-  boolean isSmall(RangeQuery query) {
-    if (query.revision() != 0 && query.revision() < store.revision() - RECENT_REVISIONS) {
-      return query.keys().isOneKey();
-    }
-    int bytes = query.limit() == 1 ? SMALL_LINE_BYTES : SMALL_RANGE_BYTES;
-    return isSmall(query.keys(), Integer.MAX_VALUE, bytes);
-  }
-
-  /// Whether a page of a scan is quickly filled.
-  boolean isSmall(Scan scan) {
-    KeyRange all = KeyRange.prefix(scan.prefix());
-    Bytes from = scan.from().filter(key -> key.compareTo(all.from()) > 0).orElse(all.from());
-    return isSmall(new KeyRange(from, all.to()), scan.limit(), SMALL_RANGE_BYTES);
-  }
-
-  private boolean isSmall(KeyRange keys, int wanted, int bytes) {
-    try {
-      RangeResult first =
-          store.collect(RangeCollector.ofPage(RangeQuery.of(keys).limit(wanted), bytes));
-      return !first.more() || first.entries().size() == wanted;
-    } catch (RuntimeException cannotTell) {
-      return false; // the read itself says what is wrong, if anything is
-    }
   }
 
   /// Whether the caller is the application itself, which has its own threads to spend.

@@ -1,5 +1,8 @@
 package dengine.embedded;
 
+import static dengine.embedded.Futures.complete;
+import static dengine.embedded.Futures.pass;
+
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.DEngineException;
@@ -38,11 +41,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/// The asynchronous form of [EmbeddedClient]. Reads that need no quorum return completed futures.
+/// The asynchronous form of [EmbeddedClient]. Reads that need neither a quorum nor the disk return
+/// completed futures.
 record EmbeddedAsyncClient(
     AuthorizedStore store,
     ClusterView cluster,
@@ -135,7 +137,7 @@ record EmbeddedAsyncClient(
 
   @Override
   public CompletableFuture<Optional<KeyValue>> get(Bytes key, ReadPolicy policy) {
-    return start(() -> read(policy, store.lookup(key), Runnable::run));
+    return start(() -> readOne(policy, store.lookup(key)));
   }
 
   @Override
@@ -144,13 +146,13 @@ record EmbeddedAsyncClient(
     return start(
         () ->
             wanted.size() == 1
-                ? read(policy, store.lookup(wanted), Runnable::run)
-                : readMany(policy, store.lookup(wanted), () -> true));
+                ? readOne(policy, store.lookup(wanted))
+                : readMany(policy, store.lookup(wanted), false));
   }
 
   @Override
   public CompletableFuture<Page> scan(Scan scan) {
-    return start(() -> readMany(scan.policy(), store.lookup(scan), () -> store.isSmall(scan)));
+    return start(() -> readMany(scan.policy(), store.lookup(scan), true));
   }
 
   @Override
@@ -158,8 +160,8 @@ record EmbeddedAsyncClient(
     return start(
         () ->
             query.keys().isOneKey() && query.revision() == 0
-                ? read(query.policy(), store.lookup(query), Runnable::run)
-                : readMany(query.policy(), store.lookup(query), () -> store.isSmall(query)));
+                ? readOne(query.policy(), store.lookup(query))
+                : readMany(query.policy(), store.lookup(query), query.limit() > 0));
   }
 
   @Override
@@ -171,7 +173,7 @@ record EmbeddedAsyncClient(
   public CompletableFuture<List<LeaseStatus>> lease(LeaseRequest request) {
     if (request instanceof LeaseRequest.ListAll) {
       return store.store().leaseCount() == 0
-          ? start(() -> readMany(ReadPolicy.LINEARIZABLE, store::leases, () -> true))
+          ? start(() -> readMany(ReadPolicy.LINEARIZABLE, store::leases, false))
           : atPresentTime(() -> readLarge(store::leases));
     }
     return request instanceof LeaseRequest.Renew renew && node().isLeading()
@@ -255,7 +257,7 @@ record EmbeddedAsyncClient(
     return start(
         () -> {
           Supplier<Optional<Duration>> lookup = store.lookupTimeLeft(key);
-          return atPresentTime(() -> start(() -> read(ReadPolicy.EVENTUAL, lookup, Runnable::run)));
+          return atPresentTime(() -> start(() -> readOne(ReadPolicy.EVENTUAL, lookup)));
         });
   }
 
@@ -315,15 +317,6 @@ record EmbeddedAsyncClient(
     return future;
   }
 
-  private static <T> void complete(
-      CompletableFuture<T> future, T value, @Nullable Throwable failure) {
-    if (failure == null) {
-      future.complete(value);
-    } else {
-      future.completeExceptionally(failure);
-    }
-  }
-
   private <T> CompletableFuture<T> propose(Supplier<byte[]> wanted, Class<T> type) {
     byte[] encoded;
     try {
@@ -358,38 +351,45 @@ record EmbeddedAsyncClient(
     return forCaller;
   }
 
-  private <T> CompletableFuture<T> readLarge(Supplier<T> lookup) {
-    RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, () -> false, deadline);
-    return start(() -> read(ReadPolicy.EVENTUAL, read, read));
+  /// Reads a single key, on the thread that finds the policy satisfied unless it needs the disk.
+  private <T> CompletableFuture<T> readOne(ReadPolicy policy, Supplier<T> lookup) {
+    if (isBehind()) {
+      return afterLeastRevision(() -> readOne(policy, lookup));
+    }
+    return store.store().neverWaits()
+        ? reads.readAsync(store, policy, lookup, Runnable::run, deadline)
+        : read(policy, lookup, store.queues().point(store.store(), deadline));
   }
 
+  /// @param hasLimit whether the caller has limited the number of entries
   private <T> CompletableFuture<T> readMany(
-      ReadPolicy policy, Supplier<T> lookup, BooleanSupplier isSmall) {
-    if (store.isApplication()) {
-      return read(policy, lookup, node()::execute);
+      ReadPolicy policy, Supplier<T> lookup, boolean hasLimit) {
+    if (!store.isApplication()) {
+      int budget = hasLimit ? ReadQueues.SMALL_PAGE_BYTES : ReadQueues.SMALL_RANGE_BYTES;
+      return read(policy, lookup, store.queues().range(budget, deadline));
     }
-    RangeReads.Read<T> read = store.rangeReads().new Read<>(lookup, isSmall, deadline);
-    return read(policy, read, read);
+    return isBehind()
+        ? afterLeastRevision(() -> readMany(policy, lookup, hasLimit))
+        : reads.readAsync(store, policy, lookup, node()::execute, deadline);
   }
 
-  /// @param where runs the lookup once the read is confirmed: a large one must not delay the event
-  ///     loop
-  private <T> CompletableFuture<T> read(ReadPolicy policy, Supplier<T> lookup, Executor where) {
-    if (node().appliedIndex() < leastRevision) {
-      return afterLeastRevision(policy, lookup, where);
-    }
-    if (policy != ReadPolicy.LINEARIZABLE && where instanceof RangeReads.Read<?>) {
-      CompletableFuture<T> future = new CompletableFuture<>();
-      where.execute(
-          () -> pass(future, () -> reads.readAsync(store, policy, lookup, where, deadline)));
-      return future;
-    }
-    return reads.readAsync(store, policy, lookup, where, deadline);
+  private <T> CompletableFuture<T> readLarge(Supplier<T> lookup) {
+    return start(() -> read(ReadPolicy.EVENTUAL, lookup, store.queues().large(deadline)));
+  }
+
+  private <T> CompletableFuture<T> read(
+      ReadPolicy policy, Supplier<T> lookup, ReadScheduler scheduler) {
+    return isBehind()
+        ? afterLeastRevision(() -> read(policy, lookup, scheduler))
+        : reads.readScheduled(store, policy, lookup, scheduler, deadline);
+  }
+
+  private boolean isBehind() {
+    return node().appliedIndex() < leastRevision;
   }
 
   /// Reads once this node has applied the least revision.
-  private <T> CompletableFuture<T> afterLeastRevision(
-      ReadPolicy policy, Supplier<T> lookup, Executor where) {
+  private <T> CompletableFuture<T> afterLeastRevision(Supplier<CompletableFuture<T>> read) {
     CompletableFuture<T> future = new CompletableFuture<>();
     node()
         .awaitApplied(
@@ -400,18 +400,9 @@ record EmbeddedAsyncClient(
                 future.completeExceptionally(reads.errors().toException(failure));
               } else {
                 // Not here: this may be a turn of the event loop, which a read must not delay.
-                node().execute(() -> pass(future, () -> start(() -> read(policy, lookup, where))));
+                node().execute(() -> pass(future, () -> start(read)));
               }
             });
     return future;
-  }
-
-  private static <T> void pass(
-      CompletableFuture<T> future, Supplier<CompletableFuture<T>> further) {
-    try {
-      var unused = further.get().whenComplete((value, refused) -> complete(future, value, refused));
-    } catch (RuntimeException | Error failure) {
-      future.completeExceptionally(failure);
-    }
   }
 }

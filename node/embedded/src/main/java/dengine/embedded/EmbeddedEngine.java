@@ -61,15 +61,15 @@ public final class EmbeddedEngine extends EmbeddedNode {
     Node node = host.node();
     this.store = store;
     this.watches = watches;
-    RangeReads rangeReads =
-        RangeReads.of(node::execute, node.clock(), node.memory(), !store.neverWaits());
+    ReadQueues queues =
+        ReadQueues.of(node::execute, node.clock(), node.memory(), !store.neverWaits());
     this.application =
         new AuthorizedStore(
             store,
             node,
             watches,
             gate,
-            rangeReads,
+            queues,
             null,
             Route.THIS_NODE,
             null,

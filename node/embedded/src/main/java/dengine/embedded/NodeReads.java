@@ -8,6 +8,7 @@ import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.ReplicaStatus.State;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -47,6 +48,41 @@ record NodeReads(Node node, NodeErrors errors) {
     if (local != null) {
       return CompletableFuture.completedFuture(local);
     }
+    return confirmed(reader, policy, lookup, where, deadline);
+  }
+
+  /// Runs the lookup through a scheduler. The policy is checked around the run whose result is
+  /// returned, so a read that waited in a queue never relies on a lease from before the wait.
+  <T> CompletableFuture<T> readScheduled(
+      Reader reader,
+      ReadPolicy policy,
+      Supplier<T> lookup,
+      ReadScheduler scheduler,
+      Duration deadline) {
+    ScheduledLookup<T> scheduled = new ScheduledLookup<>(lookup, scheduler);
+    if (policy == ReadPolicy.LINEARIZABLE) {
+      return confirmed(reader, policy, scheduled, scheduled, deadline);
+    }
+    CompletableFuture<T> result = new CompletableFuture<>();
+    var unused =
+        scheduler
+            .submit(() -> Optional.ofNullable(locally(reader, policy, lookup)))
+            .whenComplete(
+                (local, failure) -> {
+                  if (failure != null) {
+                    result.completeExceptionally(failure);
+                  } else if (local.isPresent()) {
+                    result.complete(local.get());
+                  } else {
+                    Futures.pass(
+                        result, () -> confirmed(reader, policy, scheduled, scheduled, deadline));
+                  }
+                });
+    return result;
+  }
+
+  private <T> CompletableFuture<T> confirmed(
+      Reader reader, ReadPolicy policy, Supplier<T> lookup, Executor where, Duration deadline) {
     // Not a dependent future, which would wrap the failure.
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.RateLimitedException;
 import dengine.engine.spi.Clock;
+import dengine.kv.range.ReadBudget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class RangeReadsTest {
+final class ReadQueuesTest {
 
   private final Queue<Runnable> running = new ArrayDeque<>();
   private long now;
@@ -30,12 +31,20 @@ final class RangeReadsTest {
         }
       };
 
-  private final RangeReads reads = new RangeReads(running::add, clock, 1, 1);
+  private final ReadQueues reads = new ReadQueues(running::add, clock, 1, 1);
+  private int steps;
 
   private CompletableFuture<String> read(boolean small) {
-    RangeReads.Read<String> read =
-        reads.new Read<>(() -> "found", () -> small, Duration.ofSeconds(1));
-    return CompletableFuture.supplyAsync(read, read);
+    return reads
+        .range(10, Duration.ofSeconds(1))
+        .submit(
+            () -> {
+              for (int i = 0; i < (small ? 10 : 1000); i++) {
+                ReadBudget.current().spend(1);
+                steps++;
+              }
+              return "found";
+            });
   }
 
   /// Starts large reads, and lets none of them end.
@@ -58,6 +67,20 @@ final class RangeReadsTest {
   }
 
   @Test
+  void aSmallReadRunsOnceAndALargeOneRepeatsOnlyItsBudget() {
+    CompletableFuture<String> small = read(true);
+    runAll(running);
+    assertThat(small).isCompletedWithValue("found");
+    assertThat(steps).isEqualTo(10);
+
+    steps = 0;
+    CompletableFuture<String> large = read(false);
+    runAll(running);
+    assertThat(large).isCompletedWithValue("found");
+    assertThat(steps).isEqualTo(11 + 1000);
+  }
+
+  @Test
   void largeReadsTakeTurnsAndASmallOnePassesThem() {
     Queue<Runnable> held = new ArrayDeque<>();
     List<CompletableFuture<String>> large = startLarge(3, held);
@@ -74,7 +97,7 @@ final class RangeReadsTest {
   @Test
   void thoseBeyondTheBoundAreRefusedAndThoseThatAreLateDoNotLook() {
     Queue<Runnable> held = new ArrayDeque<>();
-    List<CompletableFuture<String>> large = startLarge(RangeReads.MAX_WAITING + 2, held);
+    List<CompletableFuture<String>> large = startLarge(ReadQueues.MAX_WAITING + 2, held);
     assertThat(large.getLast().exceptionNow()).isInstanceOf(RateLimitedException.class);
 
     now = Duration.ofSeconds(2).toNanos();

@@ -1,0 +1,31 @@
+package dengine.embedded;
+
+import dengine.api.InvalidRequestException;
+import dengine.api.RangeQuery;
+import dengine.api.RangeResult;
+import dengine.kv.KeyValueStore;
+import dengine.kv.RangeCollector;
+
+/// Runs the queries of a node that may exceed the usual size of a response. Thread-safe.
+final class LargeQueries {
+
+  /// Held by the one query that may exceed the usual share of memory.
+  private final Object oversized = new Object();
+
+  /// Runs a query, and runs it again with more memory if the usual limits reject or truncate it.
+  RangeResult query(KeyValueStore store, RangeQuery query) {
+    try {
+      RangeResult found = store.query(query);
+      if (!found.more() || found.entries().size() == query.limit()) {
+        return found;
+      }
+    } catch (InvalidRequestException rejected) {
+      if (query.revision() > store.revision()) {
+        throw rejected; // not because of its size
+      }
+    }
+    synchronized (oversized) {
+      return store.collect(RangeCollector.ofLargeResponse(query, store.memoryBudget()));
+    }
+  }
+}

@@ -1,0 +1,180 @@
+package dengine.embedded;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.api.RateLimitedException;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.MemoryBudget;
+import dengine.kv.KeyValueStore;
+import dengine.kv.range.ReadBudget;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the reads that would stall the event loop or a network thread, a few at a time, because all
+/// at once they would fill the heap. Small range reads, large range reads and point reads that wait
+/// for the disk each have their own lane, so the small reads of locks never wait behind large ones.
+///
+/// The cost of a read is not known in advance. It starts as if it were cheap, and is abandoned and
+/// moved to a slower lane if it is not. Thread-safe.
+final class ReadQueues {
+
+  /// The most large range reads that wait, and the most point reads.
+  static final int MAX_WAITING = 4096;
+
+  /// The most point reads that wait for the disk at the same time. The lanes of a store on disk
+  /// share 16 threads with the task that applies entries, so together they must use fewer.
+  static final int MAX_POINT_READS = 4;
+
+  private static final int MAX_SMALL_ON_DISK = 6;
+
+  /// A range within this [ReadBudget] is read in about the time that its call takes anyway.
+  static final int SMALL_RANGE_BYTES = 128 << 10;
+
+  /// The budget of a read with a limit: a page of a list, or a lock with thousands of waiters.
+  static final int SMALL_PAGE_BYTES = 1 << 20;
+
+  private static final int MAX_LARGE_AT_ONCE = 4;
+  private static final Duration RETRY_AFTER = Duration.ofMillis(100);
+
+  private final Clock clock;
+  private final ReadLane small;
+  private final ReadLane large;
+  private final ReadLane disk;
+  private final LargeQueries largeQueries = new LargeQueries();
+
+  ReadQueues(Executor threads, Clock clock, int smallAtOnce, int largeAtOnce) {
+    this.clock = clock;
+    // The memory limit for requests bounds this queue.
+    this.small = new ReadLane(threads, smallAtOnce, Integer.MAX_VALUE);
+    this.large = new ReadLane(threads, largeAtOnce, MAX_WAITING);
+    this.disk = new ReadLane(threads, MAX_POINT_READS, MAX_WAITING);
+  }
+
+  /// Uses as many threads as the machine's CPUs and the memory budget allow.
+  ///
+  /// @param waitsForDisk whether a read may wait, and so leave its CPU to another
+  static ReadQueues of(Executor threads, Clock clock, MemoryBudget memory, boolean waitsForDisk) {
+    int processors = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    long large = MemoryShare.LARGE_RANGE_READS.of(memory);
+    return new ReadQueues(
+        threads,
+        clock,
+        waitsForDisk ? Math.clamp(processors, MAX_LARGE_AT_ONCE, MAX_SMALL_ON_DISK) : processors,
+        Math.clamp(Math.min(processors, large), 1, MAX_LARGE_AT_ONCE));
+  }
+
+  LargeQueries largeQueries() {
+    return largeQueries;
+  }
+
+  /// Schedules a read of a single key. It runs on the calling thread, unless it needs the disk.
+  ReadScheduler point(KeyValueStore store, Duration timeout) {
+    long deadline = deadline(timeout);
+    return new ReadScheduler() {
+      @Override
+      public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
+        Read<T> read = new Read<>(lookup, deadline);
+        read.attempt(() -> store.withoutWaiting(lookup), read::moveToDisk);
+        return read.result;
+      }
+    };
+  }
+
+  /// Schedules a read of many keys. It runs in the small lane, unless it exceeds its budget.
+  ReadScheduler range(long budgetBytes, Duration timeout) {
+    long deadline = deadline(timeout);
+    return new ReadScheduler() {
+      @Override
+      public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
+        Read<T> read = new Read<>(lookup, deadline);
+        Attempt<T> limited = () -> ReadBudget.within(budgetBytes, read::unlessLate);
+        read.enqueue(small, "range reads", () -> read.attempt(limited, read::moveToLarge));
+        return read.result;
+      }
+    };
+  }
+
+  /// Schedules a read that is known to be large.
+  ReadScheduler large(Duration timeout) {
+    long deadline = deadline(timeout);
+    return new ReadScheduler() {
+      @Override
+      public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
+        Read<T> read = new Read<>(lookup, deadline);
+        read.moveToLarge();
+        return read.result;
+      }
+    };
+  }
+
+  private long deadline(Duration timeout) {
+    return clock.nanoTime() + timeout.toNanos();
+  }
+
+  private interface Attempt<T> {
+    /// Returns null if the lookup was abandoned.
+    @Nullable T run();
+  }
+
+  /// A lookup on its way through the lanes.
+  private final class Read<T> {
+
+    private final Supplier<T> lookup;
+    private final long deadline;
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+
+    Read(Supplier<T> lookup, long deadline) {
+      this.lookup = lookup;
+      this.deadline = deadline;
+    }
+
+    void attempt(Attempt<T> attempt, Runnable ifAbandoned) {
+      try {
+        T value = attempt.run();
+        if (value == null) {
+          ifAbandoned.run();
+        } else {
+          result.complete(value);
+        }
+      } catch (RuntimeException | Error failure) {
+        result.completeExceptionally(failure);
+      }
+    }
+
+    void moveToLarge() {
+      enqueue(large, "range reads", this::finish);
+    }
+
+    void moveToDisk() {
+      enqueue(disk, "disk reads", this::finish);
+    }
+
+    void enqueue(ReadLane lane, String kind, Runnable task) {
+      if (!lane.offer(task)) {
+        result.completeExceptionally(
+            new RateLimitedException(
+                MAX_WAITING + " " + kind + " are already queued on this node; send fewer at a time",
+                RETRY_AFTER));
+      }
+    }
+
+    private void finish() {
+      try {
+        result.complete(unlessLate());
+      } catch (RuntimeException | Error failure) {
+        result.completeExceptionally(failure);
+      }
+    }
+
+    T unlessLate() {
+      if (clock.nanoTime() - deadline > 0) {
+        throw new ClusterUnavailableException(
+            "the deadline passed while this read was queued behind other reads");
+      }
+      return lookup.get();
+    }
+  }
+}
