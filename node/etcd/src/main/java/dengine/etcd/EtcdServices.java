@@ -26,6 +26,7 @@ import dengine.etcd.lease.LeaseService;
 import dengine.etcd.lock.BlockingCalls;
 import dengine.etcd.lock.ElectionService;
 import dengine.etcd.lock.LockService;
+import dengine.etcd.sort.ScratchSpace;
 import dengine.etcd.watch.WatchService;
 import dengine.grpc.admin.AdminCalls;
 import dengine.grpc.auth.CallerInterceptor;
@@ -152,7 +153,7 @@ public final class EtcdServices implements AutoCloseable {
     List<ServerServiceDefinition> guarded =
         Stream.concat(
                 Stream.of(watches.withRefusals().bindService()),
-                services(context, client, new OperatorCalls(calls), transport, ownPort))
+                services(context, client, engine.config(), transport, ownPort))
             .map(service -> intercept(service, new RemoteAddressInterceptor()))
             .map(new CallerInterceptor(client, transport.trust())::guard)
             .map(service -> intercept(service, outer))
@@ -192,12 +193,14 @@ public final class EtcdServices implements AutoCloseable {
     return all;
   }
 
-  private static Stream<ServerServiceDefinition> services(
+  private Stream<ServerServiceDefinition> services(
       EtcdContext context,
       EmbeddedClient client,
-      OperatorCalls calls,
+      EngineConfig config,
       GrpcTransport transport,
       Optional<String> ownPort) {
+    OperatorCalls calls = new OperatorCalls(this.calls);
+    ScratchSpace scratch = ScratchSpace.in(config.dataDir());
     boolean onePort = ownPort.isEmpty();
     Function<Caller, AsyncClient> clients = caller -> RecipeScope.requests(client.as(caller));
     BlockingCalls blocking = new BlockingCalls(client::as, context.pipelines());
@@ -210,7 +213,7 @@ public final class EtcdServices implements AutoCloseable {
         onePort
             ? intercept(members, new LeaderForwarding(context.node(), transport, client::rules))
             : members,
-        MaintenanceGrpc.bindService(new MaintenanceService(context, calls)),
+        MaintenanceGrpc.bindService(new MaintenanceService(context, calls, scratch)),
         AuthGrpc.bindService(new EtcdAuthService(context, calls, client, transport.passwords())),
         LockGrpc.bindService(new LockService(context, blocking, clients)),
         ElectionGrpc.bindService(new ElectionService(context, blocking, clients)));

@@ -2,32 +2,33 @@ package dengine.etcd.cluster;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dengine.engine.spi.SnapshotStore;
 import dengine.etcd.bolt.BoltWriter;
+import dengine.etcd.sort.ExternalSort;
+import dengine.etcd.sort.ScratchSpace;
+import dengine.kv.Footprint;
 import dengine.kv.StateInput;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.lease.LeaseTable;
 import dengine.proto.etcd.KeyValue;
 import dengine.raft.SnapshotPoint;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Writes a snapshot as an etcd database file, which `etcdutl snapshot restore` accepts: all keys
 /// with their revisions, and the leases.
 ///
 /// etcd orders keys by the revision of their last change, and our snapshots by name. So the
-/// snapshot is read twice: sequentially for the order and the sizes, then record by record for the
-/// values. Memory holds a few numbers for each key, and no values. The history is left out.
-final class EtcdStoreFile implements BoltWriter.Bucket {
+/// records are sorted in a [ScratchSpace], which bounds the memory. The history is left out.
+final class EtcdStoreFile implements Closeable {
 
   /// Of the key of a change: revision, an underline, and its number within the revision.
   private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
@@ -39,63 +40,57 @@ final class EtcdStoreFile implements BoltWriter.Bucket {
   /// has this and the time as its number.
   private static final long TIMED = 1L << 62;
 
-  private final SnapshotStore.Reading snapshot;
+  /// The most that a record's metadata takes here beyond what a [Footprint] counts for it.
+  private static final int EXTRA_RECORD_BYTES = 24;
+
+  private final ScratchSpace scratch;
   private final SnapshotPoint point;
-  private final StateInput state;
-  private final Map<Long, Long> leases = new TreeMap<>();
+
+  /// The records in etcd's encoding, by the revision of their last change.
+  private final ExternalSort records;
+
+  /// The leases in etcd's encoding, by id. There may be one for every key, and an id may repeat.
+  private final ExternalSort leases;
 
   /// The leases of our own clients, which stay behind unless they have keys.
-  private final Map<Long, Long> sessions = new TreeMap<>();
+  private final Map<Long, Long> sessions = new HashMap<>();
 
-  /// For each record, in the snapshot's order: its revision, where it starts in the snapshot, and
-  /// the size of its value in etcd's store. `offsets` also has the end of the last record.
-  private long[] revisions = new long[1 << 10];
+  /// A file for the snapshot at this point. Close it to delete its temporary files.
+  EtcdStoreFile(SnapshotPoint point, ScratchSpace scratch) {
+    this.scratch = scratch;
+    this.point = point;
+    this.records = new ExternalSort(scratch);
+    this.leases = new ExternalSort(scratch);
+  }
 
-  private long[] offsets = new long[1 << 10];
-  private int[] sizes = new int[1 << 10];
-  private int count;
+  /// Checks that the records of a store can be sorted.
+  ///
+  /// @throws ScratchSpace.Full if not
+  static void requireSpace(Footprint store, ScratchSpace scratch) throws IOException {
+    scratch.requireFor(store.keys(), store.liveBytes() + store.keys() * EXTRA_RECORD_BYTES);
+  }
 
-  /// The revisions in ascending order, and the record that has each.
-  private final long[] sorted;
-
-  private final int[] order;
-
-  /// The sum of the checksums of the values not yet written. Only the first read is verified by the
-  /// snapshot's own checksums.
-  private long unwritten;
-
-  private EtcdStoreFile(SnapshotStore.Reading snapshot, InputStream in) throws IOException {
-    this.snapshot = snapshot;
-    this.point = snapshot.snapshot().point();
-    this.state = new StateInput(in, point.position().index(), point.time());
+  /// Reads and verifies the snapshot's state. The result is valid until this file is closed.
+  BoltWriter read(InputStream snapshot) throws IOException {
+    StateInput state = new StateInput(snapshot, point.position().index(), point.time());
     for (LeaseTable.Stored lease : state.leases()) {
-      (lease.answers().length == 0 ? leases : sessions)
-          .put(lease.id(), Math.max(1, TimeUnit.MILLISECONDS.toSeconds(lease.ttl())));
-    }
-    for (long start = state.position(); state.next(); start = state.position()) {
-      // The empty key holds the access rules.
-      if (state.keyLength() > 0) {
-        measure(start);
+      long seconds = Math.max(1, TimeUnit.MILLISECONDS.toSeconds(lease.ttl()));
+      if (lease.answers().length == 0) {
+        addLease(lease.id(), seconds);
+      } else {
+        sessions.put(lease.id(), seconds);
       }
     }
-    sorted = Arrays.copyOf(revisions, count);
-    Arrays.sort(sorted);
-    order = new int[count];
-    int[] placed = new int[count];
-    for (int i = 0; i < count; i++) {
-      int first = firstOf(revisions[i]);
-      order[first + placed[first]++] = i;
+    while (state.next()) {
+      // The empty key holds the access rules.
+      if (state.keyLength() > 0) {
+        records.add(state.mod(), record(state).toByteArray());
+      }
     }
+    return new BoltWriter(buckets(), scratch);
   }
 
-  /// Reads and verifies the snapshot, which must stay open until the file is written.
-  static BoltWriter of(SnapshotStore.Reading snapshot) throws IOException {
-    try (InputStream in = snapshot.stream()) {
-      return new BoltWriter(new EtcdStoreFile(snapshot, in).buckets());
-    }
-  }
-
-  private KeyValue record() {
+  private KeyValue record(StateInput state) throws IOException {
     return KeyValue.newBuilder()
         .setKey(ByteString.copyFrom(state.content(), 0, state.keyLength()))
         .setValue(ByteString.copyFrom(state.content(), state.keyLength(), state.valueLength()))
@@ -106,53 +101,22 @@ final class EtcdStoreFile implements BoltWriter.Bucket {
         .build();
   }
 
-  private long lease(long deadline) {
+  private long lease(long deadline) throws IOException {
     if (!StoredDeadline.isTime(deadline)) {
       long lease = StoredDeadline.lease(deadline);
-      Long ofSession = sessions.get(lease);
+      Long ofSession = sessions.remove(lease);
       if (ofSession != null) {
-        leases.put(lease, ofSession);
+        addLease(lease, ofSession);
       }
       return lease;
     }
     long left = TimeUnit.MILLISECONDS.toSeconds(deadline - point.time());
-    leases.put(TIMED | deadline, Math.max(1, left));
+    addLease(TIMED | deadline, Math.max(1, left));
     return TIMED | deadline;
   }
 
-  private void measure(long start) {
-    if (count + 1 == sizes.length) {
-      revisions = Arrays.copyOf(revisions, 2 * sizes.length);
-      offsets = Arrays.copyOf(offsets, 2 * sizes.length);
-      sizes = Arrays.copyOf(sizes, 2 * sizes.length);
-    }
-    byte[] value = record().toByteArray();
-    unwritten += checksum(value);
-    revisions[count] = state.mod();
-    sizes[count] = value.length;
-    offsets[count++] = start;
-    offsets[count] = state.position();
-  }
-
-  private static long checksum(byte[] value) {
-    CRC32C crc = new CRC32C();
-    crc.update(value);
-    return crc.getValue();
-  }
-
-  /// The first index in `sorted` of a revision that occurs there.
-  private int firstOf(long revision) {
-    int low = 0;
-    int high = count;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (sorted[middle] < revision) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+  private void addLease(long id, long seconds) throws IOException {
+    leases.add(id, lease(id, seconds));
   }
 
   private Map<String, BoltWriter.Bucket> buckets() {
@@ -162,13 +126,8 @@ final class EtcdStoreFile implements BoltWriter.Bucket {
       buckets.put(empty, bucket(Map.of()));
     }
     buckets.put("cluster", bucket(Map.of("clusterVersion", text(MaintenanceService.VERSION))));
-    buckets.put("key", this);
-    buckets.put(
-        "lease",
-        BoltWriter.Bucket.of(
-            leases.entrySet().stream()
-                .map(one -> Map.entry(number(one.getKey()), lease(one.getKey(), one.getValue())))
-                .toList()));
+    buckets.put("key", () -> new KeyEntries(records.sorted()));
+    buckets.put("lease", () -> new LeaseEntries(leases.sorted()));
     long index = point.position().index();
     buckets.put(
         "meta",
@@ -184,30 +143,55 @@ final class EtcdStoreFile implements BoltWriter.Bucket {
   }
 
   @Override
-  public int size() {
-    return count;
-  }
-
-  @Override
-  public byte[] key(int index) {
-    return revision(sorted[index], index - firstOf(sorted[index]));
-  }
-
-  @Override
-  public int valueBytes(int index) {
-    return sizes[order[index]];
-  }
-
-  @Override
-  public byte[] value(int index) throws IOException {
-    int at = order[index];
-    state.reread(snapshot.readState(offsets[at], (int) (offsets[at + 1] - offsets[at])));
-    byte[] value = record().toByteArray();
-    unwritten -= checksum(value);
-    if (value.length != sizes[at] || (index == count - 1 && unwritten != 0)) {
-      throw new IOException("the node's snapshot has changed on disk since it was verified");
+  public void close() throws IOException {
+    try (leases) {
+      records.close();
     }
-    return value;
+  }
+
+  /// Numbers the records within each revision.
+  private static final class KeyEntries implements BoltWriter.Entries {
+    private final ExternalSort.Cursor records;
+    private long revision = -1;
+    private long within;
+
+    KeyEntries(ExternalSort.Cursor records) {
+      this.records = records;
+    }
+
+    @Override
+    public Map.@Nullable Entry<byte[], byte[]> next() throws IOException {
+      ExternalSort.Item record = records.next();
+      if (record == null) {
+        return null;
+      }
+      within = record.key() == revision ? within + 1 : 0;
+      revision = record.key();
+      return Map.entry(revision(revision, within), record.value());
+    }
+  }
+
+  /// Keeps the last lease of each id.
+  private static final class LeaseEntries implements BoltWriter.Entries {
+    private final ExternalSort.Cursor leases;
+    private ExternalSort.@Nullable Item ahead;
+
+    LeaseEntries(ExternalSort.Cursor leases) throws IOException {
+      this.leases = leases;
+      this.ahead = leases.next();
+    }
+
+    @Override
+    public Map.@Nullable Entry<byte[], byte[]> next() throws IOException {
+      while (ahead != null) {
+        ExternalSort.Item lease = ahead;
+        ahead = leases.next();
+        if (ahead == null || ahead.key() != lease.key()) {
+          return Map.entry(number(lease.key()), lease.value());
+        }
+      }
+      return null;
+    }
   }
 
   private static byte[] revision(long revision, long within) {

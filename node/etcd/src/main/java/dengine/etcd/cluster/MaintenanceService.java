@@ -12,6 +12,7 @@ import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.OperatorCalls;
 import dengine.etcd.kv.KvMessages;
 import dengine.etcd.kv.RangePages;
+import dengine.etcd.sort.ScratchSpace;
 import dengine.grpc.call.Calls;
 import dengine.proto.etcd.AlarmMember;
 import dengine.proto.etcd.AlarmRequest;
@@ -34,6 +35,9 @@ import dengine.proto.etcd.StatusRequest;
 import dengine.proto.etcd.StatusResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +46,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
 /// Implements etcd's Maintenance service, such as status, alarms and snapshots.
-public record MaintenanceService(EtcdContext context, OperatorCalls calls, Semaphore defragmenting)
+public record MaintenanceService(
+    EtcdContext context, OperatorCalls calls, ScratchSpace scratch, Semaphore defragmenting)
     implements MaintenanceGrpc.AsyncService {
 
   /// Clients decide by it what they may ask for.
@@ -52,8 +57,8 @@ public record MaintenanceService(EtcdContext context, OperatorCalls calls, Semap
   /// 3.6. Kubernetes requires 3.5.13 to request the progress of watches.
   public static final String RELEASE = "3.6.0";
 
-  public MaintenanceService(EtcdContext context, OperatorCalls calls) {
-    this(context, calls, new Semaphore(1));
+  public MaintenanceService(EtcdContext context, OperatorCalls calls, ScratchSpace scratch) {
+    this(context, calls, scratch, new Semaphore(1));
   }
 
   @Override
@@ -196,15 +201,31 @@ public record MaintenanceService(EtcdContext context, OperatorCalls calls, Semap
                     .setRemainingBytes(left.addAndGet(-piece.size()))
                     .build(),
             (admin, out) -> {
-              var unused = admin.createSnapshot();
-              try (SnapshotStore.Reading state = context.node().openSnapshot()) {
-                BoltWriter file = EtcdStoreFile.of(state);
-                left.set(file.bytes());
-                file.writeTo(out);
+              try {
+                EtcdStoreFile.requireSpace(context.store().footprint(), scratch);
+                var unused = admin.createSnapshot();
+                writeSnapshot(out, left);
+              } catch (ScratchSpace.Full full) {
+                throw EtcdErrors.error(
+                    Status.FAILED_PRECONDITION,
+                    "etcdserver: not enough disk space for a snapshot in etcd's format: "
+                        + full.getMessage()
+                        + "; free some space, or use `dengine snapshot save`");
               }
               return digest ->
                   SnapshotResponse.newBuilder().setBlob(digest).setVersion(VERSION).build();
             });
+  }
+
+  /// @param size is set to the size of the file before its first byte is written
+  private void writeSnapshot(OutputStream out, AtomicLong size) throws IOException {
+    try (SnapshotStore.Reading snapshot = context.node().openSnapshot();
+        InputStream state = snapshot.stream();
+        EtcdStoreFile file = new EtcdStoreFile(snapshot.snapshot().point(), scratch)) {
+      BoltWriter writer = file.read(state);
+      size.set(writer.bytes());
+      writer.writeTo(out);
+    }
   }
 
   /// No version of etcd is a valid target. As in etcd, canceling succeeds without a downgrade.
