@@ -615,7 +615,7 @@
               dengine.engine.file, dengine.engine.latency, dengine.engine.log, dengine.engine.loop, dengine.engine.memory,
               dengine.engine.quota, dengine.engine.recovery, dengine.engine.replica, dengine.engine.snapshot, dengine.etcd.*,
               dengine.grpc.*, dengine.kv.access, dengine.kv.encoding, dengine.kv.history, dengine.kv.lease, dengine.kv.memory,
-              dengine.kv.provider, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*, dengine.server.backup, dengine.server.http,
+              dengine.kv.provider, dengine.kv.range, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*, dengine.server.backup, dengine.server.http,
               dengine.server.config.check, dengine.server.page, dengine.storage.*, dengine.testkit.simulation.*, dengine.testkit.storage
             </excludePackageNames>
             <failOnWarnings>true</failOnWarnings>

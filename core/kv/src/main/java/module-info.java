@@ -13,5 +13,6 @@ module dengine.kv {
   exports dengine.kv.history;
   exports dengine.kv.lease;
   exports dengine.kv.provider;
+  exports dengine.kv.range;
   exports dengine.kv.watch;
 }
