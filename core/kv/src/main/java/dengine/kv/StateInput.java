@@ -189,8 +189,7 @@ public final class StateInput {
   }
 
   /// Makes the last call of [#next()] load the state's history, if it has one. Otherwise the
-  // history
-  /// is verified and skipped.
+  /// history is verified and skipped.
   ///
   /// @param maxBytes given the size of the data, the size above which old changes are dropped
   public void loadHistoryInto(History empty, LongUnaryOperator maxBytes) {

@@ -3,8 +3,6 @@ package dengine.kv.history;
 import dengine.api.Bytes;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.encoding.StoredRecord;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the versions that keys had at one past revision.
@@ -32,24 +30,6 @@ public final class VersionLookup {
   /// See [History#expiredUntil].
   public long time() {
     return time;
-  }
-
-  /// Finds the first key in a range with an indexed change after the revision, and returns the
-  /// first such change; null if there is none.
-  ///
-  /// @param end exclusive; null for none
-  public @Nullable IndexEntry nextIndexed(Bytes from, @Nullable Bytes end) {
-    Position after = Position.startOf(revision + 1);
-    Bytes key = from;
-    while (end == null || key.compareTo(end) < 0) {
-      List<IndexEntry> found = new ArrayList<>(1);
-      history.log().scanIndex(new IndexEntry(key, after), end, entry -> !found.add(entry));
-      if (found.isEmpty() || !found.getFirst().position().isBefore(after)) {
-        return found.isEmpty() ? null : found.getFirst();
-      }
-      key = found.getFirst().key();
-    }
-    return null;
   }
 
   /// The version of a key at the revision; null if it did not exist or had expired.
