@@ -5,6 +5,6 @@ package dengine.api;
 /// @param nodeId the node that took it
 /// @param index index of the last log entry it includes
 /// @param term the term of that entry
-/// @param bytes length of its file
+/// @param bytes length of its files on the node or, for a saved snapshot, of what was written
 /// @param createdMillis when it was taken, in milliseconds since 1970
 public record Snapshot(int nodeId, long index, long term, long bytes, long createdMillis) {}

@@ -1,6 +1,7 @@
 package dengine.cli.storage;
 
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.KvStore;
 import dengine.kv.access.GuardedStore;
@@ -25,6 +26,9 @@ record OfflineStore(long dataBytes) {
   /// In memory, small records take several times their size on disk.
   private static final int HEAP_PER_BYTE = 16;
 
+  /// More than fits in any heap.
+  private static final long UNKNOWN_BYTES = Long.MAX_VALUE / 2;
+
   /// Empty if any of the survivor's data belongs to another state machine: applying that to the
   /// store would lose it.
   static Optional<OfflineStore> of(OfflineDirectory survivor) {
@@ -35,7 +39,7 @@ record OfflineStore(long dataBytes) {
         if (!RevisionGap.isOfStore(snapshot)) {
           return Optional.empty();
         }
-        bytes = snapshot.snapshot().bytes();
+        bytes = isCompressed(snapshot) ? UNKNOWN_BYTES : snapshot.snapshot().bytes();
       }
     }
     RecoveredLog log = survivor.inspect().recovered().log();
@@ -52,6 +56,11 @@ record OfflineStore(long dataBytes) {
       next += entries.size();
     }
     return Optional.of(new OfflineStore(bytes));
+  }
+
+  /// RocksDB's own files are compressed, so their size says little about that of the data.
+  private static boolean isCompressed(SnapshotFile snapshot) {
+    return snapshot.parts().filter(it -> !it.format().equals(SnapshotParts.STREAM)).isPresent();
   }
 
   /// Whether there is a snapshot or a command. Without either, the directory may be that of any

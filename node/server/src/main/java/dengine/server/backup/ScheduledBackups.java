@@ -192,7 +192,9 @@ public final class ScheduledBackups implements AutoCloseable {
     int repairs = repairs();
     long start = System.nanoTime();
     Instant time = Instant.now();
-    long bytes = engine.node().throttledSnapshot().get().bytes();
+    long snapshotBytes = engine.node().throttledSnapshot().get().bytes();
+    // RocksDB's snapshot is compressed, and the backup is not.
+    long bytes = Math.max(snapshotBytes, engine.node().capacity().usedBytes());
     long rate = config.snapshots().writeBytesPerSecond();
     directory.add(
         time,
