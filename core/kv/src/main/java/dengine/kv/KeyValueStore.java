@@ -213,6 +213,15 @@ public interface KeyValueStore extends StateMachine {
   /// Reads and writes continue meanwhile. Does nothing if the store has no files.
   default void defragment() {}
 
+  /// Like [#defragment()], but also works on a nearly full disk. The latest snapshot may link to
+  /// the store's old files, whose space is then freed only by the next snapshot.
+  ///
+  /// @param takeSnapshot called whenever the store needs that space to continue. It returns after
+  ///     the node has replaced its snapshot
+  default void defragment(Runnable takeSnapshot) {
+    defragment();
+  }
+
   /// A digest of all keys with their values and revisions, see [StateDigest]. Two stores that
   /// applied the same log up to the same revision have the same digest. This method reads every
   /// record, so it is meant for tests and troubleshooting.

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 
 /// The database's metadata: the applied index with its term and time, the owning node, and totals.
 /// Stored in the same write as the changes of a batch, so that the two never disagree.
@@ -48,6 +47,9 @@ record AppliedPosition(
   /// The same of a state with a history, see [RocksChangeLog].
   private static final byte WITH_HISTORY = 5;
 
+  /// A database in [Layout#SPLIT], with or without leases and a history.
+  private static final byte WITH_FAMILIES = 6;
+
   private static final int BYTES = 1 + 5 * Long.BYTES + 2 * Long.BYTES + Integer.BYTES;
 
   /// Has neither owner nor term.
@@ -58,16 +60,28 @@ record AppliedPosition(
   /// Adds the position to a write.
   ///
   /// @param hasLeases whether the state has leases
-  void write(WriteBatch batch, boolean hasLeases, boolean hasHistory) throws RocksDBException {
-    batch.put(KEY, encode(hasHistory ? WITH_HISTORY : hasLeases ? WITH_LEASES : FORMAT));
+  void write(RoutedBatch batch, boolean hasLeases, boolean hasHistory) throws RocksDBException {
+    byte single = hasHistory ? WITH_HISTORY : hasLeases ? WITH_LEASES : FORMAT;
+    batch.put(KEY, encode(batch.layout() == Layout.SPLIT ? WITH_FAMILIES : single));
     batch.put(SUM_KEY, ByteBuffer.allocate(SUM_BYTES).putLong(revision).putLong(recordSum).array());
+  }
+
+  /// Writes only the position, to a database in [Layout#SPLIT].
+  void store(Database database) {
+    try (RoutedBatch batch = new RoutedBatch(database)) {
+      write(batch, true, true);
+      batch.write();
+    } catch (RocksDBException e) {
+      throw RocksErrors.of("building a write batch", database.path, e);
+    }
   }
 
   /// Reads the position. If an earlier release was the last to write, this scans all records.
   static AppliedPosition read(Database database) {
     AppliedPosition stored = decode(database.get(KEY), database.path);
     long sum =
-        storedSum(database, stored.revision).orElseGet(() -> RecordScan.recount(database).value());
+        storedSum(database, stored.revision)
+            .orElseGet(() -> Recount.of(database, null, () -> false).sum().value());
     return new AppliedPosition(
         stored.owner,
         stored.revision,
@@ -120,9 +134,9 @@ record AppliedPosition(
       return EMPTY;
     }
     int format = stored.length == 0 ? FORMAT : stored[0] & 0xff;
-    if (format < FIRST_FORMAT || format > WITH_HISTORY) {
+    if (format < FIRST_FORMAT || format > WITH_FAMILIES) {
       throw new StorageException.ForeignFormat(
-          where, Integer.toString(format), FIRST_FORMAT + " to " + WITH_HISTORY);
+          where, Integer.toString(format), FIRST_FORMAT + " to " + WITH_FAMILIES);
     }
     boolean first = format == FIRST_FORMAT;
     if (stored.length != (first ? FIRST_BYTES : BYTES)) {

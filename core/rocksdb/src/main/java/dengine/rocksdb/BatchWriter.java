@@ -21,14 +21,15 @@ import dengine.rocksdb.DeadlineIndex.Due;
 import dengine.rocksdb.DeadlineIndex.ExpiringKey;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 
 /// Applies the changes of one batch to the database. Collects the changes in memory, then writes
 /// them together with the history and the new [AppliedPosition] in one write. Belongs to the writer
@@ -43,6 +44,9 @@ final class BatchWriter implements CommandInterpreter.Records {
 
   /// The records that this batch has written so far, see [RecordFormat]; null for a deleted key.
   private final Map<Bytes, byte @Nullable []> changed = new HashMap<>();
+
+  /// The changed keys whose entry in [KeyFormat] may have changed too.
+  private final Set<Bytes> changedKeyEntries = new HashSet<>();
 
   /// The entries that the database's [DeadlineIndex] has for changed keys.
   private final Map<Bytes, Due> outdatedDues = new HashMap<>();
@@ -154,18 +158,20 @@ final class BatchWriter implements CommandInterpreter.Records {
             own.put(key, found);
           }
         });
-    BiPredicate<Bytes, byte[]> merge =
-        (key, stored) -> {
-          while (!own.isEmpty() && own.firstKey().compareTo(key) < 0) {
+    Predicate<Row> merge =
+        row -> {
+          while (!own.isEmpty() && own.firstKey().compareTo(row.key()) <= 0) {
             Map.Entry<Bytes, byte @Nullable []> next = own.pollFirstEntry();
-            if (!pass(next.getKey(), next.getValue(), values, visitor, time)) {
-              return false;
+            boolean more = pass(next.getKey(), next.getValue(), values, visitor, time);
+            if (!more || next.getKey().equals(row.key())) {
+              return more;
             }
           }
-          return pass(key, own.containsKey(key) ? own.remove(key) : stored, values, visitor, time);
+          return row.passTo(visitor, time);
         };
     Bytes from = RangeCollector.from(keys);
-    if (new RangeScan(database, null, database.gaps.current(), from, keys.to()).forEach(merge)) {
+    RangeScan scan = new RangeScan(database, null, database.gaps.current(), from, keys.to());
+    if (scan.forEach(() -> Row.Detail.of(visitor, values), merge)) {
       for (Map.Entry<Bytes, byte @Nullable []> left : own.entrySet()) {
         if (!pass(left.getKey(), left.getValue(), values, visitor, time)) {
           return;
@@ -281,6 +287,9 @@ final class BatchWriter implements CommandInterpreter.Records {
     byte[] old = foundRecord;
     noteOutdatedDue(foundKey, old);
     changed.put(foundKey, record);
+    if (old == null || record == null || !KeyFormat.isSame(old, record)) {
+      changedKeyEntries.add(foundKey);
+    }
     if (old != null) {
       keys--;
       liveBytes -= foundKey.length() + old.length;
@@ -326,7 +335,7 @@ final class BatchWriter implements CommandInterpreter.Records {
   }
 
   private void write(AppliedPosition after, ChangeLog history) {
-    try (WriteBatch batch = new WriteBatch()) {
+    try (RoutedBatch batch = new RoutedBatch(database)) {
       for (Map.Entry<Bytes, byte @Nullable []> each : changed.entrySet()) {
         byte[] key = RecordFormat.key(each.getKey());
         byte[] found = each.getValue();
@@ -334,7 +343,7 @@ final class BatchWriter implements CommandInterpreter.Records {
         if (found == null) {
           batch.delete(key);
         } else {
-          batch.put(key, found);
+          batch.put(key, found, changedKeyEntries.contains(each.getKey()));
         }
       }
       writeLeases(batch);
@@ -344,20 +353,20 @@ final class BatchWriter implements CommandInterpreter.Records {
         hasHistory = onDisk.isStored();
       }
       after.write(batch, leases.size() > 0, hasHistory);
-      database.write(batch);
+      batch.write();
       database.gaps.written(changed);
     } catch (RocksDBException e) {
       throw RocksErrors.of("building a write batch", database.path, e);
     }
   }
 
-  private void writeLeases(WriteBatch batch) throws RocksDBException {
+  private void writeLeases(RoutedBatch batch) throws RocksDBException {
     for (Map.Entry<Long, LeaseTable.@Nullable Stored> lease : leases.takeChanges().entrySet()) {
       LeaseRecords.write(batch, lease.getValue(), lease.getKey());
     }
   }
 
-  private void writeDeadline(WriteBatch batch, Bytes key, byte @Nullable [] now)
+  private void writeDeadline(RoutedBatch batch, Bytes key, byte @Nullable [] now)
       throws RocksDBException {
     Due outdated = outdatedDues.get(key);
     if (outdated != null && StoredDeadline.isLease(outdated.deadline())) {

@@ -16,10 +16,28 @@ final class BoundedIterator implements AutoCloseable {
 
   /// @param snapshot null for the latest state
   /// @param maxSkipped a step fails as incomplete after this many invisible entries; 0 for never
-  BoundedIterator(Database database, @Nullable Snapshot snapshot, byte[] end, int maxSkipped) {
-    bound = new Slice(end);
-    options = new ReadOptions().setSnapshot(snapshot).setIterateUpperBound(bound);
-    entries = database.db.newIterator(options.setMaxSkippableInternalKeys(maxSkipped));
+  BoundedIterator(
+      Database database, Family family, @Nullable Snapshot snapshot, byte[] end, int maxSkipped) {
+    this(
+        database, family, snapshot, end, new ReadOptions().setMaxSkippableInternalKeys(maxSkipped));
+  }
+
+  private BoundedIterator(
+      Database database,
+      Family family,
+      @Nullable Snapshot snapshot,
+      byte[] end,
+      ReadOptions options) {
+    this.bound = new Slice(end);
+    this.options = options.setSnapshot(snapshot).setIterateUpperBound(bound);
+    entries = database.db.newIterator(database.handle(family), options);
+  }
+
+  /// An iterator for reading a whole family, which does not evict other blocks from the cache.
+  static BoundedIterator bulk(
+      Database database, Family family, @Nullable Snapshot snapshot, byte[] end) {
+    return new BoundedIterator(
+        database, family, snapshot, end, new ReadOptions().setFillCache(false));
   }
 
   @Override

@@ -67,7 +67,8 @@ final class DeadlineIndex {
 
     Cursor(Database database, Due from) {
       this.database = database;
-      this.bounded = new BoundedIterator(database, null, new byte[] {DEADLINE + 1}, 0);
+      this.bounded =
+          new BoundedIterator(database, Family.METADATA, null, new byte[] {DEADLINE + 1}, 0);
       this.entries = bounded.entries;
       entries.seek(key(from));
       current = read();

@@ -1,10 +1,6 @@
 package dengine.rocksdb;
 
 import dengine.engine.spi.Capacity;
-import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,20 +10,17 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class DiskQuota {
 
-  /// The part of the disk that stays free, as a divisor: log, snapshots and compaction need it.
-  private static final int RESERVE = 10;
-
   private static final long VALID_NANOS = 50_000_000;
 
   private record Answer(Capacity capacity, long at) {}
 
-  private final Path directory;
+  private final DiskSpace disk;
   private final long configured;
   private volatile @Nullable Answer latest;
 
   /// @param configured most bytes of keys and values; 0 for what the disk has room for
-  DiskQuota(Path directory, long configured) {
-    this.directory = directory;
+  DiskQuota(DiskSpace disk, long configured) {
+    this.disk = disk;
     this.configured = configured;
   }
 
@@ -47,13 +40,8 @@ final class DiskQuota {
   }
 
   private Capacity ofDisk(long used) {
-    try {
-      FileStore disk = Files.getFileStore(directory);
-      long room = disk.getUsableSpace() - disk.getTotalSpace() / RESERVE;
-      return new Capacity(used, Math.max(0, used + room));
-    } catch (IOException e) {
-      // Writing to it will fail and say why.
-      return Capacity.UNLIMITED;
-    }
+    return disk.isKnown()
+        ? new Capacity(used, Math.max(0, used + disk.free() - disk.reserve()))
+        : Capacity.UNLIMITED;
   }
 }

@@ -67,7 +67,7 @@ final class GapFinder {
       searches.add(search);
     }
     Bytes end = from;
-    try (var bounded = new BoundedIterator(database, null, to.unsafeArray(), 0)) {
+    try (var bounded = new BoundedIterator(database, Family.RECORDS, null, to.unsafeArray(), 0)) {
       bounded.entries.seek(from.unsafeArray());
       database.check(bounded.entries);
       end = bounded.entries.isValid() ? Bytes.wrap(bounded.entries.key()) : to;

@@ -9,7 +9,6 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
-import org.rocksdb.WriteBatch;
 
 /// The database format of leases. The key `03 id:8` holds the lease's `ttl:8 deadline:8 answers`.
 /// Each record attached to the lease has a key `04 id:8 key` without a value. They are written
@@ -27,7 +26,7 @@ final class LeaseRecords {
   /// Writes a lease.
   ///
   /// @param stored null if it has ended
-  static void write(WriteBatch batch, LeaseTable.@Nullable Stored stored, long id)
+  static void write(RoutedBatch batch, LeaseTable.@Nullable Stored stored, long id)
       throws RocksDBException {
     byte[] key = ByteBuffer.allocate(ID_BYTES).put(LEASE).putLong(id).array();
     if (stored == null) {
@@ -44,12 +43,12 @@ final class LeaseRecords {
   }
 
   /// Notes that a record ends with a lease.
-  static void attach(WriteBatch batch, long id, Bytes key) throws RocksDBException {
+  static void attach(RoutedBatch batch, long id, Bytes key) throws RocksDBException {
     batch.put(leasedKey(id, key), NOTHING);
   }
 
   /// Notes that a record no longer ends with a lease.
-  static void detach(WriteBatch batch, long id, Bytes key) throws RocksDBException {
+  static void detach(RoutedBatch batch, long id, Bytes key) throws RocksDBException {
     batch.delete(leasedKey(id, key));
   }
 

@@ -1,60 +1,151 @@
 package dengine.rocksdb;
 
+import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDBException;
 
-/// Rewrites all files of a database on request, one request at a time. Thread-safe.
+/// Rewrites the files of a database without deleted data. It works on one slice of the keys at a
+/// time, so it needs little free space. Thread-safe.
 final class ManualCompaction {
+
+  /// A range of database keys.
+  ///
+  /// @param from null for the first key
+  /// @param to inclusive; null for the last key
+  record Slice(Family family, @Nullable Bytes from, @Nullable Bytes to) {}
+
+  enum Outcome {
+    DONE,
+    NO_SPACE,
+    /// The database or this object was closed.
+    CLOSED
+  }
+
+  private interface Work {
+    void run(CompactRangeOptions options) throws RocksDBException;
+  }
+
+  /// Held while the database is in use, so that [#close] can wait for its release.
   private final ReentrantLock turn = new ReentrantLock();
 
   // Guarded by this object's lock, so that the native options are not used after they are freed.
   private @Nullable CompactRangeOptions running;
   private boolean closed;
 
-  /// Returns false if the database or this object was closed first.
-  boolean run(Database database) {
+  /// Rewrites the whole database. Returns false if it or this object was closed first.
+  ///
+  /// @param releaseFiles frees the files that only a snapshot still links to
+  /// @throws InvalidRequestException if the disk has no space for a slice
+  boolean run(Database database, Runnable releaseFiles) {
+    List<Slice> slices = new ArrayList<>();
+    Outcome outcome = using(database, unused -> slices.addAll(prepare(database)));
+    for (int i = 0; i < slices.size() && outcome == Outcome.DONE; i++) {
+      outcome = compact(database, slices.get(i));
+      if (outcome == Outcome.NO_SPACE) {
+        releaseFiles.run();
+        outcome = compact(database, slices.get(i));
+      }
+    }
+    if (outcome == Outcome.NO_SPACE) {
+      throw new InvalidRequestException(
+          ("defragmenting needs more than the %d bytes that are free in %s; compact the history or"
+                  + " free some disk space first")
+              .formatted(database.disk.free(), database.path));
+    }
+    return outcome == Outcome.DONE;
+  }
+
+  /// Flushes the database, drops its compacted history, and returns the slices to compact.
+  static List<Slice> prepare(Database database) {
+    database.openViews.forEach(SnapshotView::beforeFlush);
+    database.flush();
+    if (database.layout == Layout.SINGLE) {
+      return slices(database, Family.METADATA);
+    }
+    // The other files of the history have nothing to remove.
+    List<Slice> slices = new ArrayList<>(HistoryFiles.deleteCompacted(database));
+    for (Family family : List.of(Family.RECORDS, Family.KEYS, Family.METADATA)) {
+      slices.addAll(slices(database, family));
+    }
+    return slices;
+  }
+
+  private static List<Slice> slices(Database database, Family family) {
+    List<LiveFileMetaData> files = new ArrayList<>(database.db.getLiveFilesMetaData());
+    files.removeIf(file -> !Arrays.equals(file.columnFamilyName(), family.storedName()));
+    files.sort(Comparator.comparing(LiveFileMetaData::largestKey, Arrays::compareUnsigned));
+    long maxBytes = database.disk.scaled(256L << 20, 32);
+    List<Slice> slices = new ArrayList<>();
+    Bytes from = null;
+    long bytes = 0;
+    for (int i = 0; i < files.size() - 1; i++) {
+      bytes += files.get(i).size();
+      Bytes to = Bytes.wrap(files.get(i).largestKey());
+      if (bytes >= maxBytes && (from == null || from.compareTo(to) <= 0)) {
+        slices.add(new Slice(family, from, to));
+        from = Gaps.after(to);
+        bytes = 0;
+      }
+    }
+    slices.add(new Slice(family, from, null));
+    return slices;
+  }
+
+  Outcome compact(Database database, Slice slice) {
+    Bytes from = slice.from;
+    Bytes to = slice.to;
+    return using(
+        database,
+        options -> {
+          database.limitCompactions();
+          options.setExclusiveManualCompaction(false);
+          options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+          // Otherwise it first waits for automatic compactions, which may have no space.
+          options.setAllowWriteStall(true);
+          database.db.compactRange(
+              database.handle(slice.family),
+              from == null ? null : from.unsafeArray(),
+              to == null ? null : to.unsafeArray(),
+              options);
+        });
+  }
+
+  private Outcome using(Database database, Work work) {
     turn.lock();
     try (CompactRangeOptions options = new CompactRangeOptions()) {
+      // The binding creates the flag at the first call, and RocksDB reads its address at the start.
+      options.setCanceled(false);
       if (!database.tryRetain()) {
-        return false;
+        return Outcome.CLOSED;
       }
       try {
-        requireSpace(database);
-        options.setExclusiveManualCompaction(false);
-        options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
-        if (setRunning(options)) {
-          database.db.compactRange(database.db.getDefaultColumnFamily(), null, null, options);
-          return true;
+        if (!setRunning(options)) {
+          return Outcome.CLOSED;
         }
+        work.run(options);
+        return Outcome.DONE;
       } catch (RocksDBException e) {
-        if (!options.canceled()) {
-          throw RocksErrors.of("compacting", database.path, e);
+        if (options.canceled()) {
+          return Outcome.CLOSED;
+        } else if (RocksErrors.isCompactionTooLarge(e)) {
+          return Outcome.NO_SPACE;
         }
+        throw RocksErrors.of("compacting", database.path, e);
       } finally {
         setRunning(null);
         database.release();
       }
-      return false;
     } finally {
       turn.unlock();
-    }
-  }
-
-  /// A compaction that fills the disk would stop the node.
-  private static void requireSpace(Database database) {
-    long needed =
-        database.property("rocksdb.live-sst-files-size")
-            + database.property("rocksdb.cur-size-all-mem-tables");
-    needed *= 2; // a snapshot follows
-    long free = database.path.toFile().getUsableSpace();
-    if (free < needed) {
-      throw new InvalidRequestException(
-          "defragmenting may need %d bytes, but %s has only %d free; free some disk space first"
-              .formatted(needed, database.path, free));
     }
   }
 

@@ -1,17 +1,18 @@
 package dengine.rocksdb;
 
 import dengine.api.Bytes;
-import java.util.Arrays;
+import dengine.rocksdb.Row.Detail;
 import java.util.Optional;
-import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
-import org.rocksdb.Status;
 
 /// Reads the records of one range. It jumps over known [Gaps], and reports the long runs of
-/// tombstones that it meets, so that later reads jump over those too.
+/// tombstones that it meets, so that later reads jump over those too. Once the reader only counts,
+/// it continues in [Family#KEYS].
 final class RangeScan {
 
   private static final int MAX_SKIPPED = 256;
@@ -23,9 +24,13 @@ final class RangeScan {
   private final @Nullable Snapshot snapshot;
   private final Gaps gaps;
   private final Bytes end;
+  private final Row row;
 
-  /// The lowest database key that is still to be read.
+  /// The lowest database key that is still to be read. Outdated while `isAfterRow` is set.
   private Bytes position;
+
+  /// Whether the position is the successor of `row`, which is only computed when it is needed.
+  private boolean isAfterRow;
 
   private Gaps.@Nullable Gap nextGap;
   private boolean stopped;
@@ -36,35 +41,37 @@ final class RangeScan {
     this.database = database;
     this.snapshot = snapshot;
     this.gaps = gaps;
+    this.row = new Row(database.path);
     this.position = Bytes.wrap(RecordFormat.key(from));
     this.end = Bytes.wrap(to.map(RecordFormat::key).orElse(new byte[] {RecordFormat.RECORD + 1}));
     this.nextGap = gaps.next(position);
   }
 
-  /// Passes each key and its stored record to the visitor, until that returns false.
+  /// Passes each record to the visitor, until that returns false.
   ///
+  /// @param detail what the visitor needs of the next record. [Detail#KEY] is final
   /// @return whether the visitor wants more
-  boolean forEach(BiPredicate<Bytes, byte[]> visitor) {
+  boolean forEach(Supplier<Detail> detail, Predicate<Row> visitor) {
     jump();
     for (int i = 0; i < MAX_SEARCHES && hasMore(); i++) {
-      read(end, MAX_SKIPPED, Long.MAX_VALUE, visitor);
+      read(end, MAX_SKIPPED, Long.MAX_VALUE, detail, visitor);
       if (hasMore()) {
-        crossTombstones(visitor);
+        crossTombstones(detail, visitor);
       }
     }
     if (hasMore()) {
-      read(end, 0, Long.MAX_VALUE, visitor);
+      read(end, 0, Long.MAX_VALUE, detail, visitor);
     }
     return !stopped;
   }
 
   /// Stops at the next known gap, which may have far more tombstones than those before it.
-  private void crossTombstones(BiPredicate<Bytes, byte[]> visitor) {
+  private void crossTombstones(Supplier<Detail> detail, Predicate<Row> visitor) {
     Bytes limit = nextGap != null && nextGap.from().compareTo(end) < 0 ? nextGap.from() : end;
     if (position.length() <= Gaps.MAX_KEY_BYTES) {
       database.gaps.search(position, limit);
     }
-    read(limit, 0, 1, visitor);
+    read(limit, 0, 1, detail, visitor);
   }
 
   private boolean hasMore() {
@@ -72,39 +79,75 @@ final class RangeScan {
   }
 
   private void read(
-      Bytes limit, int maxSkipped, long maxRecords, BiPredicate<Bytes, byte[]> visitor) {
-    try (var bounded = new BoundedIterator(database, snapshot, limit.unsafeArray(), maxSkipped)) {
-      RocksIterator records = bounded.entries;
-      records.seek(position.unsafeArray());
-      for (long count = 1; records.isValid(); count++) {
-        byte[] key = records.key();
-        byte[] stored = records.value();
-        RecordFormat.check(stored, 0, stored.length, database.path);
-        stopped = !visitor.test(Bytes.wrap(Arrays.copyOfRange(key, 1, key.length)), stored);
-        position = Gaps.after(Bytes.wrap(key));
-        boolean jumped = jump();
-        if (count == maxRecords || !hasMore()) {
-          return;
-        } else if (jumped) {
-          records.seek(position.unsafeArray());
-        } else {
-          records.next();
+      Bytes limit, int maxSkipped, long maxRows, Supplier<Detail> detail, Predicate<Row> visitor) {
+    boolean changesFamily = true;
+    while (changesFamily && hasMore()) {
+      Family family = familyFor(detail.get());
+      try (var bounded =
+          new BoundedIterator(database, family, snapshot, limit.unsafeArray(), maxSkipped)) {
+        changesFamily = readFamily(bounded.entries, family, limit, maxRows, detail, visitor);
+      } catch (RocksDBException e) {
+        if (maxSkipped == 0 || !RocksErrors.isIncomplete(e)) {
+          throw RocksErrors.of("reading", database.path, e);
         }
+        changesFamily = false;
       }
-      records.status();
-      position = limit;
-      jump();
-    } catch (RocksDBException e) {
-      if (maxSkipped == 0
-          || e.getStatus() == null
-          || e.getStatus().getCode() != Status.Code.Incomplete) {
-        throw RocksErrors.of("reading", database.path, e);
+      updatePosition();
+    }
+  }
+
+  /// Returns whether the read has to continue in another family.
+  private boolean readFamily(
+      RocksIterator entries,
+      Family family,
+      Bytes limit,
+      long maxRows,
+      Supplier<Detail> detail,
+      Predicate<Row> visitor)
+      throws RocksDBException {
+    entries.seek(position.unsafeArray());
+    for (long count = 1; entries.isValid(); count++) {
+      if (family == Family.KEYS) {
+        row.readKeyEntry(entries);
+      } else {
+        Detail needed = detail.get();
+        if (familyFor(needed) != family) {
+          return true;
+        }
+        row.readRecord(entries, needed == Detail.VALUE);
       }
+      isAfterRow = true;
+      stopped = !visitor.test(row);
+      boolean jumped = nextGap != null && row.reaches(nextGap.from()) && jump();
+      if (stopped || count == maxRows || (jumped && !hasMore())) {
+        return false;
+      } else if (jumped) {
+        entries.seek(position.unsafeArray());
+      } else {
+        entries.next();
+      }
+    }
+    entries.status();
+    isAfterRow = false;
+    position = limit;
+    jump();
+    return false;
+  }
+
+  private Family familyFor(Detail detail) {
+    return detail == Detail.KEY && database.layout == Layout.SPLIT ? Family.KEYS : Family.RECORDS;
+  }
+
+  private void updatePosition() {
+    if (isAfterRow) {
+      position = row.successor();
+      isAfterRow = false;
     }
   }
 
   /// Moves to the end of the gap at the current position, and returns whether there was one.
   private boolean jump() {
+    updatePosition();
     if (nextGap != null && nextGap.to().compareTo(position) <= 0) {
       nextGap = gaps.next(position);
     }

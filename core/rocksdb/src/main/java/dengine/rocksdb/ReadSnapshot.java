@@ -4,14 +4,10 @@ import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Page;
-import dengine.engine.spi.StateMachine;
-import dengine.engine.spi.StorageException;
 import dengine.kv.PageBuilder;
 import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
 import dengine.kv.StateDigest;
-import dengine.kv.StateOutput;
-import dengine.kv.encoding.RecordSum;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.history.ChangeReader;
 import dengine.kv.history.History;
@@ -20,15 +16,14 @@ import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.rocksdb.DeadlineIndex.Due;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiPredicate;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 
@@ -42,6 +37,7 @@ final class ReadSnapshot {
   final Database database;
   private final Snapshot snapshot;
   private final ReadOptions reading;
+  private final ReadOptions readingCache;
   private final Gaps gaps;
   private final AtomicInteger holders = new AtomicInteger(1);
 
@@ -66,6 +62,7 @@ final class ReadSnapshot {
     gaps = database.gaps.current();
     snapshot = database.db.getSnapshot();
     reading = new ReadOptions().setSnapshot(snapshot);
+    readingCache = new ReadOptions().setSnapshot(snapshot).setReadTier(ReadTier.BLOCK_CACHE_TIER);
   }
 
   /// Holds the snapshot for the caller.
@@ -86,6 +83,7 @@ final class ReadSnapshot {
   void release() {
     if (holders.decrementAndGet() == 0) {
       reading.close();
+      readingCache.close();
       database.db.releaseSnapshot(snapshot);
       database.release();
     }
@@ -97,10 +95,18 @@ final class ReadSnapshot {
   }
 
   private byte @Nullable [] get(Bytes key, long time) {
+    boolean onlyCache = CachedReads.isActive();
     byte[] stored;
     try {
-      stored = database.db.get(reading, RecordFormat.key(key));
+      stored =
+          database.db.get(
+              database.handle(Family.RECORDS),
+              onlyCache ? readingCache : reading,
+              RecordFormat.key(key));
     } catch (RocksDBException e) {
+      if (onlyCache && RocksErrors.isIncomplete(e)) {
+        throw CachedReads.miss();
+      }
       throw RocksErrors.of("reading", database.path, e);
     }
     if (stored == null) {
@@ -115,7 +121,8 @@ final class ReadSnapshot {
     byte[] header = new byte[RecordFormat.LONGEST_HEADER];
     int size;
     try {
-      size = database.db.get(reading, RecordFormat.key(key), header);
+      size =
+          database.db.get(database.handle(Family.RECORDS), reading, RecordFormat.key(key), header);
     } catch (RocksDBException e) {
       throw RocksErrors.of("reading", database.path, e);
     }
@@ -151,14 +158,16 @@ final class ReadSnapshot {
     forEach(
         RangeCollector.from(keys),
         keys.to(),
-        (key, stored) -> RecordFormat.visit(key, stored, time, values, visitor));
+        () -> Row.Detail.of(visitor, values),
+        row -> row.passTo(visitor, time));
   }
 
   /// Passes the records of a range while the visitor returns true.
-  private void forEach(Bytes from, Optional<Bytes> to, BiPredicate<Bytes, byte[]> visitor) {
+  private void forEach(
+      Bytes from, Optional<Bytes> to, Supplier<Row.Detail> detail, Predicate<Row> visitor) {
     Gaps latest = database.gaps.current();
     Gaps usable = latest.since() <= snapshot.getSequenceNumber() ? latest : gaps;
-    new RangeScan(database, snapshot, usable, from, to).forEach(visitor);
+    new RangeScan(database, snapshot, usable, from, to).forEach(detail, visitor);
   }
 
   /// The record of a key.
@@ -172,21 +181,22 @@ final class ReadSnapshot {
     forEach(
         page.from(),
         KeyRange.prefix(page.prefix()).to(),
-        (key, stored) -> addToPage(key, stored, page));
+        () -> Row.Detail.VALUE,
+        row -> addToPage(row, page));
     return page.page(applied.revision());
   }
 
   /// Adds a record to a page, unless it has expired.
   ///
   /// @return false if the page is full
-  private boolean addToPage(Bytes key, byte[] value, PageBuilder page) {
-    if (RecordFormat.hasExpired(value, 0, applied.time())) {
-      return page.goesOnAfter(key);
+  private boolean addToPage(Row row, PageBuilder page) {
+    if (row.hasExpired(applied.time())) {
+      return page.goesOnAfter(row.key());
     }
-    if (!page.hasRoom(key, value.length - RecordFormat.headerBytes(value, 0))) {
+    if (!page.hasRoom(row.key(), row.valueLength())) {
       return false;
     }
-    page.add(RecordFormat.keyValue(key, value));
+    page.add(row.keyValue());
     return true;
   }
 
@@ -211,77 +221,13 @@ final class ReadSnapshot {
     return new HistoryView(history.header(), records);
   }
 
-  /// A view of the snapshot, which takes over the hold of its creator. While it is open, files and
-  /// memory keep what was replaced since.
-  final class SnapshotView implements StateMachine.View {
+  /// The state at this snapshot, with its leases and history.
+  PortableState portable(List<LeaseTable.Stored> leases, HistoryView history) {
+    return new PortableState(database, snapshot, applied, leases, history);
+  }
 
-    private static final int OPEN = 0;
-    private static final int WRITING = 1;
-    private static final int CLOSED = 2;
-
-    private final AtomicInteger state = new AtomicInteger(OPEN);
-    private volatile boolean closed;
-    private final List<LeaseTable.Stored> leases;
-    private final HistoryView history;
-    private final Consumer<StorageException> onFailure;
-
-    /// @param leases as they are now
-    SnapshotView(
-        List<LeaseTable.Stored> leases, HistoryView history, Consumer<StorageException> onFailure) {
-      this.history = history;
-      database.openViews.incrementAndGet();
-      this.onFailure = onFailure;
-      this.leases = leases;
-    }
-
-    @Override
-    public void writeTo(OutputStream out) throws IOException {
-      if (!state.compareAndSet(OPEN, WRITING)) {
-        throw new IOException("the view is closed, or another thread is writing it");
-      }
-      try {
-        StateOutput stream =
-            new StateOutput(out, applied.revision(), applied.time(), leases, history);
-        RecordSum recount = new RecordSum(0);
-        RecordScan.forEach(
-            database,
-            snapshot,
-            (content, at, keyLength, valueLength, create, mod, version, deadline) -> {
-              if (closed) {
-                throw new IOException("the view was closed before all of it was written");
-              }
-              stream.add(content, at, keyLength, valueLength, create, mod, version, deadline);
-              recount.add(content, at, keyLength, valueLength, create, mod, version, deadline);
-            });
-        stream.finish();
-        recount.verify(LeaseTable.digestOf(leases), digest());
-        // The log may be cut off at a snapshot. So everything that the log had must be in files
-        // here.
-        database.flush();
-      } catch (StorageException failure) {
-        onFailure.accept(failure);
-        throw failure;
-      } finally {
-        state.set(OPEN);
-        if (closed) {
-          releaseUnlessWriting();
-        }
-      }
-    }
-
-    @Override
-    public void close() {
-      closed = true;
-      releaseUnlessWriting();
-    }
-
-    /// A native iterator that is at work must not lose its database. So if the view is being
-    /// written, the writing thread releases the snapshot when it is done.
-    private void releaseUnlessWriting() {
-      if (state.compareAndSet(OPEN, CLOSED)) {
-        database.openViews.decrementAndGet();
-        release();
-      }
-    }
+  /// Starts a recount of this snapshot.
+  Recount recount() {
+    return new Recount(database, snapshot);
   }
 }

@@ -1,73 +1,83 @@
 package dengine.rocksdb;
 
 import dengine.kv.encoding.RecordSink;
-import dengine.kv.encoding.RecordSum;
-import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 
-/// Reads all records of a database, without evicting other blocks from the cache.
+/// Reads all records of a database, without evicting other blocks from the cache. The scan can be
+/// split into steps, and holds no iterator between them.
 final class RecordScan {
 
-  /// Bytes to read ahead when all records are read.
-  private static final long READ_AHEAD = 1 << 20;
-
   private static final int LONGEST_KEY = 1 << 16;
+  private static final byte[] END = {RecordFormat.RECORD + 1};
 
-  private RecordScan() {}
+  private final Database database;
+  private final @Nullable Snapshot snapshot;
+  private final byte[] key = new byte[1 + LONGEST_KEY];
 
-  /// Computes the sum of the current records from scratch.
-  static RecordSum recount(Database database) {
-    RecordSum sum = new RecordSum(0);
-    forEach(database, null, sum::add);
-    return sum;
+  /// Has the stored record at [#LONGEST_KEY], and space for the key before it.
+  private byte[] buffer = new byte[LONGEST_KEY + RecordFormat.LONGEST_HEADER];
+
+  private byte[] position = {RecordFormat.RECORD};
+
+  /// @param snapshot null for the current state, which must not change during the scan
+  RecordScan(Database database, @Nullable Snapshot snapshot) {
+    this.database = database;
+    this.snapshot = snapshot;
   }
 
   /// Passes all records to a sink.
-  ///
-  /// @param snapshot null for the current state
   static <E extends Exception> void forEach(
       Database database, @Nullable Snapshot snapshot, RecordSink<E> sink) throws E {
-    byte[] buffer = new byte[LONGEST_KEY + RecordFormat.LONGEST_HEADER];
-    try (ReadOptions all = new ReadOptions()) {
-      all.setSnapshot(snapshot).setFillCache(false).setReadaheadSize(READ_AHEAD);
-      try (RocksIterator records = database.db.newIterator(all)) {
-        records.seek(new byte[] {RecordFormat.RECORD});
-        while (records.isValid() && RecordFormat.isKey(records.key())) {
-          buffer = pass(records, buffer, sink, database.path);
-          records.next();
+    var unused = new RecordScan(database, snapshot).advance(Long.MAX_VALUE, sink);
+  }
+
+  /// The database key at which the next step starts.
+  byte[] position() {
+    return position;
+  }
+
+  /// Passes about this many bytes of records to a sink, and returns whether any are left.
+  <E extends Exception> boolean advance(long bytes, RecordSink<E> sink) throws E {
+    try (var bounded = BoundedIterator.bulk(database, Family.RECORDS, snapshot, END)) {
+      RocksIterator records = bounded.entries;
+      long passed = 0;
+      for (records.seek(position); records.isValid(); records.next()) {
+        if (passed > 0 && passed >= bytes) {
+          position = records.key();
+          return true;
         }
-        database.check(records);
+        passed += pass(records, sink);
       }
+      database.check(records);
+      position = END;
+      return false;
     }
   }
 
-  /// Passes the current record to a sink.
-  ///
-  /// @return the buffer for the next record: this one, or a larger one
-  private static <E extends Exception> byte[] pass(
-      RocksIterator records, byte[] buffer, RecordSink<E> sink, Path where) throws E {
-    byte[] room = buffer;
-    int size = records.value(room, LONGEST_KEY, room.length - LONGEST_KEY);
-    if (size > room.length - LONGEST_KEY) {
-      room = Arrays.copyOf(room, LONGEST_KEY + size);
-      records.value(room, LONGEST_KEY, size);
+  /// Passes the current record to a sink, and returns its size.
+  private <E extends Exception> int pass(RocksIterator records, RecordSink<E> sink) throws E {
+    int size = records.value(buffer, LONGEST_KEY, buffer.length - LONGEST_KEY);
+    if (size > buffer.length - LONGEST_KEY) {
+      buffer = Arrays.copyOf(buffer, LONGEST_KEY + size);
+      records.value(buffer, LONGEST_KEY, size);
     }
-    RecordFormat.check(room, LONGEST_KEY, size, where);
-    long create = RecordFormat.create(room, LONGEST_KEY);
-    long mod = RecordFormat.mod(room, LONGEST_KEY);
-    long version = RecordFormat.version(room, LONGEST_KEY);
-    long deadline = RecordFormat.deadline(room, LONGEST_KEY);
-    int header = RecordFormat.headerBytes(room, LONGEST_KEY);
-    byte[] key = records.key();
-    int keyLength = key.length - 1;
+    RecordFormat.check(buffer, LONGEST_KEY, size, database.path);
+    long create = RecordFormat.create(buffer, LONGEST_KEY);
+    long mod = RecordFormat.mod(buffer, LONGEST_KEY);
+    long version = RecordFormat.version(buffer, LONGEST_KEY);
+    long deadline = RecordFormat.deadline(buffer, LONGEST_KEY);
+    int header = RecordFormat.headerBytes(buffer, LONGEST_KEY);
+    int keyLength = records.key(key) - 1;
+    if (keyLength >= LONGEST_KEY) {
+      throw RocksErrors.damaged(database.path, "a key of " + keyLength + " bytes");
+    }
     // Over the header, which has been read, so that the key ends where the value begins.
     int at = LONGEST_KEY + header - keyLength;
-    System.arraycopy(key, 1, room, at, keyLength);
-    sink.add(room, at, keyLength, size - header, create, mod, version, deadline);
-    return room;
+    System.arraycopy(key, 1, buffer, at, keyLength);
+    sink.add(buffer, at, keyLength, size - header, create, mod, version, deadline);
+    return keyLength + size;
   }
 }

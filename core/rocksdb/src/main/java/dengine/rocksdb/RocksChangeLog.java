@@ -8,22 +8,20 @@ import dengine.kv.history.ChangeLog;
 import dengine.kv.history.ChangeReader;
 import dengine.kv.history.History;
 import dengine.kv.history.HistoryHeader;
+import dengine.kv.history.HistoryView;
 import dengine.kv.history.IndexEntry;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.Position;
+import dengine.rocksdb.RoutedBatch.Write;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
-import org.rocksdb.WriteBatch;
 
 /// The history in the database, which is written in the same batch as the changes:
 ///
@@ -43,18 +41,22 @@ final class RocksChangeLog implements ChangeLog {
   /// It also stops iterators over the leases before they reach the tombstones of the history.
   static final byte HEADER = 5;
 
-  private static final byte CHANGE = 6;
+  static final byte CHANGE = 6;
   private static final byte INDEX = 7;
   private static final int POSITION_BYTES = Long.BYTES + Integer.BYTES;
   private static final int MAX_QUEUED_BYTES = 4 << 20;
   private static final byte[] NOTHING = {};
 
-  private interface Write {
-    void addTo(WriteBatch batch) throws RocksDBException;
+  private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
+
+  /// Is told of failed reads, because watches read the history without the store.
+  interface Failures {
+    void report(Database source, StorageException failure);
   }
 
-  private final Database database;
-  private final Consumer<StorageException> onFailure;
+  private volatile Database database;
+  private volatile Failures failures;
+  private final HistorySpace space = new HistorySpace();
   private final History history = new History(this);
   private final List<Write> queued = new ArrayList<>();
   private long queuedBytes;
@@ -63,31 +65,56 @@ final class RocksChangeLog implements ChangeLog {
   /// Whether the queue erases the history, which must not be written without the new header.
   private boolean isErasing;
 
-  /// The lowest key that a record may have. Ranges that were deleted are not deleted again.
-  private byte[] firstKey = {CHANGE};
+  private boolean isLoading;
+  private boolean lacksSpace;
 
-  /// @param onFailure is told of failed reads, because watches read the history without the store
-  RocksChangeLog(Database database, Consumer<StorageException> onFailure) {
+  /// The lowest key that a record may have. Ranges that were deleted are not deleted again. In
+  /// [Layout#SPLIT], lower ones remain until [HistoryFiles] deletes them, and reads skip them.
+  private volatile byte[] firstKey = {CHANGE};
+
+  RocksChangeLog(Database database, Failures failures) {
     this.database = database;
-    this.onFailure = onFailure;
+    this.failures = failures;
   }
 
   /// Opens the stored history; null if the database has none.
   ///
   /// @param revision of the state
-  static @Nullable RocksChangeLog open(
-      Database database, long revision, Consumer<StorageException> onFailure) {
-    byte[] header = database.get(new byte[] {HEADER});
+  static @Nullable RocksChangeLog open(Database database, long revision, Failures failures) {
+    HistoryHeader header = readHeader(database, revision);
     if (header == null) {
       return null;
     }
-    RocksChangeLog log = new RocksChangeLog(database, onFailure);
-    log.stored =
-        HistoryHeader.decode(header, revision)
-            .orElseThrow(() -> RocksErrors.damaged(database.path, "an invalid history header"));
-    log.history.open(log.stored);
+    RocksChangeLog log = new RocksChangeLog(database, failures);
+    log.stored = header;
+    log.history.open(header);
     log.discardFrom(Position.startOf(revision + 1));
     return log;
+  }
+
+  /// The history of a database that does not change.
+  static HistoryView viewOfReadOnly(Database database, long revision) {
+    HistoryHeader header = readHeader(database, revision);
+    return header == null
+        ? HistoryView.EMPTY
+        : new HistoryView(header, new RocksChangeLog(database, (source, failure) -> {}).at(null));
+  }
+
+  private static @Nullable HistoryHeader readHeader(Database database, long revision) {
+    byte[] header = database.get(new byte[] {HEADER});
+    return header == null
+        ? null
+        : HistoryHeader.decode(header, revision)
+            .orElseThrow(() -> RocksErrors.damaged(database.path, "an invalid history header"));
+  }
+
+  void reportTo(Failures other) {
+    failures = other;
+  }
+
+  /// Continues in a database that has the same contents. Call this before releasing the old one.
+  void moveTo(Database converted) {
+    database = converted;
   }
 
   /// Removes the changes that were written ahead of a batch that never completed.
@@ -107,6 +134,9 @@ final class RocksChangeLog implements ChangeLog {
 
   /// Copies a history from memory into this empty one, and returns the copy.
   History copy(History inMemory) {
+    // A crash may have left parts of an earlier attempt.
+    queued.add(batch -> batch.deleteRange(new byte[] {CHANGE}, new byte[] {INDEX}));
+    queued.add(batch -> batch.deleteRange(new byte[] {INDEX}, new byte[] {INDEX + 1}));
     beginLoading();
     history.open(inMemory.header());
     inMemory
@@ -130,18 +160,19 @@ final class RocksChangeLog implements ChangeLog {
     return !stored.equals(HistoryHeader.EMPTY);
   }
 
-  /// Prepares for [History#load]. A crash may have left parts of an earlier attempt.
+  /// Prepares for [History#load].
   void beginLoading() {
-    queued.add(batch -> batch.deleteRange(new byte[] {CHANGE}, new byte[] {INDEX + 1}));
+    isLoading = true;
   }
 
   /// Writes the remaining records. They only count once [#addTo] has written the header.
   void endLoading() {
+    isLoading = false;
     flush(false);
   }
 
   /// Adds the queued writes and the header to a batch.
-  void addTo(WriteBatch batch) throws RocksDBException {
+  void addTo(RoutedBatch batch) throws RocksDBException {
     addQueued(batch);
     HistoryHeader header = history.header();
     if (header.equals(HistoryHeader.EMPTY) && isStored()) {
@@ -152,7 +183,7 @@ final class RocksChangeLog implements ChangeLog {
     stored = header;
   }
 
-  private void addQueued(WriteBatch batch) throws RocksDBException {
+  private void addQueued(RoutedBatch batch) throws RocksDBException {
     for (Write write : queued) {
       write.addTo(batch);
     }
@@ -171,13 +202,13 @@ final class RocksChangeLog implements ChangeLog {
   }
 
   private void flush(boolean withHeader) {
-    try (WriteBatch batch = new WriteBatch()) {
+    try (RoutedBatch batch = new RoutedBatch(database)) {
       if (withHeader) {
         addTo(batch);
       } else {
         addQueued(batch);
       }
-      database.write(batch);
+      batch.write();
     } catch (RocksDBException e) {
       throw RocksErrors.of("building a write batch for the history", database.path, e);
     }
@@ -190,6 +221,10 @@ final class RocksChangeLog implements ChangeLog {
 
   @Override
   public void append(LoggedChange change) {
+    if (!isLoading && change.kind() != LoggedChange.Kind.TIME && !hasSpaceFor(change)) {
+      history.dropThrough(change.revision());
+      return;
+    }
     queued.add(batch -> batch.put(key(change.position()), change.bytes()));
     queuedBytes += change.size();
     if (queuedBytes >= MAX_QUEUED_BYTES && !isErasing) {
@@ -197,14 +232,35 @@ final class RocksChangeLog implements ChangeLog {
     }
   }
 
+  private boolean hasSpaceFor(LoggedChange change) {
+    boolean admitted = space.admits(change.size(), database.disk);
+    if (!admitted && !lacksSpace) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          () ->
+              ("event=history-dropped revision=%d free_bytes=%d detail=\"the disk is nearly full;"
+                      + " this node keeps no history until it has free space again\"")
+                  .formatted(change.revision(), database.disk.free()));
+    }
+    lacksSpace = !admitted;
+    return admitted;
+  }
+
   @Override
   public void dropBefore(Position position) {
     byte[] from = firstKey;
     byte[] to = key(position);
     if (Arrays.compareUnsigned(from, to) < 0) {
-      queued.add(batch -> batch.deleteRange(from, to));
-      isErasing |= position.revision() == History.OFF && stored.floor() != History.OFF;
-      firstKey = position.revision() == History.OFF ? from : to;
+      boolean isOff = position.revision() == History.OFF;
+      // Queued even if it adds nothing, so that the new header is written.
+      queued.add(
+          batch -> {
+            if (isOff || batch.layout() == Layout.SINGLE) {
+              batch.deleteRange(batch.layout() == Layout.SINGLE ? from : new byte[] {CHANGE}, to);
+            }
+          });
+      isErasing |= isOff && stored.floor() != History.OFF;
+      firstKey = isOff ? from : to;
     }
   }
 
@@ -220,43 +276,74 @@ final class RocksChangeLog implements ChangeLog {
 
   @Override
   public void scan(Position from, Predicate<LoggedChange> visitor) {
-    at(null).scan(from, visitor);
+    byte[] wanted = key(from);
+    byte[] first = firstKey;
+    byte[] start = Arrays.compareUnsigned(wanted, first) < 0 ? first : wanted;
+    iterate(retainCurrent(), null, true, start, new byte[] {INDEX}, changes(visitor));
   }
 
-  /// Reads the records as a snapshot has them; null for the latest ones.
+  /// Reads the records for a view, without filling the cache.
+  ///
+  /// @param snapshot of the current database, which the caller holds; null if that is read-only
   ChangeReader at(@Nullable Snapshot snapshot) {
-    return (from, visitor) ->
-        iterate(
-            snapshot, key(from), new byte[] {INDEX}, found -> visitor.test(change(found.value())));
+    Database source = database;
+    return (from, visitor) -> {
+      source.retain();
+      iterate(source, snapshot, false, key(from), new byte[] {INDEX}, changes(visitor));
+    };
+  }
+
+  private Predicate<RocksIterator> changes(Predicate<LoggedChange> visitor) {
+    return found -> visitor.test(change(found.value()));
   }
 
   @Override
   public void scanIndex(IndexEntry from, @Nullable Bytes end, Predicate<IndexEntry> visitor) {
     byte[] bound =
         end == null ? new byte[] {INDEX + 1} : key(new IndexEntry(end, Position.startOf(0)));
-    iterate(null, key(from), bound, found -> visitor.test(indexEntry(found.key())));
+    iterate(
+        retainCurrent(),
+        null,
+        true,
+        key(from),
+        bound,
+        found -> visitor.test(indexEntry(found.key())));
   }
 
-  /// The upper bound keeps the iterator from passing over tombstones beyond the range.
-  private void iterate(
-      @Nullable Snapshot snapshot, byte[] from, byte[] end, Predicate<RocksIterator> visitor) {
-    if (!database.tryRetain()) {
-      throw new ClusterUnavailableException("this node has just replaced its data; try again");
+  private Database retainCurrent() {
+    for (; ; ) {
+      Database current = database;
+      if (current.tryRetain()) {
+        return current;
+      } else if (current == database) {
+        throw new ClusterUnavailableException("this node has just replaced its data; try again");
+      }
     }
-    try (Slice bound = new Slice(end);
-        ReadOptions options = new ReadOptions().setIterateUpperBound(bound);
-        RocksIterator entries =
-            database.db.newIterator(options.setSnapshot(snapshot).setFillCache(snapshot == null))) {
+  }
+
+  /// Reads a range, and then releases the database.
+  private void iterate(
+      Database source,
+      @Nullable Snapshot snapshot,
+      boolean fillsCache,
+      byte[] from,
+      byte[] end,
+      Predicate<RocksIterator> visitor) {
+    try (var bounded =
+        fillsCache
+            ? new BoundedIterator(source, Family.of(from), snapshot, end, 0)
+            : BoundedIterator.bulk(source, Family.of(from), snapshot, end)) {
+      RocksIterator entries = bounded.entries;
       entries.seek(from);
       while (entries.isValid() && visitor.test(entries)) {
         entries.next();
       }
-      database.check(entries);
+      source.check(entries);
     } catch (StorageException unreadable) {
-      onFailure.accept(unreadable);
+      failures.report(source, unreadable);
       throw unreadable;
     } finally {
-      database.release();
+      source.release();
     }
   }
 
@@ -270,7 +357,7 @@ final class RocksChangeLog implements ChangeLog {
     return change;
   }
 
-  private static byte[] key(Position position) {
+  static byte[] key(Position position) {
     return put(ByteBuffer.allocate(1 + POSITION_BYTES).put(CHANGE), position);
   }
 

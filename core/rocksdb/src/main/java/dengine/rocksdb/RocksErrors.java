@@ -22,10 +22,16 @@ final class RocksErrors {
 
   private RocksErrors() {}
 
-  /// Whether a write was put off because files are not written as fast as they fill.
-  static boolean mustWait(RocksDBException failure) {
+  /// Whether an operation stopped instead of waiting or exceeding a limit that its caller set.
+  static boolean isIncomplete(RocksDBException failure) {
     Status status = failure.getStatus();
     return status != null && status.getCode() == Status.Code.Incomplete;
+  }
+
+  /// Whether a compaction was not started for lack of space. The binding has no code for this.
+  static boolean isCompactionTooLarge(RocksDBException failure) {
+    Status status = failure.getStatus();
+    return status != null && status.getCode() == Status.Code.Undefined;
   }
 
   static StorageException of(String what, Path where, RocksDBException failure) {
@@ -50,6 +56,16 @@ final class RocksErrors {
     return new StorageException.IoFailure(what, where, failure);
   }
 
+  /// The error for a failed read of one of RocksDB's files.
+  static StorageException ofRead(Path file, IOException failure) {
+    String message = String.valueOf(failure.getMessage());
+    boolean isUnreadable = UNREADABLE.matcher(message).find();
+    return of(
+        "reading",
+        file,
+        isUnreadable ? new UnreadableException(message + ADVICE, failure) : failure);
+  }
+
   /// The error for stored bytes that are not in the expected format.
   static StorageException damaged(Path where, String what) {
     return new StorageException.IoFailure(
@@ -65,6 +81,19 @@ final class RocksErrors {
   /// Whether the stored bytes were read and are wrong. After `EIO`, they may still be intact.
   static boolean hasWrongBytes(StorageException failure) {
     return failure.getCause() instanceof CorruptionException;
+  }
+
+  /// Whether files that should hold a database of a known format do not.
+  static boolean isInvalidContent(StorageException failure) {
+    if (hasWrongBytes(failure) || failure instanceof StorageException.ForeignFormat) {
+      return true;
+    }
+    Throwable cause = failure.getCause();
+    Status status =
+        cause != null && cause.getCause() instanceof RocksDBException e ? e.getStatus() : null;
+    return status != null
+        && (status.getCode() == Status.Code.InvalidArgument
+            || status.getCode() == Status.Code.NotSupported);
   }
 
   /// The message of a failure, for a store that recovers without the operator.

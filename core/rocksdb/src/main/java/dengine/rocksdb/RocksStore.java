@@ -9,11 +9,11 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
-import dengine.engine.file.PortableFiles;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StorageException;
 import dengine.kv.ExpiryBudget;
 import dengine.kv.Footprint;
@@ -22,16 +22,16 @@ import dengine.kv.Limits;
 import dengine.kv.PageBuilder;
 import dengine.kv.PastVersions;
 import dengine.kv.RangeCollector;
-import dengine.kv.StateInput;
+import dengine.kv.StateOutput;
 import dengine.kv.VersionHistory;
 import dengine.kv.access.AccessRules;
 import dengine.kv.history.History;
-import dengine.kv.history.HistoryView;
 import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.watch.ChangeRecorder;
 import dengine.rocksdb.DeadlineIndex.Due;
+import dengine.rocksdb.Restorer.Restored;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -39,8 +39,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The key-value store on RocksDB, for more data than fits into memory. It behaves like the
@@ -57,6 +60,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// **History.** A durable [VersionHistory] is in the database, and is written with each batch.
 ///
+/// **Snapshots.** From version 5 of the state machine on, a snapshot consists of hard links to the
+/// database's table files, see [#setLinkSnapshots]. When the cluster reaches that version, the
+/// store converts its database once, in the background. Meanwhile it needs disk space for two.
+///
 /// **Restoring** builds a new database alongside the old one. Meanwhile it needs disk space for
 /// both, and a second cache and write buffers. The new database replaces the old one once it is
 /// complete; after a crash at any point, one of the two is there.
@@ -71,13 +78,22 @@ import org.jspecify.annotations.Nullable;
 /// [#restore]. The corrupt database is kept in the subdirectory `corrupt`.
 public final class RocksStore implements KeyValueStore {
 
-  private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
-
   private final RocksOptions options;
-  private final ManualCompaction compaction = new ManualCompaction();
+  private final StoreFiles files;
   private final DiskQuota quota;
-  private final StateDirectory directory;
-  private final Growth growth = new Growth(new RecordSizes());
+  private final LayoutUpgrade upgrade;
+  private final ManualCompaction compaction = new ManualCompaction();
+  private final SpaceReclaimer reclaimer;
+  private final Growth growth;
+
+  /// Held during a restore, so that [#close] can cancel it from another thread and wait for it.
+  private final ReentrantLock restoring = new ReentrantLock();
+
+  private volatile boolean closing;
+  private volatile boolean linksSnapshots = true;
+
+  /// The version of the state machine. Belongs to the writer thread.
+  private int version = 1;
 
   /// Held by the store; null when closed. Belongs to the writer thread.
   private @Nullable Database database;
@@ -104,13 +120,18 @@ public final class RocksStore implements KeyValueStore {
   /// The leases of the present state.
   private volatile LeaseTable leases;
 
-  private RocksStore(
-      RocksOptions options, ExpiryBudget budget, StateDirectory directory, Database database) {
-    this.options = options;
-    this.quota = new DiskQuota(options.directory(), options.limits().maxDataBytes());
+  /// Reads everything that a node needs to start.
+  private RocksStore(StoreFiles files, Database database, ExpiryBudget budget) {
+    this.options = files.options();
+    this.files = files;
+    this.quota = new DiskQuota(files.disk(), options.limits().maxDataBytes());
+    this.upgrade = new LayoutUpgrade(files);
     this.budget = budget;
-    this.directory = directory;
     this.database = database;
+    byte[] rules = database.get(RecordFormat.key(AccessRules.KEY));
+    if (rules != null) {
+      RecordFormat.check(rules, 0, rules.length, database.path);
+    }
     byte[] stored = database.get(AppliedPosition.KEY);
     AppliedPosition applied = AppliedPosition.read(database);
     owner = applied.owner();
@@ -118,13 +139,20 @@ public final class RocksStore implements KeyValueStore {
         AppliedPosition.isOutdated(stored) ? Due.NEVER : DeadlineIndex.first(database, Due.FIRST);
     leases = LeaseRecords.read(database);
     leases.continueAfter(applied.term());
-    RocksChangeLog past =
-        RocksChangeLog.open(
-            database, applied.revision(), failed -> reportIfCorrupt(database, failed));
+    RocksChangeLog past = RocksChangeLog.open(database, applied.revision(), this::reportIfCorrupt);
     if (past != null) {
       past.history().collectGarbage();
       history.continueWith(past.history());
     }
+    growth =
+        new Growth(
+            new RecordSizes(
+                key -> reading(snapshot -> snapshot.existing(key)),
+                () -> leases,
+                () -> fullOfLeases() != null));
+    reclaimer =
+        new SpaceReclaimer(
+            this::retainIfOpen, () -> history.current().bytes(), compaction, this::reportIfCorrupt);
     published = new ReadSnapshot(database, applied, nextDue, leases);
   }
 
@@ -142,88 +170,20 @@ public final class RocksStore implements KeyValueStore {
   /// @throws StorageException if the directory cannot be used for another reason, such as an I/O
   ///     error
   public static RocksStore openOrRebuild(RocksOptions options) {
-    return open(options, ExpiryBudget.DEFAULT, true);
+    return open(options, ExpiryBudget.DEFAULT, DiskSpace.of(options), true);
   }
 
   static RocksStore open(RocksOptions options, ExpiryBudget budget) {
-    return open(options, budget, false);
+    return open(options, budget, DiskSpace.of(options), false);
   }
 
-  private static RocksStore open(RocksOptions options, ExpiryBudget budget, boolean rebuild) {
-    StateDirectory directory = StateDirectory.open(options.directory());
-    try {
-      Path current = directory.current();
-      if (current == null) {
-        return create(options, budget, directory);
-      }
-      try {
-        return load(options, budget, directory, Database.open(current, options));
-      } catch (StorageException failure) {
-        if (!rebuild || !RocksErrors.hasWrongBytes(failure)) {
-          throw failure;
-        }
-        return rebuild(options, budget, directory, current, failure);
-      }
-    } catch (IOException e) {
-      directory.close();
-      throw RocksErrors.of("opening", options.directory(), e);
-    } catch (RuntimeException e) {
-      directory.close();
-      throw e;
-    }
-  }
-
-  private static RocksStore rebuild(
-      RocksOptions options,
-      ExpiryBudget budget,
-      StateDirectory directory,
-      Path corrupt,
-      StorageException cause)
-      throws IOException {
-    LOG.log(
-        System.Logger.Level.WARNING,
-        () ->
-            ("event=state-corrupt database=%s detail=\"moving it to 'corrupt' and rebuilding the"
-                    + " state from the snapshot and the log; check the disk\" cause=\"%s\"")
-                .formatted(corrupt, RocksErrors.withoutAdvice(cause)));
-    // In this order, so that STATE names an existing database after a crash at any point, and the
-    // next start does not delete the old one, which may be the only copy of the data.
-    StateDirectory.markToKeep(corrupt);
-    RocksStore empty = create(options, budget, directory);
-    try {
-      StateDirectory.keepAsCorrupt(corrupt);
-    } catch (IOException e) {
-      empty.close();
-      throw e;
-    }
-    return empty;
-  }
-
-  private static RocksStore create(
-      RocksOptions options, ExpiryBudget budget, StateDirectory directory) throws IOException {
-    Database database = Database.open(directory.createNext(), options);
-    try {
-      directory.makeCurrent(database.path);
-    } catch (IOException e) {
-      database.release();
-      throw e;
-    }
-    return load(options, budget, directory, database);
-  }
-
-  /// Reads everything that a node needs to start. Releases the database if that fails.
-  private static RocksStore load(
-      RocksOptions options, ExpiryBudget budget, StateDirectory directory, Database database) {
-    try {
-      byte[] rules = database.get(RecordFormat.key(AccessRules.KEY));
-      if (rules != null) {
-        RecordFormat.check(rules, 0, rules.length, database.path);
-      }
-      return new RocksStore(options, budget, directory, database);
-    } catch (RuntimeException e) {
-      database.release();
-      throw e;
-    }
+  static RocksStore open(
+      RocksOptions options, ExpiryBudget budget, DiskSpace disk, boolean rebuild) {
+    RocksStore store =
+        StoreFiles.openStore(
+            options, disk, rebuild, (files, database) -> new RocksStore(files, database, budget));
+    store.reclaimer.start();
+    return store;
   }
 
   /// Checks the state of a stopped node without changing it: verifies the checksums of all database
@@ -235,6 +195,14 @@ public final class RocksStore implements KeyValueStore {
   /// @throws StorageException if the state is corrupt or cannot be read
   public static long verify(Path directory) {
     return StateVerification.run(directory);
+  }
+
+  /// Sets whether the database and its snapshots share their table files through hard links. They
+  /// do by default, which saves disk space and writes, but a corrupt file then affects both. With
+  /// false, each new file is copied once, so the snapshot is an independent copy. Call this before
+  /// the node starts.
+  public void setLinkSnapshots(boolean link) {
+    linksSnapshots = link;
   }
 
   /// The index of the last applied entry. After a start, this is the index found on disk.
@@ -266,14 +234,11 @@ public final class RocksStore implements KeyValueStore {
     writing(
         old -> {
           try {
-            Path path = directory.createNext();
-            replace(
-                old,
-                open(path),
-                AppliedPosition.EMPTY,
-                new LeaseTable(true),
-                new History(new MemoryChangeLog()));
-            return path;
+            upgrade.cancel();
+            Database empty = files.create(wantedLayout());
+            History none = new History(new MemoryChangeLog());
+            replace(old, new Restored(empty, AppliedPosition.EMPTY, new LeaseTable(true), none));
+            return empty;
           } catch (IOException e) {
             throw RocksErrors.of("creating an empty database", options.directory(), e);
           }
@@ -283,6 +248,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void apply(Batch batch) {
+    upgradeLayout();
     writing(
         current -> {
           prepareHistory(current);
@@ -300,6 +266,34 @@ public final class RocksStore implements KeyValueStore {
         });
   }
 
+  private Layout wantedLayout() {
+    return version >= StateOutput.PARTS_VERSION ? Layout.SPLIT : Layout.SINGLE;
+  }
+
+  /// Advances the conversion, if one is needed. [#setVersion] does not start it, because a restore
+  /// may follow. Readers and watches do not notice the switch.
+  private void upgradeLayout() {
+    Database old = database;
+    if (old == null || old.layout == Layout.SPLIT || wantedLayout() == Layout.SINGLE) {
+      return;
+    }
+    AppliedPosition applied = current().applied;
+    Database converted = failure == null ? upgrade.advance(old, applied) : null;
+    if (converted != null) {
+      writing(
+          unused -> {
+            files.makeCurrent(converted);
+            database = converted;
+            if (history.current().log() instanceof RocksChangeLog onDisk) {
+              onDisk.moveTo(converted);
+            }
+            publish(new ReadSnapshot(converted, applied, nextDue, leases));
+            old.releaseAndDelete();
+            return converted;
+          });
+    }
+  }
+
   /// Moves the history into the database once it is durable, and sizes it for the next batch.
   private void prepareHistory(Database current) {
     History past = history.current();
@@ -308,13 +302,9 @@ public final class RocksStore implements KeyValueStore {
       return;
     }
     if (!(past.log() instanceof RocksChangeLog)) {
-      history.continueWith(newChangeLog(current).copy(past));
+      history.continueWith(new RocksChangeLog(current, this::reportIfCorrupt).copy(past));
     }
     history.setQuota(dataCapacity(), memory);
-  }
-
-  private RocksChangeLog newChangeLog(Database target) {
-    return new RocksChangeLog(target, failed -> reportIfCorrupt(target, failed));
   }
 
   private boolean flushHistory() {
@@ -323,11 +313,12 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return LeaseTable.PERMISSIONS_VERSION;
+    return StateOutput.PARTS_VERSION;
   }
 
   @Override
   public void setVersion(int version) {
+    this.version = version;
     history.setVersion(version);
   }
 
@@ -352,8 +343,8 @@ public final class RocksStore implements KeyValueStore {
   }
 
   /// The size of keys and values, compared with the configured limit. Without one, the limit is the
-  /// available disk space minus a tenth of the disk's total size. If there is no memory for more
-  /// leases, returns the capacity for leases instead.
+  /// available disk space minus a reserve: a tenth of the disk, and up to a third of a small one.
+  /// If there is no memory for more leases, returns the capacity for leases instead.
   @Override
   public Capacity capacity() {
     Capacity full = fullOfLeases();
@@ -380,7 +371,7 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public long growth(byte[] command) {
     boolean limitedByDisk = limits().maxDataBytes() == 0;
-    boolean frees = !limitedByDisk || current().database.openViews.get() == 0;
+    boolean frees = !limitedByDisk || current().database.openViews.isEmpty();
     return growth.net(command, frees && !history.isCharged());
   }
 
@@ -398,11 +389,36 @@ public final class RocksStore implements KeyValueStore {
   public Optional<View> view() {
     ReadSnapshot snapshot = retainPublished();
     return Optional.of(
-        snapshot
-        .new SnapshotView(
+        SnapshotView.open(
+            snapshot,
             leases.stored(),
-            history.isDurable() ? snapshot.viewOf(history.current()) : HistoryView.EMPTY,
+            history.isDurable() ? history.current() : null,
+            linksSnapshots,
             failed -> reportIfCorrupt(snapshot.database, failed)));
+  }
+
+  @Override
+  public boolean writesParts() {
+    upgradeLayout();
+    return wantedLayout() == Layout.SPLIT && current().database.layout == Layout.SPLIT;
+  }
+
+  @Override
+  public boolean canRestore(String format) {
+    return format.equals(PartsDirectory.FORMAT);
+  }
+
+  @Override
+  public Optional<Scrub> scrub() {
+    return reading(
+        snapshot -> {
+          Database source = snapshot.database;
+          return source.layout == Layout.SINGLE
+              ? Optional.empty()
+              : Optional.of(
+                  new StateScrub(
+                      source, this::retainIfOpen, failed -> reportIfCorrupt(source, failed)));
+        });
   }
 
   @Override
@@ -412,6 +428,46 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void restore(InputStream snapshot, long index, long term, long time) throws IOException {
+    restore(
+        index,
+        term,
+        time,
+        restorer -> restorer.fromStream(snapshot, wantedLayout(), history.isDurable()));
+  }
+
+  @Override
+  public void restoreParts(SnapshotParts parts, long index, long term, long time)
+      throws IOException {
+    if (!canRestore(parts.format())) {
+      throw new IOException("a RocksDB store cannot restore the format " + parts.format());
+    }
+    var tables = linksSnapshots ? PartsDirectory.Tables.HARD_LINKS : PartsDirectory.Tables.COPIES;
+    restore(index, term, time, restorer -> restorer.fromParts(parts, tables));
+  }
+
+  private void restore(long index, long term, long time, Restorer.Source source)
+      throws IOException {
+    restoring.lock();
+    try {
+      requireRestorable(index);
+      upgrade.cancel();
+      AppliedPosition origin = new AppliedPosition(owner, index, term, time, 0, 0, 0);
+      Restored restored =
+          source.restore(new Restorer(files, origin, this::reportIfCorrupt, () -> closing));
+      failure = null; // it concerned the database that is replaced now
+      writing(
+          old -> {
+            replace(old, restored);
+            return restored;
+          });
+    } catch (CancellationException e) {
+      throw new IOException(this + " was closed while it restored a snapshot", e);
+    } finally {
+      restoring.unlock();
+    }
+  }
+
+  private void requireRestorable(long index) throws IOException {
     if (!current().database.isCorrupt()) {
       refuseAfterFailure();
     }
@@ -424,36 +480,6 @@ public final class RocksStore implements KeyValueStore {
               + applied
               + ": restore it into an empty store");
     }
-    StateInput state = new StateInput(snapshot, index, time);
-    Database fresh = open(directory.createNext());
-    LeaseTable freshLeases = new LeaseTable(true);
-    RocksChangeLog past = newChangeLog(fresh);
-    if (history.isDurable()) {
-      state.loadHistoryInto(past.history(), unused -> Long.MAX_VALUE);
-      past.beginLoading();
-    }
-    AppliedPosition loaded;
-    try {
-      loaded =
-          fresh.load(
-              state, new AppliedPosition(owner, index, term, time, 0, 0, 0), freshLeases, past);
-      past.endLoading();
-      past.history().collectGarbage();
-    } catch (IOException | RuntimeException | Error e) {
-      fresh.releaseAndDelete();
-      throw e;
-    }
-    failure = null; // it concerned the database that is replaced now
-    writing(
-        old -> {
-          replace(
-              old,
-              fresh,
-              loaded,
-              freshLeases,
-              history.isDurable() ? past.history() : new History(new MemoryChangeLog()));
-          return loaded;
-        });
   }
 
   @Override
@@ -485,15 +511,20 @@ public final class RocksStore implements KeyValueStore {
   public Footprint footprint() {
     return reading(
         snapshot -> {
-          Database files = snapshot.database;
+          Database source = snapshot.database;
           return new Footprint(
               snapshot.applied.keys(),
               snapshot.applied.liveBytes(),
-              files.property("rocksdb.total-sst-files-size"),
-              files.property("rocksdb.size-all-mem-tables")
-                  + files.property("rocksdb.estimate-table-readers-mem")
-                  + files.property("rocksdb.block-cache-usage"));
+              source.total("rocksdb.total-sst-files-size"),
+              source.total("rocksdb.size-all-mem-tables")
+                  + source.total("rocksdb.estimate-table-readers-mem")
+                  + source.property(Family.RECORDS, "rocksdb.block-cache-usage"));
         });
+  }
+
+  @Override
+  public <T> @Nullable T withoutWaiting(Supplier<T> lookup) {
+    return CachedReads.run(lookup);
   }
 
   @Override
@@ -605,13 +636,18 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void defragment() {
-    Database files = current().database;
+    defragment(() -> {});
+  }
+
+  @Override
+  public void defragment(Runnable takeSnapshot) {
+    Database source = current().database;
     try {
-      if (!compaction.run(files)) {
+      if (!compaction.run(source, takeSnapshot)) {
         throw closed();
       }
     } catch (StorageException failed) {
-      reportIfCorrupt(files, failed);
+      reportIfCorrupt(source, failed);
       throw failed;
     }
   }
@@ -625,6 +661,16 @@ public final class RocksStore implements KeyValueStore {
   /// finish, but no new ones may begin.
   @Override
   public void close() {
+    closing = true;
+    restoring.lock();
+    try {
+      closeDatabase();
+    } finally {
+      restoring.unlock();
+    }
+  }
+
+  private void closeDatabase() {
     Database last = database;
     ReadSnapshot snapshot = published;
     if (last == null || snapshot == null) {
@@ -633,6 +679,8 @@ public final class RocksStore implements KeyValueStore {
     database = null;
     published = null;
     compaction.close();
+    reclaimer.close();
+    upgrade.cancel();
     try {
       if (failure == null) {
         last.flush();
@@ -642,7 +690,7 @@ public final class RocksStore implements KeyValueStore {
       try {
         last.release();
       } finally {
-        directory.close();
+        files.directory().close();
       }
     }
   }
@@ -652,30 +700,16 @@ public final class RocksStore implements KeyValueStore {
     return "the store in " + options.directory();
   }
 
-  private Database open(Path path) throws IOException {
-    try {
-      return Database.open(path, options);
-    } catch (RuntimeException e) {
-      PortableFiles.deleteTree(path);
-      throw e;
-    }
-  }
-
   /// Replaces the current database by another one.
-  private void replace(
-      Database old, Database fresh, AppliedPosition applied, LeaseTable freshLeases, History past) {
-    try {
-      directory.makeCurrent(fresh.path);
-    } catch (IOException e) {
-      // It is now unknown which of the two the next start would find.
-      fresh.release();
-      throw RocksErrors.of("switching to another database", fresh.path, e);
-    }
+  private void replace(Database old, Restored restored) {
+    Database fresh = restored.database();
+    AppliedPosition applied = restored.applied();
+    files.makeCurrent(fresh);
     database = fresh;
     nextDue = DeadlineIndex.first(fresh, Due.FIRST);
-    leases = freshLeases;
+    leases = restored.leases();
     leases.continueAfter(applied.term());
-    history.replace(past, applied.revision(), applied.time());
+    history.replace(restored.history(), applied.revision(), applied.time());
     publish(new ReadSnapshot(fresh, applied, nextDue, leases));
     changes.replaced(applied.revision());
     old.releaseAndDelete();
@@ -726,9 +760,17 @@ public final class RocksStore implements KeyValueStore {
 
   /// The published snapshot, held for the caller.
   private ReadSnapshot retainPublished() {
+    ReadSnapshot snapshot = retainIfOpen();
+    if (snapshot == null) {
+      throw closed();
+    }
+    return snapshot;
+  }
+
+  private @Nullable ReadSnapshot retainIfOpen() {
     for (; ; ) {
-      ReadSnapshot snapshot = current();
-      if (snapshot.tryRetain()) {
+      ReadSnapshot snapshot = published;
+      if (snapshot == null || snapshot.tryRetain()) {
         return snapshot;
       }
     }
@@ -744,39 +786,5 @@ public final class RocksStore implements KeyValueStore {
 
   private IllegalStateException closed() {
     return new IllegalStateException(this + " is closed");
-  }
-
-  private final class RecordSizes implements Growth.Records {
-
-    @Override
-    public Growth.@Nullable Existing find(Bytes key) {
-      try {
-        return reading(snapshot -> snapshot.existing(key)).orElse(null);
-      } catch (StorageException unreadable) {
-        // The event loop may be asking, and must survive. Any corruption has been reported.
-        return null;
-      }
-    }
-
-    @Override
-    public long bytes(int keyLength, int valueLength, boolean hasDeadline) {
-      long header = hasDeadline ? RecordFormat.LONGEST_HEADER : RecordFormat.HEADER_BYTES;
-      return header + keyLength + valueLength;
-    }
-
-    @Override
-    public int indexBytes() {
-      return 0;
-    }
-
-    @Override
-    public LeaseTable leases() {
-      return leases;
-    }
-
-    @Override
-    public boolean isLimitedByLeases() {
-      return fullOfLeases() != null;
-    }
   }
 }

@@ -9,7 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class StateDirectory implements AutoCloseable {
 
   private static final String FORMAT = "dengine-rocksdb 1";
+  private static final Pattern ANY_FORMAT = Pattern.compile("dengine-rocksdb [1-9][0-9]*");
   private static final String POINTER = "STATE";
   private static final String KEEP = "KEEP";
   private static final Pattern DATABASE = Pattern.compile("state-([1-9][0-9]{0,17})");
@@ -40,7 +43,9 @@ final class StateDirectory implements AutoCloseable {
   }
 
   /// Opens the directory, creates it if it does not exist, and deletes what a crash left behind.
-  static StateDirectory open(Path directory) {
+  ///
+  /// @param rebuild whether to start without a database if `STATE` is corrupt
+  static StateDirectory open(Path directory, boolean rebuild) {
     DirectoryLock lock = null;
     try {
       PortableFiles.createDirectory(directory);
@@ -48,6 +53,9 @@ final class StateDirectory implements AutoCloseable {
           DirectoryLock.tryLock(directory.resolve("LOCK"))
               .orElseThrow(() -> new StorageException.Locked(directory));
       StateDirectory opened = new StateDirectory(directory, lock);
+      if (rebuild) {
+        opened.removeCorruptPointer();
+      }
       opened.deleteLeftovers();
       return opened;
     } catch (IOException e) {
@@ -71,9 +79,17 @@ final class StateDirectory implements AutoCloseable {
       return null;
     }
     List<String> lines = Files.readString(pointer, StandardCharsets.ISO_8859_1).lines().toList();
-    if (lines.isEmpty() || !lines.getFirst().equals(FORMAT)) {
+    String format = lines.isEmpty() ? "" : lines.getFirst();
+    if (!format.equals(FORMAT) && ANY_FORMAT.matcher(format).matches()) {
       throw new StorageException.ForeignFormat(
-          pointer, lines.isEmpty() ? "none" : "'" + lines.getFirst() + "'", "'" + FORMAT + "'");
+          pointer,
+          "'" + format + "'",
+          ("'%s' (if no newer release has used it, the file is corrupt: move %s aside, and the"
+                  + " node rebuilds its state)")
+              .formatted(FORMAT, directory));
+    }
+    if (!format.equals(FORMAT)) {
+      throw RocksErrors.damaged(pointer, "its first line should be '" + FORMAT + "'");
     }
     if (lines.size() != 2 || !DATABASE.matcher(lines.get(1)).matches()) {
       throw RocksErrors.damaged(pointer, "it should name a database, but contains " + lines);
@@ -133,6 +149,25 @@ final class StateDirectory implements AutoCloseable {
       lock.close();
     } catch (IOException e) {
       throw RocksErrors.of("unlocking", directory, e);
+    }
+  }
+
+  /// Keeps the oldest database as `corrupt`. A newer one may be an unfinished restore.
+  private void removeCorruptPointer() throws IOException {
+    try {
+      var unused = current();
+    } catch (StorageException failure) {
+      if (!RocksErrors.hasWrongBytes(failure)) {
+        throw failure;
+      }
+      Optional<Path> oldest =
+          databases().stream().min(Comparator.comparingLong(StateDirectory::number));
+      StoreFiles.logRebuild(oldest.orElse(directory), failure);
+      if (oldest.isPresent()) {
+        markToKeep(oldest.get());
+      }
+      Files.delete(pointer);
+      PortableFiles.syncDirectory(directory);
     }
   }
 

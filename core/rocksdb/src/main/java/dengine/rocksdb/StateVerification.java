@@ -1,15 +1,10 @@
 package dengine.rocksdb;
 
-import dengine.kv.encoding.RecordSum;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.OptionalLong;
 
 /// The offline check behind [RocksStore#verify].
 final class StateVerification {
-
-  private final RecordSum sum = new RecordSum(0);
-  private long keys;
 
   private StateVerification() {}
 
@@ -26,35 +21,20 @@ final class StateVerification {
     }
     Database database = Database.openReadOnly(current);
     try {
-      return new StateVerification().verify(database);
+      return verify(database);
     } finally {
       database.release();
     }
   }
 
-  private long verify(Database database) {
+  private static long verify(Database database) {
     database.verifyChecksums();
     var unused = LeaseRecords.read(database);
     AppliedPosition applied =
         AppliedPosition.decode(database.get(AppliedPosition.KEY), database.path);
-    RecordScan.forEach(
-        database,
-        null,
-        (content, at, keyLength, valueLength, create, mod, version, deadline) -> {
-          sum.add(content, at, keyLength, valueLength, create, mod, version, deadline);
-          keys++;
-        });
-    if (keys != applied.keys()) {
-      throw RocksErrors.damaged(
-          database.path, "found " + keys + " keys, expected " + applied.keys());
-    }
-    OptionalLong stored = AppliedPosition.storedSum(database, applied.revision());
-    if (stored.isPresent() && stored.getAsLong() != sum.value()) {
-      throw RocksErrors.damaged(
-          database.path,
-          "the records have the digest %016x, expected %016x"
-              .formatted(sum.value(), stored.getAsLong()));
-    }
+    Recount recount = Recount.of(database, null, () -> false);
+    recount.requireKeys(applied.keys());
+    AppliedPosition.storedSum(database, applied.revision()).ifPresent(recount::requireSum);
     return applied.revision();
   }
 }

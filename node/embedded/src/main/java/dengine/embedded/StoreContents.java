@@ -57,7 +57,16 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
           "storage.rocksdb_memory has no effect: it applies only to the store that"
               + " storage.state_machine = \"rocksdb\" opens");
     }
+    if (!linksSnapshots()) {
+      warn(
+          "storage.rocksdb_link_snapshots has no effect: it applies only to the store that"
+              + " storage.state_machine = \"rocksdb\" opens");
+    }
     return MachineName.STORE;
+  }
+
+  private boolean linksSnapshots() {
+    return setup.settings == null || setup.settings.rocksDbLinkSnapshots();
   }
 
   private void warn(String warning) {
@@ -94,7 +103,8 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
               config.dataDir().resolve(STATE_DIRECTORY),
               config.limits(),
               setup.autoRepair,
-              rocksDbMemory());
+              rocksDbMemory(),
+              linksSnapshots());
       applyLimits(machine);
     }
     if (machine instanceof KvStore) {

@@ -650,6 +650,11 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
+  public void defragment(Runnable takeSnapshot) {
+    inner.defragment(takeSnapshot);
+  }
+
+  @Override
   public void defragment() {
     inner.defragment();
   }

@@ -16,8 +16,20 @@ public final class RocksStoreProvider implements StoreProvider {
   @Override
   public KeyValueStore open(
       Path directory, Limits limits, boolean rebuild, Optional<Long> memoryBytes) {
+    return open(directory, limits, rebuild, memoryBytes, true);
+  }
+
+  @Override
+  public KeyValueStore open(
+      Path directory,
+      Limits limits,
+      boolean rebuild,
+      Optional<Long> memoryBytes,
+      boolean linkSnapshots) {
     RocksOptions defaults = RocksOptions.of(directory).withLimits(limits);
     RocksOptions options = defaults.withMemoryBytes(memoryBytes.orElse(DEFAULT_MEMORY_BYTES));
-    return rebuild ? RocksStore.openOrRebuild(options) : RocksStore.open(options);
+    RocksStore store = rebuild ? RocksStore.openOrRebuild(options) : RocksStore.open(options);
+    store.setLinkSnapshots(linkSnapshots);
+    return store;
   }
 }

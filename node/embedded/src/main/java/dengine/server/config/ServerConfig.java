@@ -151,6 +151,11 @@ public record ServerConfig(
     return value(Settings.ROCKSDB_MEMORY);
   }
 
+  /// The setting `storage.rocksdb_link_snapshots`.
+  public boolean rocksDbLinkSnapshots() {
+    return value(Settings.ROCKSDB_LINK_SNAPSHOTS).orElseThrow();
+  }
+
   /// The setting `monitoring.slow_request_threshold`.
   public Duration slowRequestThreshold() {
     return value(Settings.SLOW_REQUEST).orElseThrow();

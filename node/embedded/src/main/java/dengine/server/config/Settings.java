@@ -343,6 +343,12 @@ final class Settings {
           "storage.rocksdb_memory",
           byteSize(16L << 20, 1L << 40),
           "the native memory for RocksDB's block cache and write buffers");
+  static final Setting<Boolean> ROCKSDB_LINK_SNAPSHOTS =
+      flag(
+          "storage.rocksdb_link_snapshots",
+          true,
+          "whether snapshots share RocksDB's table files through hard links; with false, they are"
+              + " independent copies, which doubles the disk space");
 
   static final Setting<Boolean> HISTORY =
       flag(

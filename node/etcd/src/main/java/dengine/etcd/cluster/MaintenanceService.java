@@ -139,8 +139,13 @@ public record MaintenanceService(
             throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: already defragmenting");
           }
           try {
-            context.store().defragment();
-            var unused = admin.withDeadline(Duration.ofHours(1)).createSnapshot();
+            // The old files keep their space until no snapshot links to them.
+            Runnable takeSnapshot =
+                () -> {
+                  var unused = admin.withDeadline(Duration.ofHours(1)).createSnapshot();
+                };
+            context.store().defragment(takeSnapshot);
+            takeSnapshot.run();
           } finally {
             defragmenting.release();
           }

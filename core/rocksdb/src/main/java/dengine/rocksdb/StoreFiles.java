@@ -1,0 +1,128 @@
+package dengine.rocksdb;
+
+import dengine.engine.file.PortableFiles;
+import dengine.engine.spi.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/// Opens and creates the databases in the directory of a store. Confined to the writer thread.
+record StoreFiles(RocksOptions options, DiskSpace disk, StateDirectory directory) {
+
+  private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
+
+  /// Locks the directory, and opens its current database or creates one.
+  ///
+  /// @param rebuild whether to replace a database that is too corrupt to open with an empty one
+  /// @param store reads what it needs from the database, and then holds it
+  static <T> T openStore(
+      RocksOptions options,
+      DiskSpace disk,
+      boolean rebuild,
+      BiFunction<StoreFiles, Database, T> store) {
+    var unused = NativePath.of(options.directory());
+    StoreFiles files =
+        new StoreFiles(options, disk, StateDirectory.open(options.directory(), rebuild));
+    try {
+      return files.openCurrent(rebuild, database -> store.apply(files, database));
+    } catch (IOException e) {
+      files.directory.close();
+      throw RocksErrors.of("opening", options.directory(), e);
+    } catch (RuntimeException e) {
+      files.directory.close();
+      throw e;
+    }
+  }
+
+  private <T> T openCurrent(boolean rebuild, Function<Database, T> store) throws IOException {
+    Path current = directory.current();
+    if (current == null) {
+      return load(createCurrent(), store);
+    }
+    try {
+      return load(open(current, Database.layoutOf(current)), store);
+    } catch (StorageException failure) {
+      if (!rebuild || !RocksErrors.hasWrongBytes(failure)) {
+        throw failure;
+      }
+      logRebuild(current, failure);
+      return load(replaceCorrupt(current), store);
+    }
+  }
+
+  static void logRebuild(Path corrupt, StorageException cause) {
+    LOG.log(
+        System.Logger.Level.WARNING,
+        () ->
+            ("event=state-corrupt database=%s detail=\"moving it to 'corrupt' and rebuilding the"
+                    + " state from the snapshot and the log; check the disk\" cause=\"%s\"")
+                .formatted(corrupt, RocksErrors.withoutAdvice(cause)));
+  }
+
+  private Database replaceCorrupt(Path corrupt) throws IOException {
+    // In this order, so that STATE names an existing database after a crash at any point, and the
+    // next start does not delete the old one, which may be the only copy of the data.
+    StateDirectory.markToKeep(corrupt);
+    Database empty = createCurrent();
+    try {
+      StateDirectory.keepAsCorrupt(corrupt);
+    } catch (IOException e) {
+      empty.release();
+      throw e;
+    }
+    return empty;
+  }
+
+  /// The cluster's version is not known yet, so this uses the layout that every release reads.
+  private Database createCurrent() throws IOException {
+    Database database = create(Layout.SINGLE);
+    try {
+      directory.makeCurrent(database.path);
+    } catch (IOException e) {
+      database.release();
+      throw e;
+    }
+    return database;
+  }
+
+  private static <T> T load(Database database, Function<Database, T> store) {
+    try {
+      return store.apply(database);
+    } catch (RuntimeException e) {
+      database.release();
+      throw e;
+    }
+  }
+
+  /// Creates an empty directory for a database that is not the current one yet.
+  Path createDirectory() throws IOException {
+    return directory.createNext();
+  }
+
+  /// Creates an empty database that is not the current one yet. The caller holds it.
+  Database create(Layout layout) throws IOException {
+    Path path = createDirectory();
+    try {
+      return open(path, layout);
+    } catch (RuntimeException e) {
+      PortableFiles.deleteTree(path);
+      throw e;
+    }
+  }
+
+  Database open(Path path, Layout layout) {
+    return Database.open(path, options, layout, disk);
+  }
+
+  /// Durably makes a complete database the current one. Releases it if that fails.
+  void makeCurrent(Database fresh) {
+    try {
+      directory.makeCurrent(fresh.path);
+    } catch (IOException e) {
+      // It is now unknown which of the two the next start would find.
+      fresh.release();
+      throw RocksErrors.of("switching to another database", fresh.path, e);
+    }
+  }
+}
