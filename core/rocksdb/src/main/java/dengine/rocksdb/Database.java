@@ -199,11 +199,6 @@ final class Database {
       long bytes = batch.getDataSize() + (long) ENTRY_BYTES * batch.count();
       openViews.forEach(view -> view.beforeWrite(bytes));
     }
-    writeInBackground(batch);
-  }
-
-  /// Like [#write], but for any thread. The batch must be small and must not change the state.
-  void writeInBackground(WriteBatch batch) {
     while (!tryWrite(batch)) {
       LockSupport.parkNanos(this, STALL_NANOS);
     }

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
@@ -43,11 +44,15 @@ final class ManualCompaction {
 
   /// Rewrites the whole database. Returns false if it or this object was closed first.
   ///
+  /// @param eraseHistory see [HistoryFiles#eraseCompacted]
   /// @param releaseFiles frees the files that only a snapshot still links to
   /// @throws InvalidRequestException if the disk has no space for a slice
-  boolean run(Database database, Runnable releaseFiles) {
+  boolean run(Database database, Supplier<Slice> eraseHistory, Runnable releaseFiles) {
     List<Slice> slices = new ArrayList<>();
     Outcome outcome = using(database, unused -> slices.addAll(prepare(database)));
+    if (outcome == Outcome.DONE && database.layout == Layout.SPLIT) {
+      slices.addFirst(eraseHistory.get()); // the history's other files have nothing to remove
+    }
     for (int i = 0; i < slices.size() && outcome == Outcome.DONE; i++) {
       outcome = compact(database, slices.get(i));
       if (outcome == Outcome.NO_SPACE) {
@@ -71,8 +76,8 @@ final class ManualCompaction {
     if (database.layout == Layout.SINGLE) {
       return slices(database, Family.METADATA);
     }
-    // The other files of the history have nothing to remove.
-    List<Slice> slices = new ArrayList<>(HistoryFiles.deleteCompacted(database));
+    HistoryFiles.dropCompacted(database);
+    List<Slice> slices = new ArrayList<>();
     for (Family family : List.of(Family.RECORDS, Family.KEYS, Family.METADATA)) {
       slices.addAll(slices(database, family));
     }

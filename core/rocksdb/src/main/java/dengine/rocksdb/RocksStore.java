@@ -86,8 +86,9 @@ public final class RocksStore implements KeyValueStore {
   private final SpaceReclaimer reclaimer;
   private final Growth growth;
 
-  /// Held during a restore, so that [#close] can cancel it from another thread and wait for it.
-  private final ReentrantLock restoring = new ReentrantLock();
+  /// Held while writing. It lets other threads act as the writer: [#close] waits for a restore that
+  /// it has cancelled, and [#defragment] writes between two batches.
+  private final ReentrantLock writerLock = new ReentrantLock();
 
   private volatile boolean closing;
   private volatile boolean linksSnapshots = true;
@@ -98,8 +99,8 @@ public final class RocksStore implements KeyValueStore {
   /// Held by the store; null when closed. Belongs to the writer thread.
   private @Nullable Database database;
 
-  /// Held by the store; null when closed.
-  private volatile @Nullable ReadSnapshot published;
+  private final PublishedSnapshot published =
+      new PublishedSnapshot(this::reportIfCorrupt, this::closed);
 
   /// The first failed write.
   private @Nullable RuntimeException failure;
@@ -147,13 +148,16 @@ public final class RocksStore implements KeyValueStore {
     growth =
         new Growth(
             new RecordSizes(
-                key -> reading(snapshot -> snapshot.existing(key)),
+                key -> published.read(snapshot -> snapshot.existing(key)),
                 () -> leases,
                 () -> fullOfLeases() != null));
     reclaimer =
         new SpaceReclaimer(
-            this::retainIfOpen, () -> history.current().bytes(), compaction, this::reportIfCorrupt);
-    published = new ReadSnapshot(database, applied, nextDue, leases);
+            published::retainIfOpen,
+            () -> history.current().bytes(),
+            compaction,
+            this::reportIfCorrupt);
+    published.set(new ReadSnapshot(database, applied, nextDue, leases));
   }
 
   /// Opens the store in its directory, or creates an empty one there.
@@ -213,17 +217,17 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public long appliedTerm() {
-    return current().applied.term();
+    return published.peek().applied.term();
   }
 
   @Override
   public long appliedTime() {
-    return current().applied.time();
+    return published.peek().applied.time();
   }
 
   @Override
   public boolean belongsTo(MetaStore.Identity node, long incarnation) {
-    AppliedPosition applied = current().applied;
+    AppliedPosition applied = published.peek().applied;
     owner = new AppliedPosition.Owner(node.clusterId(), node.nodeId(), incarnation);
     return applied.revision() == 0 || applied.owner().equals(owner);
   }
@@ -252,15 +256,16 @@ public final class RocksStore implements KeyValueStore {
     writing(
         current -> {
           prepareHistory(current);
-          BatchWriter writer = new BatchWriter(current, owner, current().applied, nextDue, leases);
+          BatchWriter writer =
+              new BatchWriter(current, owner, published.peek().applied, nextDue, leases);
           AppliedPosition applied = writer.apply(batch, budget, memory, changes, history);
           nextDue = writer.next();
-          publish(new ReadSnapshot(current, applied, nextDue, leases));
+          published.set(new ReadSnapshot(current, applied, nextDue, leases));
           changes.published(revision());
           history.published(revision());
           if (flushHistory()) {
             // Readers can only use new gaps if their snapshot has the latest sequence number.
-            publish(new ReadSnapshot(current, applied, nextDue, leases));
+            published.set(new ReadSnapshot(current, applied, nextDue, leases));
           }
           return batch;
         });
@@ -277,7 +282,7 @@ public final class RocksStore implements KeyValueStore {
     if (old == null || old.layout == Layout.SPLIT || wantedLayout() == Layout.SINGLE) {
       return;
     }
-    AppliedPosition applied = current().applied;
+    AppliedPosition applied = published.peek().applied;
     Database converted = failure == null ? upgrade.advance(old, applied) : null;
     if (converted != null) {
       writing(
@@ -287,7 +292,7 @@ public final class RocksStore implements KeyValueStore {
             if (history.current().log() instanceof RocksChangeLog onDisk) {
               onDisk.moveTo(converted);
             }
-            publish(new ReadSnapshot(converted, applied, nextDue, leases));
+            published.set(new ReadSnapshot(converted, applied, nextDue, leases));
             old.releaseAndDelete();
             return converted;
           });
@@ -339,7 +344,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public long nextDeadline() {
-    return current().nextDeadline;
+    return published.peek().nextDeadline;
   }
 
   /// The size of keys and values, compared with the configured limit. Without one, the limit is the
@@ -355,14 +360,14 @@ public final class RocksStore implements KeyValueStore {
     Capacity recent = quota.recent();
     return recent != null
         ? recent
-        : reading(
+        : published.read(
             snapshot ->
                 quota.capacity(() -> snapshot.applied.liveBytes() + history.chargedBytes()));
   }
 
   /// The memory for leases if it is used up; null otherwise.
   private @Nullable Capacity fullOfLeases() {
-    long used = current().leasesBytes;
+    long used = published.peek().leasesBytes;
     long limit = MemoryShare.ROCKSDB_LEASES.of(memory);
     return used >= limit ? new Capacity(used, limit) : null;
   }
@@ -371,7 +376,7 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public long growth(byte[] command) {
     boolean limitedByDisk = limits().maxDataBytes() == 0;
-    boolean frees = !limitedByDisk || current().database.openViews.isEmpty();
+    boolean frees = !limitedByDisk || published.peek().database.openViews.isEmpty();
     return growth.net(command, frees && !history.isCharged());
   }
 
@@ -382,25 +387,30 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public OptionalLong digest() {
-    return OptionalLong.of(current().digest() + history.current().compactions().digest());
+    return OptionalLong.of(published.peek().digest() + history.current().compactions().digest());
   }
 
   @Override
   public Optional<View> view() {
-    ReadSnapshot snapshot = retainPublished();
-    return Optional.of(
-        SnapshotView.open(
-            snapshot,
-            leases.stored(),
-            history.isDurable() ? history.current() : null,
-            linksSnapshots,
-            failed -> reportIfCorrupt(snapshot.database, failed)));
+    writerLock.lock();
+    try {
+      ReadSnapshot snapshot = published.retain();
+      return Optional.of(
+          SnapshotView.open(
+              snapshot,
+              leases.stored(),
+              history.isDurable() ? history.current() : null,
+              linksSnapshots,
+              failed -> reportIfCorrupt(snapshot.database, failed)));
+    } finally {
+      writerLock.unlock();
+    }
   }
 
   @Override
   public boolean writesParts() {
     upgradeLayout();
-    return wantedLayout() == Layout.SPLIT && current().database.layout == Layout.SPLIT;
+    return wantedLayout() == Layout.SPLIT && published.peek().database.layout == Layout.SPLIT;
   }
 
   @Override
@@ -410,14 +420,14 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Optional<Scrub> scrub() {
-    return reading(
+    return published.read(
         snapshot -> {
           Database source = snapshot.database;
           return source.layout == Layout.SINGLE
               ? Optional.empty()
               : Optional.of(
                   new StateScrub(
-                      source, this::retainIfOpen, failed -> reportIfCorrupt(source, failed)));
+                      source, published::retainIfOpen, failed -> reportIfCorrupt(source, failed)));
         });
   }
 
@@ -447,7 +457,7 @@ public final class RocksStore implements KeyValueStore {
 
   private void restore(long index, long term, long time, Restorer.Source source)
       throws IOException {
-    restoring.lock();
+    writerLock.lock();
     try {
       requireRestorable(index);
       upgrade.cancel();
@@ -463,12 +473,12 @@ public final class RocksStore implements KeyValueStore {
     } catch (CancellationException e) {
       throw new IOException(this + " was closed while it restored a snapshot", e);
     } finally {
-      restoring.unlock();
+      writerLock.unlock();
     }
   }
 
   private void requireRestorable(long index) throws IOException {
-    if (!current().database.isCorrupt()) {
+    if (!published.peek().database.isCorrupt()) {
       refuseAfterFailure();
     }
     long applied = revision();
@@ -504,12 +514,12 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public long revision() {
-    return current().applied.revision();
+    return published.peek().applied.revision();
   }
 
   @Override
   public Footprint footprint() {
-    return reading(
+    return published.read(
         snapshot -> {
           Database source = snapshot.database;
           return new Footprint(
@@ -534,7 +544,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Optional<KeyValue> get(Bytes key) {
-    return reading(snapshot -> snapshot.find(key));
+    return published.read(snapshot -> snapshot.find(key));
   }
 
   @Override
@@ -543,12 +553,12 @@ public final class RocksStore implements KeyValueStore {
   }
 
   private Optional<byte[]> stored(Bytes key) {
-    return reading(snapshot -> Optional.ofNullable(snapshot.get(key)));
+    return published.read(snapshot -> Optional.ofNullable(snapshot.get(key)));
   }
 
   @Override
   public long timeLeft(Bytes key) {
-    return reading(snapshot -> snapshot.timeLeft(key, leases));
+    return published.read(snapshot -> snapshot.timeLeft(key, leases));
   }
 
   @Override
@@ -559,7 +569,7 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public RangeResult collect(RangeCollector collector) {
     KeyRange keys = collector.query().keys();
-    return reading(
+    return published.read(
         snapshot ->
             PastVersions.collect(
                 collector,
@@ -571,7 +581,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public List<LeaseStatus> leases() {
-    return leases.list(current().applied.time());
+    return leases.list(published.peek().applied.time());
   }
 
   @Override
@@ -596,7 +606,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Optional<LeaseStatus> lease(long id) {
-    return leases.status(id, current().applied.time());
+    return leases.status(id, published.peek().applied.time());
   }
 
   @Override
@@ -612,7 +622,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Values getMany(List<Bytes> keys) {
-    return reading(
+    return published.read(
         snapshot -> {
           List<Optional<KeyValue>> values = new ArrayList<>(keys.size());
           long bytes = 0;
@@ -631,7 +641,7 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public Page scan(Scan scan) {
     PageBuilder page = new PageBuilder(scan, limits());
-    return reading(snapshot -> snapshot.scan(page));
+    return published.read(snapshot -> snapshot.scan(page));
   }
 
   @Override
@@ -641,9 +651,9 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void defragment(Runnable takeSnapshot) {
-    Database source = current().database;
+    Database source = published.peek().database;
     try {
-      if (!compaction.run(source, takeSnapshot)) {
+      if (!compaction.run(source, this::eraseCompactedHistory, takeSnapshot)) {
         throw closed();
       }
     } catch (StorageException failed) {
@@ -652,9 +662,19 @@ public final class RocksStore implements KeyValueStore {
     }
   }
 
+  /// Publishes a new snapshot too, because the old one would keep the changes in the files.
+  private ManualCompaction.Slice eraseCompactedHistory() {
+    return writing(
+        current -> {
+          ManualCompaction.Slice slice = HistoryFiles.eraseCompacted(current);
+          published.set(new ReadSnapshot(current, published.peek().applied, nextDue, leases));
+          return slice;
+        });
+  }
+
   @Override
   public long stateHash() {
-    return reading(ReadSnapshot::stateHash);
+    return published.read(ReadSnapshot::stateHash);
   }
 
   /// Makes everything durable, and unlocks the directory. Views and reads that are in flight
@@ -662,22 +682,21 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public void close() {
     closing = true;
-    restoring.lock();
+    writerLock.lock();
     try {
       closeDatabase();
     } finally {
-      restoring.unlock();
+      writerLock.unlock();
     }
   }
 
   private void closeDatabase() {
     Database last = database;
-    ReadSnapshot snapshot = published;
-    if (last == null || snapshot == null) {
+    if (last == null) {
       return;
     }
     database = null;
-    published = null;
+    published.set(null);
     compaction.close();
     reclaimer.close();
     upgrade.cancel();
@@ -686,7 +705,6 @@ public final class RocksStore implements KeyValueStore {
         last.flush();
       }
     } finally {
-      snapshot.release();
       try {
         last.release();
       } finally {
@@ -710,17 +728,26 @@ public final class RocksStore implements KeyValueStore {
     leases = restored.leases();
     leases.continueAfter(applied.term());
     history.replace(restored.history(), applied.revision(), applied.time());
-    publish(new ReadSnapshot(fresh, applied, nextDue, leases));
+    published.set(new ReadSnapshot(fresh, applied, nextDue, leases));
     changes.replaced(applied.revision());
     old.releaseAndDelete();
   }
 
   private <T> T writing(Function<Database, T> change) {
-    refuseAfterFailure();
-    Database current = database;
-    if (current == null) {
-      throw closed();
+    writerLock.lock();
+    try {
+      refuseAfterFailure();
+      Database current = database;
+      if (current == null) {
+        throw closed();
+      }
+      return recordingFailure(current, change);
+    } finally {
+      writerLock.unlock();
     }
+  }
+
+  private <T> T recordingFailure(Database current, Function<Database, T> change) {
     try {
       return change.apply(current);
     } catch (RuntimeException e) {
@@ -736,52 +763,6 @@ public final class RocksStore implements KeyValueStore {
     if (failure != null) {
       throw failure;
     }
-  }
-
-  private void publish(ReadSnapshot snapshot) {
-    ReadSnapshot before = published;
-    published = snapshot;
-    if (before != null) {
-      before.release();
-    }
-  }
-
-  private <T> T reading(Function<ReadSnapshot, T> read) {
-    ReadSnapshot snapshot = retainPublished();
-    try {
-      return read.apply(snapshot);
-    } catch (StorageException unreadable) {
-      reportIfCorrupt(snapshot.database, unreadable);
-      throw unreadable;
-    } finally {
-      snapshot.release();
-    }
-  }
-
-  /// The published snapshot, held for the caller.
-  private ReadSnapshot retainPublished() {
-    ReadSnapshot snapshot = retainIfOpen();
-    if (snapshot == null) {
-      throw closed();
-    }
-    return snapshot;
-  }
-
-  private @Nullable ReadSnapshot retainIfOpen() {
-    for (; ; ) {
-      ReadSnapshot snapshot = published;
-      if (snapshot == null || snapshot.tryRetain()) {
-        return snapshot;
-      }
-    }
-  }
-
-  private ReadSnapshot current() {
-    ReadSnapshot snapshot = published;
-    if (snapshot == null) {
-      throw closed();
-    }
-    return snapshot;
   }
 
   private IllegalStateException closed() {

@@ -81,6 +81,10 @@ class DifferentialTest {
     private final HistoryModel model;
     private final VersionHistory.Bounds bounds;
     private int version = 2;
+
+    /// From here on RocksDB has column families. Some runs never get there.
+    private final int conversionStep;
+
     private final Replica memory;
     private Replica rocks;
     private LogEntry last = new LogEntry(0, 1, 1000, new byte[0]);
@@ -90,6 +94,7 @@ class DifferentialTest {
       commands = new RandomCommands(random);
       budget = seed % 2 == 0 ? ExpiryBudget.DEFAULT : FixedLog.BUDGET;
       options = RecoveryTest.options(directory.resolve("seed" + seed));
+      conversionStep = seed % 4 == 3 ? STEPS : UPGRADE_STEP + 1 + random.nextInt(STEPS / 4);
       model = new HistoryModel(budget);
       bounds = new VersionHistory.Bounds(300 + random.nextInt(3000), 1 << 20, 1_000_000);
       memory = open(new KvStore(Limits.DEFAULT, budget));
@@ -106,8 +111,8 @@ class DifferentialTest {
 
     void run() throws IOException {
       for (int step = 0; step < STEPS; step++) {
-        if (step == UPGRADE_STEP) {
-          version = VersionHistory.DURABLE_VERSION;
+        if (step == UPGRADE_STEP || step == conversionStep) {
+          version = step == UPGRADE_STEP ? VersionHistory.DURABLE_VERSION : TestStores.PARTS;
           memory.store.setVersion(version);
           rocks.store.setVersion(version);
         }

@@ -68,17 +68,23 @@ final class FullDiskTest {
   }
 
   @Test
-  void byDefaultAStoreMayGrowUntilATenthOfItsDiskIsLeft() throws IOException {
+  void byDefaultAStoreMayGrowUntilOnlyTheReserveIsLeft() throws IOException {
     FileStore disk = Files.getFileStore(directory);
+    DiskSpace space = DiskSpace.of(RocksOptions.of(directory));
     long stored = 2 * disk.getTotalSpace(); // compressed
 
-    Capacity capacity = new DiskQuota(directory, 0).capacity(() -> stored);
+    Capacity capacity = new DiskQuota(space, 0).capacity(() -> stored);
 
     assertThat(capacity.usedBytes()).isEqualTo(stored);
     assertThat(capacity.limitBytes() - stored)
         .as("other programs write to this disk too")
-        .isCloseTo(
-            disk.getUsableSpace() - disk.getTotalSpace() / 10, within(disk.getTotalSpace() / 25));
+        .isCloseTo(disk.getUsableSpace() - space.reserve(), within(disk.getTotalSpace() / 25));
+  }
+
+  @Test
+  void theReserveIsATenthOfALargeDiskAndUpToAThirdOfASmallOne() {
+    assertThat(new DiskSpace(() -> 100L << 30, () -> 0, 64 << 20).reserve()).isEqualTo(10L << 30);
+    assertThat(new DiskSpace(() -> 3L << 28, () -> 0, 64 << 20).reserve()).isEqualTo(1L << 28);
   }
 
   @Test
