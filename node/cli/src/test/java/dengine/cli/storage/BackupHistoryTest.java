@@ -19,6 +19,8 @@ import dengine.proto.etcd.SnapshotRequest;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
+import dengine.storage.Disk;
+import dengine.storage.SnapshotFile;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -88,7 +90,7 @@ final class BackupHistoryTest {
       replace("memory", bump, "recover", "--dir=" + folder.resolve("old"), "--accept-data-loss");
     }
 
-    assertThat(snapshotOf("new")).content(StandardCharsets.ISO_8859_1).doesNotContain(SECRET);
+    assertThat(stateIn(snapshotOf("new"))).contains(KEPT).doesNotContain(SECRET);
     assertOnlyTheCurrentStateRemains();
   }
 
@@ -100,7 +102,7 @@ final class BackupHistoryTest {
     client.put("kept", KEPT);
     client.delete("secret");
     var _ = server.engine().admin().withDeadline(LONG).createSnapshot();
-    assertThat(snapshotOf("old")).content(StandardCharsets.ISO_8859_1).contains(SECRET);
+    assertThat(stateIn(snapshotOf("old"))).contains(SECRET);
   }
 
   private void assertOnlyTheCurrentStateRemains() {
@@ -164,6 +166,12 @@ final class BackupHistoryTest {
   private Path snapshotOf(String directory) throws IOException {
     try (Stream<Path> files = Files.list(folder.resolve(directory))) {
       return files.filter(file -> file.toString().endsWith(".snap")).findAny().orElseThrow();
+    }
+  }
+
+  private static String stateIn(Path snapshot) throws IOException {
+    try (SnapshotFile file = SnapshotFile.open(Disk.system(), snapshot)) {
+      return new String(file.stream().readAllBytes(), StandardCharsets.ISO_8859_1);
     }
   }
 

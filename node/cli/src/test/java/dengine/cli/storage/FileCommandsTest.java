@@ -298,6 +298,15 @@ final class FileCommandsTest {
 
   @Test
   void verifyingSaysWhatWasVerified() throws IOException {
+    long snapshotBytes;
+    try (Stream<Path> files = Files.list(data)) {
+      snapshotBytes =
+          files
+              .filter(file -> file.toString().endsWith(".snap") || file.toString().endsWith(".dat"))
+              .mapToLong(file -> file.toFile().length())
+              .sum();
+    }
+
     assertThat(shell.run("log", "verify", data.toString())).isZero();
     assertThat(shell.out)
         .containsPattern("verdict +intact")
@@ -308,7 +317,7 @@ final class FileCommandsTest {
         .containsPattern("last_index +[1-9]")
         .containsPattern("torn_end +none")
         .containsPattern("snapshots +1")
-        .containsPattern("snapshot_bytes +" + Files.size(backup))
+        .containsPattern("snapshot_bytes +" + snapshotBytes)
         .doesNotContain("members");
 
     Path log;
