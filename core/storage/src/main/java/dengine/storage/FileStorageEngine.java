@@ -110,7 +110,7 @@ public final class FileStorageEngine implements StorageEngine {
         requireLog(directory, logFiles);
         refuseDamaged(directory, expected, options, logFiles, snapshots);
       }
-      deleteLeftovers(disk, directory, found, snapshots.unusedParts(found));
+      deleteLeftovers(disk, found);
       disk.create(directory.resolve(DirectoryFence.PROBE)).close();
       disk.delete(directory.resolve(DirectoryFence.PROBE));
       if (identity.isEmpty() && !logFiles.isEmpty()) {
@@ -121,6 +121,8 @@ public final class FileStorageEngine implements StorageEngine {
       SegmentedLogStore log = new SegmentedLogStore(directory, expected, options, deletion, kept);
       try {
         SnapshotCoverage.require(directory, log.recovered().log(), snapshots.list());
+        // Only now: after a failed start, the operator may put a missing manifest back.
+        snapshots.deleteUnusedParts(found);
       } catch (StorageException e) {
         log.close();
         throw e;
@@ -208,15 +210,7 @@ public final class FileStorageEngine implements StorageEngine {
     return found.stream().filter(file -> SegmentFiles.number(file).isPresent()).toList();
   }
 
-  private static void deleteLeftovers(
-      Disk disk, Path directory, List<Path> found, List<Path> unusedParts) throws IOException {
-    if (!unusedParts.isEmpty()) {
-      // After a kill, a power cut could still bring back the manifest that listed them.
-      disk.forceDirectory(directory);
-    }
-    for (Path file : unusedParts) {
-      disk.delete(file);
-    }
+  private static void deleteLeftovers(Disk disk, List<Path> found) throws IOException {
     for (Path file : SnapshotNames.leftovers(found)) {
       disk.delete(file);
     }

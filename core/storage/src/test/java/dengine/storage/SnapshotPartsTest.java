@@ -221,6 +221,23 @@ class SnapshotPartsTest {
   }
 
   @Test
+  void aFailedStartKeepsThePartsOfAManifestThatWasMovedAway() {
+    SimulatedDisk own = new SimulatedDisk();
+    try (FileStorageEngine engine = Changes.open(DIRECTORY, Workload.options(own))) {
+      TestParts.take(engine.snapshots(), FIRST, parts -> add(parts, "a", OLD));
+      engine.log().append(List.of(Changes.reset(1, TestSnapshots.point(FIRST))));
+      engine.log().force();
+    }
+    byte[] manifest = own.content(TestSnapshots.file(FIRST));
+    own.lose(TestSnapshots.file(FIRST));
+    assertThatThrownBy(() -> open(own)).hasMessageContaining("put it back");
+
+    own.put(TestSnapshots.file(FIRST), manifest);
+
+    assertThat(TestSnapshots.read(open(own), FIRST)).isEqualTo(OLD);
+  }
+
+  @Test
   void aBackupIsOneFileInTheFormatOfEarlierReleases() throws IOException {
     TestParts.take(store, disk, FIRST);
     ByteArrayOutputStream backup = new ByteArrayOutputStream();

@@ -68,8 +68,7 @@ final class TestParts {
     return all.toByteArray();
   }
 
-  /// Takes the snapshot for a position. Its linked file is deleted afterwards, as a compaction
-  // would.
+  /// Takes the snapshot for a position, and deletes its linked file as a compaction would.
   static Snapshot take(SnapshotStore store, SimulatedDisk disk, Position position) {
     Path file = Path.of("state", "table");
     disk.put(file, table(position));

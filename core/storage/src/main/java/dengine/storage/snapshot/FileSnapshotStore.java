@@ -39,6 +39,10 @@ public final class FileSnapshotStore implements SnapshotStore {
   private final StorageOptions options;
   private final FreeSpaceReserve reserve;
   private final TreeMap<Position, Snapshot> finished = new TreeMap<>(SnapshotNames.BY_INDEX);
+
+  /// A copy of [#finished]. The event loop lists snapshots, and must not wait for the monitor.
+  private volatile List<Snapshot> listed;
+
   private final List<DamagedSnapshot> damaged = new ArrayList<>();
   private final BackgroundDeletion deletion;
   private final PartFiles parts;
@@ -49,7 +53,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       new TreeMap<>(SnapshotNames.BY_INDEX);
 
   /// Held while snapshots are named or deleted, so that [#partsOnDisk] follows the directory. The
-  /// monitor cannot do that, because listing must not wait for a sync.
+  /// monitor cannot do that, because opening a snapshot must not wait for a sync.
   private final ReentrantLock publishing = new ReentrantLock();
 
   /// Number of open readers of each snapshot. A deleted snapshot gets no new ones.
@@ -86,6 +90,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         damaged.add(new DamagedSnapshot(SnapshotNames.position(path).orElseThrow(), e));
       }
     }
+    listed = List.copyOf(finished.values());
   }
 
   /// The snapshots whose header or footer was damaged when the directory was opened, newest first.
@@ -93,9 +98,20 @@ public final class FileSnapshotStore implements SnapshotStore {
     return List.copyOf(damaged);
   }
 
-  /// The parts among the files found at startup that no snapshot or transfer needs.
-  public List<Path> unusedParts(List<Path> found) {
-    return parts.unused(found);
+  /// Deletes the parts among the files found at startup that no snapshot or transfer needs.
+  public void deleteUnusedParts(List<Path> found) {
+    List<Path> unused = parts.unused(found);
+    try {
+      if (!unused.isEmpty()) {
+        // After a kill, a power cut could still bring back the manifest that listed them.
+        disk.forceDirectory(directory);
+      }
+      for (Path file : unused) {
+        disk.delete(file);
+      }
+    } catch (IOException e) {
+      throw DiskErrors.of("deleting unused parts", directory, 0, e);
+    }
   }
 
   private void add(Path path, Set<Path> existing) {
@@ -134,8 +150,8 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public synchronized List<Snapshot> list() {
-    return List.copyOf(finished.values());
+  public List<Snapshot> list() {
+    return listed;
   }
 
   @Override
@@ -244,6 +260,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       while (finished.size() > count) {
         finished.pollFirstEntry();
       }
+      listed = List.copyOf(finished.values());
       if (finished.isEmpty()) {
         return;
       }
@@ -315,6 +332,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       rename(temporary, path(position));
       synchronized (this) {
         finished.put(position, snapshot);
+        listed = List.copyOf(finished.values());
         partsOnDisk.put(position, itsParts);
       }
     } finally {
