@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,6 @@ final class Scrubber {
 
   private final SnapshotContext node;
   private final Consumer<DigestMismatchException> onMismatch;
-  private final BooleanSupplier closing;
   private final TokenBucket tokens;
   private final AtomicReference<@Nullable CompletableFuture<Void>> requested =
       new AtomicReference<>();
@@ -49,16 +47,18 @@ final class Scrubber {
   private boolean running;
   private long startedAt;
   private final Set<SnapshotPart> unverified = new HashSet<>();
+  private @Nullable OpenPart part;
   private StateMachine.@Nullable Scrub scrub;
+
+  /// A snapshot is open only for one part, because it keeps all its parts on disk.
+  private record OpenPart(SnapshotStore.Reading snapshot, InputStream bytes) {}
 
   /// The request that the running scrub serves.
   private @Nullable CompletableFuture<Void> serving;
 
-  Scrubber(
-      SnapshotContext node, Consumer<DigestMismatchException> onMismatch, BooleanSupplier closing) {
+  Scrubber(SnapshotContext node, Consumer<DigestMismatchException> onMismatch) {
     this.node = node;
     this.onMismatch = onMismatch;
-    this.closing = closing;
     long now = node.clock().nanoTime();
     this.tokens = new TokenBucket(node.options().writeBytesPerSecond(), now);
     this.dueAt = now + FIRST_DELAY.toNanos();
@@ -121,8 +121,8 @@ final class Scrubber {
 
   /// Returns whether there is more to verify.
   private boolean step() throws IOException {
-    if (!unverified.isEmpty()) {
-      verifyParts(newest().orElseThrow());
+    if (part != null || !unverified.isEmpty()) {
+      verifyParts();
       return true;
     }
     StateMachine.Scrub current = scrub == null ? node.machine().scrub().orElse(null) : scrub;
@@ -133,33 +133,65 @@ final class Scrubber {
     return current != null && current.advance(STEP_BYTES);
   }
 
-  /// Opens the snapshot for one step only, because an open one keeps all its parts on disk.
-  private void verifyParts(Position newest) {
-    try (SnapshotStore.Reading reading = node.store().open(newest)) {
-      long bytes = 0;
-      for (SnapshotPart part : reading.parts().map(SnapshotParts::list).orElse(List.of())) {
-        if (bytes >= STEP_BYTES) {
-          return;
-        }
-        if (unverified.remove(part)) {
-          verify(reading.parts().orElseThrow(), part);
-          bytes += part.bytes();
-          tokens.pass(part.bytes());
-        }
+  private void verifyParts() {
+    try {
+      OpenPart open = part == null ? openNext(newest().orElseThrow()) : part;
+      part = open;
+      if (open != null && !read(open.bytes)) {
+        closePart();
       }
     } catch (IOException | StorageException unreadable) {
-      node.unreadable().add(newest, unreadable);
+      closePart();
+      // The next snapshot replaces the part, and the newest one still has it if it is reused.
+      node.unreadable().add(newest().orElseThrow(), unreadable);
       node.counters().scrubsFailed.increment();
-      dueAt = node.clock().nanoTime() + FIRST_DELAY.toNanos(); // more parts may be corrupt
     }
-    unverified.clear();
   }
 
-  private void verify(SnapshotParts parts, SnapshotPart part) throws IOException {
-    try (InputStream in = parts.open(part)) {
-      byte[] buffer = new byte[256 << 10];
-      while (!closing.getAsBoolean() && in.read(buffer) >= 0) {
-        // Reading verifies the checksum.
+  /// Returns null if the snapshot has no part left to verify.
+  private @Nullable OpenPart openNext(Position newest) {
+    Set<SnapshotPart> left = Set.copyOf(unverified);
+    unverified.clear(); // stays so if the manifest is unreadable
+    SnapshotStore.Reading snapshot = node.store().open(newest);
+    OpenPart opened = null;
+    try {
+      List<SnapshotPart> parts = snapshot.parts().map(SnapshotParts::list).orElse(List.of());
+      parts.stream().filter(left::contains).forEach(unverified::add);
+      SnapshotPart next = parts.stream().filter(left::contains).findFirst().orElse(null);
+      unverified.remove(next);
+      opened =
+          next == null ? null : new OpenPart(snapshot, snapshot.parts().orElseThrow().open(next));
+      return opened;
+    } finally {
+      if (opened == null) {
+        snapshot.close();
+      }
+    }
+  }
+
+  /// Reads one step, and returns whether there is more. The last read verifies the checksum.
+  private boolean read(InputStream bytes) throws IOException {
+    byte[] buffer = new byte[64 << 10];
+    int done = 0;
+    while (done < STEP_BYTES) {
+      int count = bytes.read(buffer);
+      if (count < 0) {
+        return false;
+      }
+      tokens.pass(count);
+      done += count;
+    }
+    return true;
+  }
+
+  private void closePart() {
+    OpenPart open = part;
+    part = null;
+    if (open != null) {
+      try (SnapshotStore.Reading unused = open.snapshot) {
+        open.bytes.close();
+      } catch (IOException e) {
+        LOG.log(Logger.Level.WARNING, () -> "node=" + node.id() + " event=close-failed", e);
       }
     }
   }
@@ -200,6 +232,7 @@ final class Scrubber {
     serving = null;
     running = false;
     unverified.clear();
+    closePart();
     if (open != null) {
       open.close();
     }

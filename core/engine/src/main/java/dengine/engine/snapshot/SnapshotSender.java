@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Offers snapshots to peers and sends them the chunks that they request. Serves a few peers at a
 /// time while the others wait. Runs on the worker of [SnapshotTransfers].
@@ -56,7 +57,10 @@ final class SnapshotSender {
   private final Set<Integer> needPortable = new HashSet<>();
 
   private final Supplier<CompletableFuture<Snapshot>> takePortable;
-  private CompletableFuture<?> portable = CompletableFuture.completedFuture(null);
+
+  /// The requested portable snapshot, until a transfer takes it over. It is opened as soon as it is
+  /// finished, because the next snapshot may delete it.
+  private @Nullable CompletableFuture<SnapshotStore.Reading> portable;
 
   /// @param logBase index right before the log's first entry
   /// @param takePortable takes a snapshot that every state machine can restore
@@ -157,6 +161,10 @@ final class SnapshotSender {
   void close() {
     List.copyOf(active.values()).forEach(this::end);
     waiting.clear();
+    if (portable != null) {
+      var unused = portable.thenAccept(SnapshotStore.Reading::close);
+      portable = null;
+    }
   }
 
   /// At a low rate, pieces are so small that every peer receives one within its timeout: a slow
@@ -182,7 +190,7 @@ final class SnapshotSender {
 
   /// When to try to start a waiting transfer.
   private long startsAt(int peer, long now) {
-    if (needPortable.contains(peer) && !portable.isDone()) {
+    if (needPortable.contains(peer) && portable != null && !portable.isDone()) {
       return now + FIRST_WAIT;
     }
     Backoff backoff = backoffs.get(peer);
@@ -191,16 +199,13 @@ final class SnapshotSender {
 
   private void begin(Effect.SendSnapshot send, long now) {
     try {
-      Snapshot chosen = choose(send.to());
-      SnapshotStore.Reading file = open(chosen.point().position());
-      if (needPortable.contains(send.to()) && SnapshotCost.isNative(file)) {
-        file.close();
-        awaitPortable(send);
+      SnapshotStore.Reading file = openFor(send.to());
+      if (file == null) {
+        waiting.put(send.to(), send);
         return;
       }
-      active.put(
-          send.to(),
-          new OutgoingSnapshot(send, chosen, file, node.options().pieceTimeout().toNanos(), now));
+      long offerAfter = node.options().pieceTimeout().toNanos();
+      active.put(send.to(), new OutgoingSnapshot(send, file.snapshot(), file, offerAfter, now));
     } catch (Throwable failure) {
       LOG.log(
           Logger.Level.WARNING,
@@ -212,14 +217,29 @@ final class SnapshotSender {
     }
   }
 
-  /// The backoff limits the attempts if the snapshot fails, for example because it does not fit.
-  private void awaitPortable(Effect.SendSnapshot send) {
-    interrupted.remove(send.to());
-    if (portable.isDone()) {
-      portable = takePortable.get();
+  /// Returns null if the peer has to wait for a portable snapshot.
+  private SnapshotStore.@Nullable Reading openFor(int peer) {
+    CompletableFuture<SnapshotStore.Reading> requested = portable;
+    SnapshotStore.Reading file;
+    if (needPortable.contains(peer) && requested != null) {
+      if (!requested.isDone()) {
+        return null;
+      }
+      portable = null;
+      file = requested.join();
+    } else {
+      file = open(choose(peer).point().position());
     }
-    backOff(send.to());
-    waiting.put(send.to(), send);
+    if (!needPortable.contains(peer) || !SnapshotCost.isNative(file)) {
+      return file;
+    }
+    file.close();
+    interrupted.remove(peer);
+    if (requested != null) {
+      backOff(peer); // this node has yet to restore a native snapshot that it has received
+    }
+    portable = takePortable.get().thenApply(taken -> open(taken.point().position()));
+    return null;
   }
 
   private SnapshotStore.Reading open(Position position) {
@@ -335,6 +355,8 @@ final class SnapshotSender {
     log(Logger.Level.WARNING, "snapshot-not-sent", present, why);
     if (present.wasRequested()) {
       interrupted.put(present.peer(), present.position());
+    } else {
+      needPortable.remove(present.peer()); // a peer that is gone is not worth another conversion
     }
     end(present);
     report(present.effect());

@@ -100,7 +100,7 @@ public final class SnapshotTaker implements Applier.Progress {
     this.node = node;
     this.lastAt = node.clock().nanoTime();
     this.policy = node.options().policy();
-    this.scrubber = new Scrubber(node, mismatch -> onMismatch.accept(mismatch), () -> closing);
+    this.scrubber = new Scrubber(node, mismatch -> onMismatch.accept(mismatch));
     this.worker = execution.worker(name, node.clock(), this::round);
     node.unreadable().wakeWith(worker::wake);
     node.store().latest().ifPresent(this::countFromNewest);

@@ -39,8 +39,7 @@ final class ScrubberTest {
               new RecordedEvents(),
               counters,
               new UnreadableSnapshots(1, store)),
-          mismatches::add,
-          () -> false);
+          mismatches::add);
 
   @Test
   void theDataIsVerifiedAnHourAfterTheStartAndThenDailyAtTheWriteRate() {
