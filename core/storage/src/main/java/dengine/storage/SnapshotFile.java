@@ -66,7 +66,11 @@ public final class SnapshotFile implements SnapshotStore.Reading {
 
   @Override
   public byte[] readState(long offset, int length) {
-    return stored.readState(offset, length);
+    try {
+      return stored.readState(offset, length);
+    } catch (IOException e) {
+      throw DiskErrors.of("read", stored.path(), 0, e);
+    }
   }
 
   @Override

@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -224,7 +225,7 @@ final class PaginationTest {
   void pagesAndCountsMatchAModelWhileKeysChangeAndExpire(String kind) {
     Random random = new Random(TestSeed.get());
     KeyValueStore store = open(kind);
-    List<TreeMap<Bytes, Version>> states = new ArrayList<>();
+    List<NavigableMap<Bytes, Version>> states = new ArrayList<>();
     states.add(new TreeMap<>());
     for (int round = 0; round < 40; round++) {
       applyEach(store, 20, unused -> randomChange(random, states));
@@ -242,9 +243,9 @@ final class PaginationTest {
   }
 
   /// Makes the next entry, and adds the state after it to the model.
-  private static Command randomChange(Random random, List<TreeMap<Bytes, Version>> states) {
+  private static Command randomChange(Random random, List<NavigableMap<Bytes, Version>> states) {
     long time = timeOf(states.size());
-    TreeMap<Bytes, Version> state = new TreeMap<>(states.getLast());
+    NavigableMap<Bytes, Version> state = new TreeMap<>(states.getLast());
     state.values().removeIf(version -> version.deadline <= time);
     Bytes key = listKey(random.nextInt(120));
     long ttl = random.nextInt(4) == 0 ? 1 + random.nextInt(100) : 0;
@@ -271,7 +272,7 @@ final class PaginationTest {
   }
 
   private static void assertPage(
-      RangeResult page, RangeQuery query, TreeMap<Bytes, Version> state) {
+      RangeResult page, RangeQuery query, NavigableMap<Bytes, Version> state) {
     List<Bytes> inRange = state.keySet().stream().filter(query.keys()::contains).toList();
     List<String> matching =
         inRange.stream()

@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// The contents of a snapshot that consists of immutable files, called parts. The next snapshot
 /// reuses the parts that it has in common with this one, so its cost depends on what has changed,
@@ -17,6 +18,10 @@ public interface SnapshotParts {
   /// The format in which the parts, one after the other, are the bytes that
   /// [StateMachine.View#writeTo] writes. Every node can restore it.
   String STREAM = "stream";
+
+  /// A reserved name. In any format, a first part with this name has the bytes that a wrapper, such
+  /// as a `Replica`, writes before those of its state machine.
+  String PREFIX = "prefix";
 
   /// [#STREAM], or the name of a state machine's own format, for which there is a [Converter].
   String format();
@@ -30,6 +35,16 @@ public interface SnapshotParts {
 
   /// The file of a part, to read or to create a hard link to. It must never be changed.
   Path file(SnapshotPart part);
+
+  /// The first part, if it is named [#PREFIX].
+  default Optional<SnapshotPart> prefix() {
+    return list().stream().limit(1).filter(part -> part.name().equals(PREFIX)).findAny();
+  }
+
+  /// The parts of the wrapped state machine.
+  default SnapshotParts withoutPrefix() {
+    return prefix().isEmpty() ? this : new LaterParts(this);
+  }
 
   /// Writes the bytes of a part.
   @FunctionalInterface
@@ -73,6 +88,7 @@ public interface SnapshotParts {
     /// Returns the bytes that [StateMachine.View#writeTo] would have written for this state. The
     /// caller closes the stream, and does so before it closes the snapshot.
     ///
+    /// @param parts without a [#PREFIX]
     /// @param point where the snapshot was taken
     InputStream stream(SnapshotParts parts, SnapshotPoint point) throws IOException;
   }

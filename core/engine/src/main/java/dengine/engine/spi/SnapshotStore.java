@@ -162,8 +162,8 @@ public interface SnapshotStore {
     ///     offset
     InputStream stream() throws IOException;
 
-    /// A part of [#stream], which need not be verified. The default reads the stream up to that
-    /// part, which makes snapshots for etcd's clients slow.
+    /// A range of [#stream], which need not be verified. The default reads the stream up to that
+    /// range. The engine itself no longer calls this.
     default byte[] readState(long offset, int length) throws IOException {
       try (InputStream state = stream()) {
         state.skipNBytes(offset);

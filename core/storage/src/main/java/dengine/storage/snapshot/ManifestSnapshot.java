@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Iterator;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -151,8 +151,8 @@ final class ManifestSnapshot implements StoredSnapshot, SnapshotParts {
   public InputStream stream() throws IOException {
     InputStream state =
         format().equals(STREAM)
-            ? new Concatenation()
-            : converter().stream(this, manifest.header().point());
+            ? new Concatenation(list(), null)
+            : new Concatenation(prefix().stream().toList(), converter());
     streams.add(state);
     return state;
   }
@@ -173,19 +173,6 @@ final class ManifestSnapshot implements StoredSnapshot, SnapshotParts {
   }
 
   @Override
-  public byte[] readState(long offset, int length) {
-    if (format().equals(STREAM)) {
-      return read(manifest.bytes().limit() + offset, length);
-    }
-    try (InputStream state = stream()) {
-      state.skipNBytes(offset);
-      return state.readNBytes(length);
-    } catch (IOException e) {
-      throw DiskErrors.of("read", path, 0, e);
-    }
-  }
-
-  @Override
   public void close() {
     if (!closed.getAndSet(true)) {
       try {
@@ -196,23 +183,29 @@ final class ManifestSnapshot implements StoredSnapshot, SnapshotParts {
     }
   }
 
-  /// The parts one after the other. Each is read twice, so that no unverified byte is returned.
+  /// Parts one after the other, and then what a converter makes of the rest. Each is opened only
+  /// when it is reached. A part is read twice, so that no unverified byte is returned.
   private final class Concatenation extends InputStream {
 
-    private final Iterator<SnapshotPart> remaining = list().iterator();
-    private volatile @Nullable PartInputStream current;
-    private @Nullable SnapshotPart next;
+    private final Queue<SnapshotPart> remaining;
+    private @Nullable Converter converter;
+    private volatile @Nullable InputStream current;
+
+    Concatenation(List<SnapshotPart> parts, @Nullable Converter converter) {
+      this.remaining = new ArrayDeque<>(parts);
+      this.converter = converter;
+    }
 
     @Override
-    public int read() {
+    public int read() throws IOException {
       byte[] one = new byte[1];
       return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] target, int at, int length) {
+    public int read(byte[] target, int at, int length) throws IOException {
       Objects.checkFromIndexSize(at, length, target.length);
-      for (PartInputStream in = current(); in != null; in = current()) {
+      for (InputStream in = current(); in != null; in = current()) {
         int count = in.read(target, at, length);
         if (count >= 0) {
           return count;
@@ -224,13 +217,14 @@ final class ManifestSnapshot implements StoredSnapshot, SnapshotParts {
     }
 
     /// A part that fails verification fails every later read too, instead of being left out.
-    private @Nullable PartInputStream current() {
-      if (current == null && (next != null || remaining.hasNext())) {
-        SnapshotPart part = next == null ? remaining.next() : next;
-        next = part;
-        verify(part, closed::get);
-        current = open(part);
-        next = null;
+    private @Nullable InputStream current() throws IOException {
+      if (current == null && !remaining.isEmpty()) {
+        verify(remaining.element(), closed::get);
+        current = open(remaining.element());
+        remaining.remove();
+      } else if (current == null && converter != null) {
+        current = converter.stream(withoutPrefix(), header().point());
+        converter = null;
       }
       return current;
     }

@@ -55,9 +55,6 @@ public interface StoredSnapshot extends SnapshotStore.Reading {
   /// The snapshot's file, or its manifest.
   Path path();
 
-  @Override
-  byte[] readState(long offset, int length);
-
   /// Writes a single file, whatever this snapshot consists of.
   @Override
   default Snapshot export(OutputStream out, SnapshotStore.StateFilter filter) throws IOException {

@@ -2,12 +2,15 @@ package dengine.machine.session;
 
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.SnapshotPart;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Entry;
 import dengine.raft.RecoveredLog;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -142,6 +145,17 @@ public final class DeduplicatingMachine implements StateMachine {
     }
 
     @Override
+    public String writeParts(SnapshotParts.Writer parts) throws IOException {
+      parts.write(SnapshotParts.PREFIX, header::writeTo);
+      return state.writeParts(parts);
+    }
+
+    @Override
+    public long minBytes(boolean asParts) {
+      return header.size() + state.minBytes(asParts);
+    }
+
+    @Override
     public void close() {
       state.close();
     }
@@ -158,6 +172,34 @@ public final class DeduplicatingMachine implements StateMachine {
     readSessions(snapshot);
     inner.restore(snapshot, index, term, time);
     submitter.reachedTerm(term);
+  }
+
+  @Override
+  public boolean writesParts() {
+    return inner.writesParts();
+  }
+
+  @Override
+  public boolean canRestore(String format) {
+    return inner.canRestore(format);
+  }
+
+  @Override
+  public void restoreParts(SnapshotParts parts, long index, long term, long time)
+      throws IOException {
+    SnapshotPart header =
+        parts.prefix().orElseThrow(() -> new IOException("it was not written by a Replica"));
+    submitter.skippingEntries();
+    try (InputStream in = new BufferedInputStream(parts.open(header))) {
+      readSessions(in);
+    }
+    inner.restoreParts(parts.withoutPrefix(), index, term, time);
+    submitter.reachedTerm(term);
+  }
+
+  @Override
+  public Optional<Scrub> scrub() {
+    return inner.scrub();
   }
 
   @Override

@@ -99,9 +99,10 @@ public final class MachineName {
       return Optional.empty();
     }
     try (SnapshotStore.Reading reading = snapshots.open(newest.get().point().position())) {
-      // A replica writes no parts, and reading the first of them could take long.
-      return Optional.of(
-          reading.parts().isPresent() ? STORE : inSnapshot(reading.stream()).orElse(STORE));
+      if (reading.parts().filter(parts -> parts.prefix().isEmpty()).isPresent()) {
+        return Optional.of(STORE); // without verifying its first part, which may be large
+      }
+      return Optional.of(inSnapshot(reading.stream()).orElse(STORE));
     } catch (IOException | StorageException unreadable) {
       // A machine with its own storage may start without the snapshot; otherwise recovery fails.
       return Optional.empty();

@@ -45,7 +45,7 @@ final class EtcdStoreFileTest {
       random.nextBytes(content);
       ByteBuffer.wrap(content).putInt(i);
       long deadline = i % 3 == 0 ? TIME + 1 + random.nextInt(2000) : i % 3 == 1 ? -7 : 0;
-      long mod = 1 + random.nextInt(REVISION);
+      long mod = 1L + random.nextInt(REVISION);
       state.add(content, 0, Integer.BYTES, content.length - Integer.BYTES, mod, mod, 1, deadline);
     }
     state.finish();
