@@ -1,7 +1,5 @@
 package dengine.engine.spi;
 
-import java.util.regex.Pattern;
-
 /// Identifies an immutable file that one or more snapshots contain. Two parts with the same name,
 /// length and checksum are taken to have the same contents, even if different nodes wrote them.
 ///
@@ -11,15 +9,27 @@ import java.util.regex.Pattern;
 /// @param checksum the CRC32C of the file
 public record SnapshotPart(String name, long bytes, int checksum) {
 
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
+  private static final int MAX_NAME_LENGTH = 64;
 
   public SnapshotPart {
-    if (!NAME.matcher(name).matches()) {
+    if (!isValid(name)) {
       throw new IllegalArgumentException(
-          "the name of a part = '" + name + "', permitted: " + NAME.pattern());
+          "the name of a part = '" + name + "', permitted: [A-Za-z0-9][A-Za-z0-9._-]{0,63}");
     }
     if (bytes < 0) {
       throw new IllegalArgumentException("bytes = " + bytes + ", permitted: 0 or more");
     }
+  }
+
+  /// A regular expression would allocate more than the part itself, for each entry of a manifest.
+  private static boolean isValid(String name) {
+    for (int i = 0; i < name.length(); i++) {
+      char c = name.charAt(i);
+      boolean alphanumeric = c < 128 && Character.isLetterOrDigit(c);
+      if (!alphanumeric && (i == 0 || "._-".indexOf(c) < 0)) {
+        return false;
+      }
+    }
+    return !name.isEmpty() && name.length() <= MAX_NAME_LENGTH;
   }
 }

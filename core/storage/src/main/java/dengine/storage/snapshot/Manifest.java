@@ -70,7 +70,11 @@ public final class Manifest {
   }
 
   private static ByteBuffer putName(ByteBuffer out, String name) {
-    return out.put((byte) name.length()).put(name.getBytes(StandardCharsets.US_ASCII));
+    out.put((byte) name.length());
+    for (int i = 0; i < name.length(); i++) {
+      out.put((byte) name.charAt(i));
+    }
+    return out;
   }
 
   /// How many bytes the manifest that begins with these has. If they are too few to tell, returns
@@ -112,8 +116,9 @@ public final class Manifest {
       in.position(SnapshotHeader.length(in) + Integer.BYTES);
       String format = name(in);
       long rewrittenBytes = in.getLong();
-      List<SnapshotPart> parts = new ArrayList<>();
-      while (in.remaining() > DIGEST_BYTES) {
+      List<SnapshotPart> parts =
+          new ArrayList<>(Math.min(MAX_PARTS, in.remaining() / (PART_BYTES + 1)));
+      while (in.remaining() > DIGEST_BYTES && parts.size() < MAX_PARTS) {
         parts.add(new SnapshotPart(name(in), in.getLong(), in.getInt()));
       }
       Manifest manifest = new Manifest(header, format, rewrittenBytes, parts);
@@ -127,9 +132,9 @@ public final class Manifest {
   }
 
   private static String name(ByteBuffer in) {
-    byte[] name = new byte[Byte.toUnsignedInt(in.get())];
-    in.get(name);
-    return new String(name, StandardCharsets.US_ASCII);
+    int length = Byte.toUnsignedInt(in.get());
+    in.position(in.position() + length);
+    return new String(in.array(), in.position() - length, length, StandardCharsets.US_ASCII);
   }
 
   private static StorageException.Corrupt corrupt(Path path, String what) {
