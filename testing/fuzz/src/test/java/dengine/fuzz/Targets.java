@@ -15,6 +15,8 @@ import dengine.server.config.ConfigTarget;
 import dengine.storage.IdentityTarget;
 import dengine.storage.LogFileTarget;
 import dengine.storage.LogRecordTarget;
+import dengine.storage.ManifestTarget;
+import dengine.storage.PartsTransferTarget;
 import dengine.storage.SegmentHeaderTarget;
 import dengine.storage.SnapshotTarget;
 import dengine.storage.VoteTarget;
@@ -32,6 +34,8 @@ final class Targets {
           new IdentityTarget(),
           new CommitRecordTarget(),
           new SnapshotTarget(),
+          new ManifestTarget(),
+          new PartsTransferTarget(),
           new CommandTarget(),
           new LeaseTarget(),
           new RulesTarget(),
