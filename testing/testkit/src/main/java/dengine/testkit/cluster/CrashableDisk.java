@@ -54,6 +54,18 @@ final class CrashableDisk implements Disk {
   }
 
   @Override
+  public boolean link(Path file, Path name) throws IOException {
+    check();
+    return disk.link(file, name);
+  }
+
+  @Override
+  public boolean hasOneName(Path file) throws IOException {
+    check();
+    return disk.hasOneName(file);
+  }
+
+  @Override
   public void delete(Path file) throws IOException {
     check();
     disk.delete(file);

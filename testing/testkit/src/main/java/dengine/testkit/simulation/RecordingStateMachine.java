@@ -2,6 +2,9 @@ package dengine.testkit.simulation;
 
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.OutdatedViewException;
+import dengine.engine.spi.SnapshotPart;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StateMachine;
 import dengine.testkit.simulation.machine.ForwardingBatch;
 import java.io.FilterOutputStream;
@@ -9,6 +12,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.ConcurrentModificationException;
 import java.util.Optional;
@@ -173,6 +178,30 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   @Override
+  public boolean writesParts() {
+    return machine.writesParts();
+  }
+
+  @Override
+  public boolean canRestore(String format) {
+    return machine.canRestore(format);
+  }
+
+  @Override
+  public void restoreParts(SnapshotParts parts, long index, long term, long time)
+      throws IOException {
+    try (PartsBridge files = new PartsBridge(parts)) {
+      machine.restoreParts(files, index, term, time);
+    }
+    lastIndex = index;
+  }
+
+  @Override
+  public Optional<Scrub> scrub() {
+    return machine.scrub();
+  }
+
+  @Override
   public void close() {
     machine.close();
   }
@@ -188,27 +217,90 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
 
     @Override
     public void writeTo(OutputStream disk) throws IOException {
-      OutputStream out =
-          new FilterOutputStream(disk) {
-            @Override
-            public void write(int value) throws IOException {
-              write(new byte[] {(byte) value}, 0, 1);
-            }
-
-            @Override
-            public void write(byte[] bytes, int offset, int length) throws IOException {
-              diskFailed = true;
-              disk.write(bytes, offset, length);
-              diskFailed = false;
-            }
-          };
       try {
-        view.writeTo(out);
+        view.writeTo(watched(disk));
       } catch (IOException | ConcurrentModificationException | AssertionError failure) {
-        if (diskFailed) {
-          throw failure;
-        }
+        requireDiskFailed(failure);
+        throw failure;
+      }
+    }
+
+    @Override
+    public String writeParts(SnapshotParts.Writer parts) throws IOException {
+      try {
+        return view.writeParts(new WatchedParts(parts));
+      } catch (OutdatedViewException retried) {
+        throw retried;
+      } catch (IOException | ConcurrentModificationException | AssertionError failure) {
+        requireDiskFailed(failure);
+        throw failure;
+      }
+    }
+
+    @Override
+    public long minBytes(boolean asParts) {
+      return view.minBytes(asParts);
+    }
+
+    private void requireDiskFailed(Throwable failure) {
+      if (!diskFailed) {
         throw appliedCommands.violated(node, "the machine cannot write a snapshot: " + failure);
+      }
+    }
+
+    private OutputStream watched(OutputStream disk) {
+      return new FilterOutputStream(disk) {
+        @Override
+        public void write(int value) throws IOException {
+          write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+          diskFailed = true;
+          disk.write(bytes, offset, length);
+          diskFailed = false;
+        }
+      };
+    }
+
+    /// Attributes a failure to the disk unless it comes from the machine's own code.
+    private final class WatchedParts implements SnapshotParts.Writer {
+      private final SnapshotParts.Writer parts;
+
+      WatchedParts(SnapshotParts.Writer parts) {
+        this.parts = parts;
+      }
+
+      @Override
+      public int preferredBytes() {
+        return parts.preferredBytes();
+      }
+
+      @Override
+      public void write(String name, SnapshotParts.Content content) throws IOException {
+        diskFailed = true;
+        parts.write(name, out -> produce(content, out));
+        diskFailed = false;
+      }
+
+      @Override
+      public void add(SnapshotPart part, SnapshotParts.Content content) throws IOException {
+        diskFailed = true;
+        parts.add(part, out -> produce(content, out));
+        diskFailed = false;
+      }
+
+      /// The file is on a real disk, so the simulated one gets a copy.
+      @Override
+      public void link(SnapshotPart part, Path file) throws IOException {
+        add(part, out -> Files.copy(file, out));
+      }
+
+      private void produce(SnapshotParts.Content content, OutputStream out) throws IOException {
+        diskFailed = false;
+        content.writeTo(watched(out));
+        diskFailed = true;
       }
     }
 

@@ -149,6 +149,9 @@ final class Simulation {
     requireProgressWhileFaultsPersist();
     awaitService("after all nodes were healed");
     scheduler.runUntil(scheduler.now() + 2 * parameters.electionTimeout());
+    awaitRepairs();
+    // A restart deletes leaked parts, so look for them first.
+    machines().forEach(machine -> machine.disk().checkNoPartLeaked());
     // In the middle of the clients' work, so that there is something to lose.
     machines().forEach(SimulatedMachine::losePower);
     machines().forEach(SimulatedMachine::start);
@@ -157,6 +160,30 @@ final class Simulation {
     awaitAgreement();
     awaitShortLogs();
     workload.judge();
+    awaitNoLeakedParts();
+  }
+
+  /// A member that started without a state must get one from a peer, without another restart.
+  private void awaitRepairs() {
+    long end = scheduler.now() + TRANSFER_TIMEOUTS * parameters.electionTimeout() / 2;
+    for (SimulatedMachine machine : machines()) {
+      while (machine.lacksState() && checker.memberships().last().isMember(machine.id())) {
+        scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
+        checker.check(scheduler.now() <= end, machine, "it is never repaired");
+      }
+    }
+  }
+
+  /// An open snapshot keeps its parts, so every transfer has to end first.
+  private void awaitNoLeakedParts() {
+    long end = scheduler.now() + TRANSFER_TIMEOUTS * parameters.electionTimeout();
+    for (SimulatedMachine machine : machines()) {
+      while (machine.disk().hasReaders()) {
+        scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
+        checker.check(scheduler.now() <= end, machine, "it never closes a snapshot");
+      }
+      machine.disk().checkNoPartLeaked();
+    }
   }
 
   private List<SimulatedMachine> machines() {

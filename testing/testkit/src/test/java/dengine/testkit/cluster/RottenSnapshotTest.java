@@ -30,11 +30,12 @@ class RottenSnapshotTest {
 
   @TempDir Path directory;
 
-  /// @param fromEnd where the file is damaged: at its end, which is seen when it is opened, or in
-  ///     the middle, which only who reads all of it sees
+  /// @param suffix which file is corrupted: the manifest, which is verified when the snapshot is
+  ///     opened, or a part, which is verified only when it is read
   @ParameterizedTest
-  @ValueSource(ints = {10, 1000})
-  void aLeaderWritesItAgainForTheOneWithoutWhomNothingIsCommitted(int fromEnd) throws IOException {
+  @ValueSource(strings = {".snap", "-records.dat"})
+  void aLeaderWritesItAgainForTheOneWithoutWhomNothingIsCommitted(String suffix)
+      throws IOException {
     SnapshotOptions options =
         SnapshotOptions.DEFAULT.withPolicy(SnapshotPolicy.onDemand()).withRetention(1, 0, 0);
     try (Cluster cluster = Cluster.of(3).config(it -> it.withSnapshots(options)).start(directory)) {
@@ -49,7 +50,7 @@ class RottenSnapshotTest {
       cluster.awaitConvergence();
       assertThat(cluster.leader()).contains(leader);
       cluster.engine(leader).admin().createSnapshot();
-      damage(leader, fromEnd);
+      damage(leader, suffix);
 
       cluster
           .network()
@@ -62,15 +63,15 @@ class RottenSnapshotTest {
     }
   }
 
-  private void damage(int node, int fromEnd) throws IOException {
+  private void damage(int node, String suffix) throws IOException {
     Path snapshot;
     try (Stream<Path> files = Files.list(directory.resolve("node-" + node))) {
-      snapshot = files.filter(file -> file.toString().endsWith(".snap")).findFirst().orElseThrow();
+      snapshot = files.filter(file -> file.toString().endsWith(suffix)).findFirst().orElseThrow();
     }
     try (FileChannel file =
         FileChannel.open(snapshot, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       ByteBuffer one = ByteBuffer.allocate(1);
-      long at = file.size() - fromEnd;
+      long at = file.size() - 10;
       file.read(one, at);
       file.write(ByteBuffer.wrap(new byte[] {(byte) ~one.get(0)}), at);
     }

@@ -20,6 +20,7 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
 
   private static final Pattern LOG = Pattern.compile("log-\\d+\\.seg$");
   private static final Pattern SNAPSHOT = Pattern.compile("\\.snap$");
+  private static final Pattern PART = Pattern.compile("part-.*\\.dat$");
   private static final int SECTOR = SimulatedDisk.SECTOR;
 
   /// Damages a log, if there is a file for it.
@@ -30,9 +31,11 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
         : of(disk, logs.get(random.nextInt(logs.size() - 2)), random);
   }
 
-  /// Damages a snapshot that is finished, if there is one.
+  /// Corrupts a finished snapshot, if there is one: its file, its manifest or one of its parts.
   public static Optional<DiskDamage> ofSnapshot(SimulatedDisk disk, RandomGenerator random) {
-    List<Path> snapshots = named(disk, SNAPSHOT);
+    List<Path> parts = named(disk, PART);
+    List<Path> snapshots =
+        parts.isEmpty() || random.nextInt(3) == 0 ? named(disk, SNAPSHOT) : parts;
     return snapshots.isEmpty()
         ? Optional.empty()
         : of(disk, snapshots.get(random.nextInt(snapshots.size())), random);
@@ -44,6 +47,9 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
 
   private static Optional<DiskDamage> of(SimulatedDisk disk, Path file, RandomGenerator random) {
     byte[] content = disk.content(file);
+    if (content.length == 0) {
+      return Optional.empty();
+    }
     int sectors = (content.length + SECTOR - 1) / SECTOR;
     int sector = random.nextInt(sectors);
     byte[] before = sector(content, sector);
@@ -64,7 +70,9 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
 
   private static byte[] sector(byte[] content, int number) {
     return Arrays.copyOfRange(
-        content, number * SECTOR, Math.min((number + 1) * SECTOR, content.length));
+        content,
+        Math.min(number * SECTOR, content.length),
+        Math.min((number + 1) * SECTOR, content.length));
   }
 
   private static byte[] rotten(byte[] sector, RandomGenerator random) {
@@ -72,6 +80,11 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
     int bit = random.nextInt(rotten.length * 8);
     rotten[bit / 8] ^= (byte) (1 << bit % 8);
     return rotten;
+  }
+
+  /// Whether the file is a part of a snapshot.
+  public boolean isOfPart() {
+    return PART.matcher(file.toString()).find();
   }
 
   /// Brings back what was there, unless the file has gone meanwhile.

@@ -1,16 +1,22 @@
 package dengine.testkit.simulation.disk;
 
+import dengine.engine.spi.SnapshotPart;
+import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
+import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import dengine.testkit.simulation.Violation;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 
 /// Records a node's snapshots, for comparison with those recovered after a crash. A finished
 /// snapshot must exist unless newer ones replaced it, and no unknown snapshot may appear.
@@ -28,6 +34,13 @@ public final class ExpectedSnapshots implements SnapshotStore {
   /// One that is older may have been damaged when this node started.
   private final long newestAtStart;
 
+  private final Set<Reading> open = new HashSet<>();
+
+  /// Whether the latest transfer has no manifest on disk. The store then keeps the parts of the one
+  /// before it.
+  private boolean awaitsManifest;
+
+  private Consumer<String> marks = unused -> {};
   private Consumer<Snapshot> finished = unused -> {};
   private LongConsumer begun = unused -> {};
 
@@ -48,6 +61,21 @@ public final class ExpectedSnapshots implements SnapshotStore {
     begun = callback;
   }
 
+  /// Sets the receiver of coverage marks.
+  public void whenMarked(Consumer<String> callback) {
+    marks = callback;
+  }
+
+  /// Whether a snapshot is open. It keeps its parts even after it has been deleted.
+  public boolean hasReaders() {
+    return !open.isEmpty();
+  }
+
+  /// Whether the store may be keeping parts for a transfer whose manifest has not arrived.
+  public boolean awaitsManifest() {
+    return awaitsManifest;
+  }
+
   void compare(SnapshotStore found) {
     List<Snapshot> there = found.list();
     boolean all = there.containsAll(kept);
@@ -57,6 +85,18 @@ public final class ExpectedSnapshots implements SnapshotStore {
             .allMatch(it -> it.index() < newestAtStart || possible.contains(it));
     if (!all || !only) {
       throw new Violation("had the snapshots " + kept + ", found " + there);
+    }
+    found.latest().ifPresent(newest -> verifyParts(found, newest));
+  }
+
+  /// Opening a store finds missing parts, but not corrupt ones.
+  private static void verifyParts(SnapshotStore store, Snapshot snapshot) {
+    try (Reading reading = store.open(snapshot.point().position())) {
+      if (reading.parts().isPresent()) {
+        reading.verify(() -> false);
+      }
+    } catch (IOException | StorageException e) {
+      throw new Violation("a part of " + snapshot + " is corrupt after a crash", e);
     }
   }
 
@@ -93,8 +133,7 @@ public final class ExpectedSnapshots implements SnapshotStore {
 
       @Override
       public Snapshot finish() {
-        possible.add(point.position());
-        kept.removeIf(it -> it.point().position().equals(point.position())); // one or the other
+        finishing(point.position());
         return keep(writing.finish());
       }
 
@@ -105,37 +144,38 @@ public final class ExpectedSnapshots implements SnapshotStore {
     };
   }
 
+  /// After a crash, either the new snapshot or an earlier one at this position may be found.
+  private void finishing(Position position) {
+    possible.add(position);
+    kept.removeIf(it -> it.point().position().equals(position));
+  }
+
+  @Override
+  public Optional<WritingParts> createParts(
+      SnapshotPoint point, UnaryOperator<OutputStream> throttle) {
+    return inner.createParts(point, throttle).map(it -> new RecordedParts(it, point.position()));
+  }
+
+  @Override
+  public void requireSpace(long bytes) {
+    inner.requireSpace(bytes);
+  }
+
   @Override
   public Reading open(Position position) {
-    return inner.open(position);
+    return new CountedReading(inner.open(position), open);
   }
 
   @Override
   public Receiving receive(Snapshot wanted) {
+    awaitsManifest = true;
     Receiving receiving = inner.receive(wanted);
     begun.accept(receiving.received());
-    return new Receiving() {
-      @Override
-      public long received() {
-        return receiving.received();
-      }
-
-      @Override
-      public void write(long offset, byte[] bytes) {
-        receiving.write(offset, bytes);
-      }
-
-      @Override
-      public Snapshot finish() {
-        possible.add(wanted.point().position());
-        return keep(receiving.finish());
-      }
-
-      @Override
-      public void close() {
-        receiving.close();
-      }
-    };
+    if (receiving.format().isPresent()) {
+      awaitsManifest = false;
+      marks.accept("transfer of parts resumed");
+    }
+    return new RecordedTransfer(receiving, wanted);
   }
 
   @Override
@@ -144,5 +184,80 @@ public final class ExpectedSnapshots implements SnapshotStore {
       kept.removeFirst();
     }
     inner.retain(count);
+  }
+
+  private final class RecordedParts extends ForwardingPartsWriter {
+    private final Position position;
+    private boolean written;
+
+    RecordedParts(WritingParts writing, Position position) {
+      super(writing);
+      this.position = position;
+    }
+
+    @Override
+    public void add(SnapshotPart part, SnapshotParts.Content content) throws IOException {
+      written = false;
+      super.add(
+          part,
+          out -> {
+            written = true;
+            content.writeTo(out);
+          });
+      if (!written) {
+        marks.accept("part reused");
+      }
+    }
+
+    @Override
+    public Snapshot finish(String format) {
+      finishing(position);
+      Snapshot snapshot = keep(super.finish(format));
+      marks.accept("snapshot taken in parts");
+      return snapshot;
+    }
+  }
+
+  private final class RecordedTransfer implements Receiving {
+    private final Receiving receiving;
+    private final Snapshot wanted;
+
+    RecordedTransfer(Receiving receiving, Snapshot wanted) {
+      this.receiving = receiving;
+      this.wanted = wanted;
+    }
+
+    @Override
+    public long received() {
+      return receiving.received();
+    }
+
+    @Override
+    public Optional<String> format() {
+      return receiving.format();
+    }
+
+    @Override
+    public void write(long offset, byte[] bytes) {
+      receiving.write(offset, bytes);
+      awaitsManifest &= format().isEmpty();
+      if (received() > offset + bytes.length) {
+        marks.accept("part skipped in a transfer");
+      }
+    }
+
+    @Override
+    public Snapshot finish() {
+      finishing(wanted.point().position());
+      Snapshot snapshot = keep(receiving.finish());
+      awaitsManifest = false;
+      marks.accept(format().isPresent() ? "parts received" : "single file received");
+      return snapshot;
+    }
+
+    @Override
+    public void close() {
+      receiving.close();
+    }
   }
 }

@@ -1,24 +1,19 @@
 package dengine.testkit.simulation.disk;
 
 import dengine.storage.Disk;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
 
 /// A disk that does not sync snapshots.
-public final class NonSyncingDisk implements Disk {
-
-  private final Disk inner;
+public final class NonSyncingDisk extends ForwardingDisk {
 
   public NonSyncingDisk(Disk inner) {
-    this.inner = inner;
+    super(inner);
   }
 
   private static boolean isSnapshot(Path file) {
-    return String.valueOf(file.getFileName()).startsWith("snapshot-");
+    return String.valueOf(file.getFileName()).startsWith("snapshot-") || StoredParts.isPart(file);
   }
 
   @Override
@@ -29,46 +24,6 @@ public final class NonSyncingDisk implements Disk {
   @Override
   public File open(Path file) throws IOException {
     return around(file, inner.open(file));
-  }
-
-  @Override
-  public File openToRead(Path file) throws IOException {
-    return inner.openToRead(file);
-  }
-
-  @Override
-  public void rename(Path from, Path to) throws IOException {
-    inner.rename(from, to);
-  }
-
-  @Override
-  public void delete(Path file) throws IOException {
-    inner.delete(file);
-  }
-
-  @Override
-  public List<Path> list(Path directory) throws IOException {
-    return inner.list(directory);
-  }
-
-  @Override
-  public void createDirectory(Path directory) throws IOException {
-    inner.createDirectory(directory);
-  }
-
-  @Override
-  public void forceDirectory(Path directory) throws IOException {
-    inner.forceDirectory(directory);
-  }
-
-  @Override
-  public long freeBytes(Path directory) throws IOException {
-    return inner.freeBytes(directory);
-  }
-
-  @Override
-  public Optional<Closeable> lock(Path file) throws IOException {
-    return inner.lock(file);
   }
 
   private static File around(Path path, File file) {

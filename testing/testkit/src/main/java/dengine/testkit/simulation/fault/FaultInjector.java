@@ -75,7 +75,7 @@ public final class FaultInjector {
     List<Integer> ids = cluster.ids();
     int id = machine.id();
     switch (kind) {
-      case RESTART -> machine.crash();
+      case RESTART -> crashInSnapshotOr(machine::crash, machine, random);
       case RESTART_ALL -> crashAll(random);
       case STOP_GRACEFULLY -> machine.stop();
       case HAND_OVER -> handOver(machine, random.nextInt(4) == 0 ? 0 : anyone(random).id());
@@ -88,7 +88,7 @@ public final class FaultInjector {
         machine.pause(random.nextLong(6 * timeout));
       }
       case STALL_DISK -> machine.stallDisk(random.nextLong(8 * timeout));
-      case CRASH_AT_DISK -> machine.disk().crashAt(random.nextInt(8));
+      case CRASH_AT_DISK -> crashAtDisk(machine, random);
       case CRASH_AT_WORD -> crashAtWord(machine, random);
       case FAIL_DISK -> failDisk(machine, random);
       case DAMAGE_DISK -> damageDisk(machine);
@@ -105,7 +105,7 @@ public final class FaultInjector {
       case RESET_CLIENTS -> workload.reset(machine);
       case HEAL -> network.heal();
       case FULL_DISK -> machine.disk().fill(random.nextLong(6 * timeout));
-      case ROT_SNAPSHOT -> machine.disk().rot();
+      case ROT_SNAPSHOT -> corruptSnapshot(machine, random);
       case WIPE_DISK -> {
         if (membershipOperators.mayWipe(machine)) {
           membershipOperators.wipe(machine);
@@ -123,6 +123,26 @@ public final class FaultInjector {
   private void healNetwork() {
     if (!over) {
       network.heal();
+    }
+  }
+
+  private void crashAtDisk(SimulatedMachine machine, RandomGenerator random) {
+    crashInSnapshotOr(() -> machine.disk().crashAt(random.nextInt(8)), machine, random);
+  }
+
+  private void crashInSnapshotOr(Runnable other, SimulatedMachine machine, RandomGenerator random) {
+    if (machine.disk().hasParts() && random.nextBoolean()) {
+      machine.disk().crashInSnapshot(random.nextInt(2));
+    } else {
+      other.run();
+    }
+  }
+
+  /// A corrupt part is soon replaced, so a restart would rarely find it by chance.
+  private static void corruptSnapshot(SimulatedMachine machine, RandomGenerator random) {
+    machine.disk().rot();
+    if (machine.disk().hasCorruptPart() && random.nextBoolean()) {
+      machine.crash();
     }
   }
 

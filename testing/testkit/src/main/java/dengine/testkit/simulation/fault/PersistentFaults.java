@@ -114,13 +114,14 @@ public final class PersistentFaults {
 
   /// Whether the cluster goes on without a machine and those that are broken already, whichever of
   /// the configurations counts. A learner that breaks just when it is promoted takes the cluster
-  /// with it, and so does a majority one of which has lost its disk.
+  /// with it, and so does a majority one of which has lost its disk or its state.
   private boolean isDispensable(
       SimulatedMachine machine, List<Integer> broken, List<Membership> all) {
     List<Integer> without = new ArrayList<>(broken);
     if (membershipOperators.wiped() != 0) {
       without.add(membershipOperators.wiped());
     }
+    machines().stream().filter(SimulatedMachine::lacksState).forEach(it -> without.add(it.id()));
     return all.stream()
         .allMatch(
             it ->

@@ -7,7 +7,9 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.RoleChange;
 import dengine.storage.Disk;
+import dengine.testkit.simulation.disk.EarlyManifestDisk;
 import dengine.testkit.simulation.disk.NonSyncingDisk;
+import dengine.testkit.simulation.disk.PartDeletingDisk;
 import dengine.testkit.simulation.scenario.PlantedBug;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -109,7 +111,12 @@ public final class BugInjector {
 
   /// The node's disk.
   Disk around(Disk honest) {
-    return bug == PlantedBug.SNAPSHOT_NOT_SYNCED ? new NonSyncingDisk(honest) : honest;
+    return switch (bug) {
+      case SNAPSHOT_NOT_SYNCED -> new NonSyncingDisk(honest);
+      case MANIFEST_BEFORE_ITS_PARTS -> new EarlyManifestDisk(honest);
+      case SHARED_PART_IS_DELETED -> new PartDeletingDisk(honest);
+      default -> honest;
+    };
   }
 
   /// What the node says instead; null for nothing.

@@ -5,7 +5,12 @@ import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import dengine.testkit.simulation.scenario.PlantedBug;
+import java.io.OutputStream;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps a correct snapshot store to inject a bug.
@@ -14,7 +19,9 @@ final class BuggySnapshots implements SnapshotStore {
   private final PlantedBug bug;
   private final SnapshotStore inner;
   private final Membership founders;
+  private final Map<String, StalePartsWriter.Added> added = new HashMap<>();
   private @Nullable Position opened;
+  private int transfers;
 
   BuggySnapshots(PlantedBug bug, SnapshotStore inner, Membership founders) {
     this.bug = bug;
@@ -29,12 +36,29 @@ final class BuggySnapshots implements SnapshotStore {
 
   @Override
   public Writing create(SnapshotPoint point) {
+    return inner.create(recorded(point));
+  }
+
+  @Override
+  public Optional<WritingParts> createParts(
+      SnapshotPoint point, UnaryOperator<OutputStream> throttle) {
+    Optional<WritingParts> writing = inner.createParts(recorded(point), throttle);
+    return bug == PlantedBug.STALE_PART_IS_REUSED
+        ? writing.map(it -> new StalePartsWriter(it, added, transfers))
+        : writing;
+  }
+
+  @Override
+  public void requireSpace(long bytes) {
+    inner.requireSpace(bytes);
+  }
+
+  private SnapshotPoint recorded(SnapshotPoint point) {
     boolean stale =
         bug == PlantedBug.SNAPSHOT_HAS_THE_FOUNDERS_ONLY && !founders.equals(Membership.NONE);
-    return inner.create(
-        stale
-            ? new SnapshotPoint(point.position(), point.time(), founders, point.membershipIndex())
-            : point);
+    return stale
+        ? new SnapshotPoint(point.position(), point.time(), founders, point.membershipIndex())
+        : point;
   }
 
   @Override
@@ -54,6 +78,7 @@ final class BuggySnapshots implements SnapshotStore {
 
   @Override
   public Receiving receive(Snapshot wanted) {
+    transfers++;
     return inner.receive(wanted);
   }
 

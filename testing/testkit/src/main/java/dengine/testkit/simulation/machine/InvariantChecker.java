@@ -15,8 +15,10 @@ import dengine.storage.FileStorageEngine;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.scenario.Coverage;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,10 @@ public final class InvariantChecker {
   private record Shown(SystemUnderTest.RunningNode running, long position) {}
 
   private final Map<Integer, Shown> shown = new HashMap<>();
+
+  /// The nodes that have started without a state, because a part was corrupted on purpose.
+  private final Set<Integer> lostState = new HashSet<>();
+
   private final Coverage coverage;
   private @Nullable Violation first;
   private boolean looksAtDisks = true;
@@ -103,6 +109,12 @@ public final class InvariantChecker {
   /// A node begins to receive a snapshot, or goes on.
   void receives(SimulatedMachine node, long received) {
     snapshotTransferCoverage.begins(node, received);
+  }
+
+  /// A node has found a part that was corrupted on purpose, so alarms about it are justified.
+  void startedWithoutState(int node) {
+    lostState.add(node);
+    coverage.hit("started without a state");
   }
 
   /// Looks only at outcomes: for planted bugs, which must be found by what they do to users.
@@ -167,8 +179,7 @@ public final class InvariantChecker {
       case Message.Recognize answer -> memberships.tells(from, to, answer);
       case Message.NotMember unused -> coverage.hit("told that it is no member any more");
       case Message.Transfer.Ask ask -> snapshotTransferCoverage.asks(from, to, ask);
-      case Message.Transfer.End end ->
-          coverage.hitIf(end.reason().startsWith("no room"), "snapshot refused for lack of room");
+      case Message.Transfer.End end -> snapshotTransferCoverage.ends(end);
       case Message.Forward unused -> coverage.hit("calls passed on to the leader");
       case Message.Transfer.Piece unused -> {}
       case Message.Introduce unused -> {}
@@ -290,11 +301,20 @@ public final class InvariantChecker {
   private void checkNoAlarm(SimulatedMachine node, SystemUnderTest.RunningNode running) {
     ReplicaStatus replicas = running.node().replicas();
     coverage.hitIf(replicas.agreedIndex() > 0, "digests compared");
+    coverage.hitIf(
+        lostState.contains(node.id())
+            && replicas.member(node.id()).filter(it -> it.repairs() > 0).isPresent(),
+        "repaired after a start without a state");
     if (!running.mayDiverge()
-        && (replicas.divergences() > 0
-            || replicas.members().stream().anyMatch(member -> member.state().isAlarming()))) {
+        && ((replicas.divergences() > 0 && lostState.isEmpty())
+            || replicas.members().stream().anyMatch(this::isFalseAlarm))) {
       check(false, node, "it raised an alarm although all states are equal: " + replicas);
     }
+  }
+
+  private boolean isFalseAlarm(ReplicaStatus.Member member) {
+    return member.state().isAlarming()
+        && !(member.state() != ReplicaStatus.State.DISPUTED && lostState.contains(member.id()));
   }
 
   /// Whatever waits in a node has a bound.

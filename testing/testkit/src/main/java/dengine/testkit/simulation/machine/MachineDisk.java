@@ -11,6 +11,7 @@ import dengine.storage.StorageOptions;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.disk.DiskDamage;
 import dengine.testkit.simulation.disk.ExpectedLog;
+import dengine.testkit.simulation.disk.StoredParts;
 import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.storage.SimulatedDisk;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class MachineDisk {
 
   private static final String SNAPSHOT = "snapshot-";
+  private static final String PART = "part-";
 
   private final SimulatedMachine machine;
   private final SimulatedCluster cluster;
@@ -57,6 +59,11 @@ public final class MachineDisk {
     return directory;
   }
 
+  /// The disk that the running process uses, for a state machine with its own files.
+  public Disk files() {
+    return disk;
+  }
+
   private MetaStore.Identity identity() {
     return new MetaStore.Identity(SimulatedMachine.CLUSTER, machine.id());
   }
@@ -71,6 +78,10 @@ public final class MachineDisk {
 
   /// What a process that begins finds, which must be what the last one left.
   ExpectedLog open(NodeProcess process) {
+    if (hasCorruptPart()
+        && cluster.machines().values().stream().anyMatch(SimulatedMachine::lacksState)) {
+      repair(); // otherwise no node might be left to repair the others
+    }
     FileStorageEngine files =
         FileStorageEngine.open(directory, identity(), options(process.bugInjector().around(disk)));
     files.cut().ifPresent(unused -> cluster.coverage().hit("incomplete last batch cut"));
@@ -126,6 +137,26 @@ public final class MachineDisk {
     }
   }
 
+  /// Whether the running node has a snapshot open.
+  public boolean hasReaders() {
+    return machine.isUp() && log().filter(log -> log.snapshots().hasReaders()).isPresent();
+  }
+
+  /// Checks that a manifest lists every part file, unless the node has a reason to keep others. A
+  /// failing disk is such a reason, because it also fails deletions.
+  public void checkNoPartLeaked() {
+    NodeProcess process = machine.process();
+    if (process == null
+        || process.isExpectedToStop()
+        || damage != null
+        || hasReaders()
+        || log().filter(log -> log.snapshots().awaitsManifest()).isPresent()) {
+      return;
+    }
+    List<Path> leaked = StoredParts.unlisted(disk, directory);
+    cluster.checker().check(leaked.isEmpty(), machine, "no manifest lists " + leaked);
+  }
+
   /// The process on it is gone.
   void crash(boolean power) {
     boolean loses =
@@ -179,7 +210,7 @@ public final class MachineDisk {
             ? next
             : (call, path) -> {
               next.before(call, path);
-              if (path.contains(SNAPSHOT)
+              if ((path.contains(SNAPSHOT) || path.contains(PART))
                   && (path.startsWith("write") || path.startsWith("create"))) {
                 cluster.coverage().hit("no room for a snapshot");
                 throw new IOException("No space left on device");
@@ -214,6 +245,30 @@ public final class MachineDisk {
           if (call >= calls && present != null) {
             present.die();
             throw new SimulatedDisk.PowerCut();
+          }
+        });
+  }
+
+  /// The process dies before one of the directory syncs that follow its next part. That is when
+  /// the order of a snapshot's names matters, and [#crashAt] rarely hits it.
+  ///
+  /// @param syncs how many of those syncs succeed
+  public void crashInSnapshot(int syncs) {
+    inject(
+        new SimulatedDisk.Faults() {
+          private boolean hasPart;
+          private int syncsLeft = syncs;
+
+          @Override
+          public void before(int call, String path) {
+            hasPart |= path.contains(PART);
+            NodeProcess current = machine.process();
+            if (current != null
+                && (syncsLeft < 0
+                    || (hasPart && path.startsWith("forceDirectory") && --syncsLeft < 0))) {
+              current.die();
+              throw new SimulatedDisk.PowerCut();
+            }
           }
         });
   }
@@ -305,9 +360,19 @@ public final class MachineDisk {
           .ifPresent(
               done -> {
                 damage = done;
-                cluster.coverage().hit("snapshot rotten");
+                cluster.coverage().hit(done.isOfPart() ? "part corrupted" : "snapshot rotten");
               });
     }
+  }
+
+  /// Whether there are snapshots that consist of parts.
+  public boolean hasParts() {
+    return disk.list(directory).stream().anyMatch(file -> file.toString().contains(PART));
+  }
+
+  /// Whether a part of a snapshot has been corrupted on purpose.
+  public boolean hasCorruptPart() {
+    return damage != null && damage.isOfPart();
   }
 
   boolean isDamaged() {

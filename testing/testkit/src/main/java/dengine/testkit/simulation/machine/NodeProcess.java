@@ -247,6 +247,12 @@ public final class NodeProcess implements Clock, Execution {
     stoodStill += duration;
   }
 
+  /// Moves the monotonic clock forward, so that rare periodic work becomes due. This exceeds the
+  /// drift that lease reads allow for.
+  public void skip(long nanos) {
+    stoodStill -= nanos;
+  }
+
   @Override
   public long wallMillis() {
     return machine.plan().bug() == PlantedBug.LEASE_TRUSTS_A_STOPPED_CLOCK

@@ -1,6 +1,7 @@
 package dengine.testkit.simulation.machine;
 
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Membership;
 import dengine.raft.Message;
@@ -41,6 +42,9 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
 
   /// Whether no node has run yet on its new disk.
   private boolean isNew;
+
+  /// Whether the latest start found a part that was corrupted on purpose.
+  private boolean startedWithoutState;
 
   private RunParameters parameters;
   private @Nullable NodeProcess process;
@@ -158,6 +162,22 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     return present == null ? null : present.running();
   }
 
+  /// Whether the node has started without a state, and has not been repaired yet.
+  public boolean lacksState() {
+    return startedWithoutState && isRepairing();
+  }
+
+  private boolean isRepairing() {
+    SystemUnderTest.RunningNode running = running();
+    return running != null
+        && running
+            .node()
+            .replicas()
+            .member(id)
+            .filter(it -> it.state() == ReplicaStatus.State.REPAIRING)
+            .isPresent();
+  }
+
   /// Whether a node runs here that may serve as leader.
   public boolean leads() {
     SystemUnderTest.RunningNode running = running();
@@ -203,6 +223,7 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     log.whenFounded(founders -> cluster.checker().memberships().founded(this, founders));
     log.snapshots().whenFinished(it -> cluster.checker().hasSnapshot(this, it));
     log.snapshots().whenBegun(received -> cluster.checker().receives(this, received));
+    log.snapshots().whenMarked(cluster.coverage()::hit);
     meetEverybody(fresh);
     fresh.life(
         workload.start(
@@ -213,6 +234,11 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
       cluster.checker().memberships().wiped(id, log.meta().incarnation());
     }
     goesByTheLatestConfiguration(log);
+    startedWithoutState = disk.hasCorruptPart() && isRepairing();
+    if (startedWithoutState) {
+      cluster.checker().startedWithoutState(id);
+      fresh.expectToStop(); // if no leader helps it for a long time
+    }
     disk.repair();
   }
 

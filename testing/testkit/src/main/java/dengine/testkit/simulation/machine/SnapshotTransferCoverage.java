@@ -52,6 +52,13 @@ final class SnapshotTransferCoverage {
     coverage.hitIf(received > 0, "transfer resumed");
   }
 
+  /// A node ends a transfer.
+  void ends(Message.Transfer.End end) {
+    coverage.hitIf(end.reason().startsWith("no room"), "snapshot refused for lack of room");
+    coverage.hitIf(end.reason().startsWith("unsupported format"), "format of parts rejected");
+    coverage.hitIf(end.reason().startsWith("corrupt"), "corrupt snapshot rejected");
+  }
+
   /// A node has a snapshot.
   void arrived(SimulatedMachine node) {
     Optional<Asked> journey = Optional.ofNullable(asked.remove(node.id()));

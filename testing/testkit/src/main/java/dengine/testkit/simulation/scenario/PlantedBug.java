@@ -91,6 +91,12 @@ public enum PlantedBug {
   INSTALLS_AN_OLDER_SNAPSHOT,
   /// C5: snapshots are not synced.
   SNAPSHOT_NOT_SYNCED,
+  /// C5: a manifest can become durable before the names of its parts.
+  MANIFEST_BEFORE_ITS_PARTS,
+  /// A part is deleted with an older snapshot, although a newer one shares it.
+  SHARED_PART_IS_DELETED,
+  /// After a restore, a snapshot reuses a part of the old state that has the same name.
+  STALE_PART_IS_REUSED,
   /// C6: while one snapshot is being installed, the next one is taken for the same.
   INSTALLS_THE_FIRST_SNAPSHOT_AGAIN,
   /// C7: the log is compacted beyond the snapshot.
@@ -288,6 +294,23 @@ public enum PlantedBug {
         || this == AUTOMATIC_COMPACTION_IS_IGNORED
         || this == COMPACTION_IS_TOO_EAGER
         || this == FOLLOWERS_TRIM_THEIR_HISTORY;
+  }
+
+  /// Whether it needs snapshots that consist of parts.
+  public boolean isAboutParts() {
+    return this == MANIFEST_BEFORE_ITS_PARTS
+        || this == SHARED_PART_IS_DELETED
+        || this == STALE_PART_IS_REUSED;
+  }
+
+  /// Whether it is about how snapshots of either kind are stored and installed.
+  boolean isAboutSnapshots() {
+    return this == SNAPSHOT_HAS_THE_FOUNDERS_ONLY
+        || this == INSTALLS_AN_OLDER_SNAPSHOT
+        || this == SNAPSHOT_NOT_SYNCED
+        || this == INSTALLS_THE_FIRST_SNAPSHOT_AGAIN
+        || this == COMPACTS_BEYOND_THE_SNAPSHOT
+        || this == SNAPSHOT_IS_OFFERED_ONCE;
   }
 
   /// Whether it is about transactions.

@@ -85,6 +85,17 @@ public record RunPlan(
         && new SplittableRandom(~seed * 67).nextInt(4) == 0;
   }
 
+  /// Whether a node's state machine may write parts. In one run of eight none may, and in two more
+  /// only every other node may. An injected bug gets parts only if it concerns them, so that the
+  /// seeds that find the other bugs stay the same.
+  public boolean writesParts(int node) {
+    if (bug.isMistake() && !bug.isAboutSnapshots() && !bug.isAboutHistory()) {
+      return bug.isAboutParts();
+    }
+    int dice = new SplittableRandom(~seed * 73).nextInt(8);
+    return dice > 2 || dice == 1 + node % 2;
+  }
+
   public Placement placement(int node) {
     return hasPriorities()
         ? new Placement(new SplittableRandom(~seed * 71 + node).nextInt(3), "")

@@ -10,6 +10,10 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.scenario.EventScheduler;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,8 +58,12 @@ record Backup(Bytes file, long revision, List<Entry> entries) {
       if (snapshot.point().position().index() != keys.revision()) {
         return Optional.empty();
       }
-      Bytes file = Bytes.wrap(reading.read(0, (int) snapshot.bytes()));
-      return Optional.of(new Backup(file, keys.revision(), keys.entries()));
+      ByteArrayOutputStream file = new ByteArrayOutputStream();
+      reading.export(file, InputStream::transferTo);
+      return Optional.of(
+          new Backup(Bytes.wrap(file.toByteArray()), keys.revision(), keys.entries()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -65,6 +65,7 @@ final class BuggyStore implements KeyValueStore {
   private final Coverage coverage;
   private final NodeProcess process;
   private final ExpectedChanges ledger;
+  private final boolean mayWriteParts;
 
   /// The latest time that the store was told.
   private long latest;
@@ -88,6 +89,7 @@ final class BuggyStore implements KeyValueStore {
     this.coverage = cluster.coverage();
     this.honest = new KvStore(limits, budget(cluster));
     this.process = process;
+    this.mayWriteParts = cluster.plan().writesParts(process.machine().id());
   }
 
   private static ExpiryBudget budget(SimulatedCluster cluster) {
@@ -184,6 +186,16 @@ final class BuggyStore implements KeyValueStore {
   @Override
   public void onCorruption(Consumer<Throwable> report) {
     honest.onCorruption(report);
+  }
+
+  @Override
+  public boolean writesParts() {
+    return mayWriteParts && honest.writesParts();
+  }
+
+  @Override
+  public Optional<Scrub> scrub() {
+    return honest.scrub();
   }
 
   @Override

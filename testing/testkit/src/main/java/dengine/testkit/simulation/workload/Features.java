@@ -75,7 +75,9 @@ record Features(
         rolling,
         restore && parameters.learners() == 0, // a restore creates voters only
         mixed && parameters.nodes() > 1,
-        (bug == PlantedBug.NONE ? random.nextInt(4) > 0 : bug.isAboutHistory())
+        (bug == PlantedBug.NONE
+                ? random.nextInt(4) > 0
+                : bug.isAboutHistory() || bug.isAboutParts())
             ? Optional.of(bounds(random, parameters))
             : Optional.empty());
   }
