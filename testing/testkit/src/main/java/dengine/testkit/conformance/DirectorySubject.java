@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /// The subject for storage engines that keep their files in a local directory.
-record DirectorySubject(Opener opener) implements StorageSubject {
+record DirectorySubject(Opener opener, boolean supportsParts) implements StorageSubject {
 
   @Override
   public Set<Ability> abilities() {

@@ -19,6 +19,8 @@ import java.util.List;
 /// - A machine recognizes its own state. Discarding the state permanently resets the machine.
 /// - A [StateMachine#digest], if there is one, changes with the state. It is unaffected by batch
 ///   sizes, restarts and restores.
+/// - If the subject [writes parts][StateMachineSubject#writesParts], they restore the whole state,
+///   match their checksums and never change. No part of an earlier state is reused after a restore.
 ///
 /// The suite cannot detect a dependency on a clock or random value that happens to be constant
 /// within one process (the simulator finds some of these). Nor can it detect data races with
@@ -40,6 +42,9 @@ public final class StateMachineConformance {
     ofSnapshots.addAll(reopening.ofSnapshots());
     ofSnapshots.addAll(new RestoreRules<>(subject).checks());
     ofSnapshots.addAll(digests.ofSnapshots());
+    if (subject.writesParts()) {
+      ofSnapshots.addAll(new MachinePartRules<>(subject).checks());
+    }
     if (subject.takesSnapshots()) {
       checks.addAll(ofSnapshots);
     } else {

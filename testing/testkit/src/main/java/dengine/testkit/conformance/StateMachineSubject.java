@@ -34,6 +34,12 @@ public interface StateMachineSubject<M extends StateMachine> {
     return true;
   }
 
+  /// Whether the machine [writes parts][StateMachine#writesParts] at its newest version. If so, the
+  /// suite also checks the rules for parts.
+  default boolean writesParts() {
+    return false;
+  }
+
   /// Whether equal states produce byte-identical snapshots. This is optional but recommended,
   /// because the snapshots of different nodes can then be compared.
   default boolean writesEqualStatesEqually() {

@@ -16,6 +16,8 @@ import java.util.Map;
 /// - Identity: it is assigned once and survives a restart. Another node's data is rejected.
 /// - Snapshots: a snapshot becomes visible only when it is complete. An interrupted transfer
 ///   resumes where it stopped, and is rejected if the data does not match what was offered.
+/// - Parts, if the subject [supports them][StorageSubject#supportsParts]: snapshots share a part,
+///   which exists as long as one of them needs it. Its name, length and checksum identify it.
 /// - Faults: corrupt data is rejected and never served. A write or sync failure is permanent.
 ///
 /// Rules that need an ability the subject lacks are skipped and listed in [Conformance#leftOut].
@@ -27,16 +29,24 @@ public final class StorageEngineConformance {
   public static Conformance of(StorageSubject subject) {
     CrashRules crashes = new CrashRules(subject);
     DamageRules damages = new DamageRules(subject);
+    StoredPartRules parts = new StoredPartRules(subject);
+    List<Check> afterPowerCut = new ArrayList<>(crashes.afterPowerCut());
+    if (subject.supportsParts()) {
+      afterPowerCut.addAll(parts.afterPowerCut());
+    }
     Map<Ability, List<Check>> byAbility =
         Map.of(
             Ability.KILL, crashes.afterKill(),
-            Ability.POWER_CUT, crashes.afterPowerCut(),
+            Ability.POWER_CUT, afterPowerCut,
             Ability.DAMAGE, damages.afterDamage(),
             Ability.FAILURE, damages.afterFailure());
     List<Check> checks = new ArrayList<>(new LogRules(subject).checks());
     checks.addAll(new IdentityRules(subject).checks());
     checks.addAll(new SnapshotFileRules(subject).checks());
     checks.addAll(new TransferRules(subject).checks());
+    if (subject.supportsParts()) {
+      checks.addAll(parts.checks());
+    }
     List<LeftOut> leftOut = new ArrayList<>();
     for (Ability ability : Ability.values()) {
       List<Check> some = byAbility.getOrDefault(ability, List.of());

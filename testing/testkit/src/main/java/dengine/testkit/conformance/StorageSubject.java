@@ -26,6 +26,12 @@ public interface StorageSubject {
   /// The faults that this subject's storage locations can inject.
   Set<Ability> abilities();
 
+  /// Whether the snapshot store [supports parts][dengine.engine.spi.SnapshotStore#createParts]. If
+  /// so, the suite also checks the rules for parts.
+  default boolean supportsParts() {
+    return false;
+  }
+
   /// Creates an empty storage location.
   ///
   /// @param directory an existing empty directory, which the subject may ignore
@@ -34,7 +40,12 @@ public interface StorageSubject {
   /// Returns a subject for an engine that keeps its files in one directory on the local disk. It
   /// supports process kills and corruption. Power loss and sync failures need a simulated disk.
   static StorageSubject onDisk(Opener opener) {
-    return new DirectorySubject(opener);
+    return new DirectorySubject(opener, false);
+  }
+
+  /// Like [#onDisk], for an engine that [supports parts][#supportsParts].
+  static StorageSubject onDiskWithParts(Opener opener) {
+    return new DirectorySubject(opener, true);
   }
 
   /// Opens an engine in a directory.

@@ -21,7 +21,7 @@ record FileSubject() implements StorageSubject {
 
   /// The same engine on the disk of this machine.
   static StorageSubject real() {
-    return StorageSubject.onDisk(
+    return StorageSubject.onDiskWithParts(
         (directory, identity) ->
             FileStorageEngine.open(
                 directory,
@@ -32,6 +32,11 @@ record FileSubject() implements StorageSubject {
   @Override
   public Set<Ability> abilities() {
     return EnumSet.allOf(Ability.class);
+  }
+
+  @Override
+  public boolean supportsParts() {
+    return true;
   }
 
   @Override

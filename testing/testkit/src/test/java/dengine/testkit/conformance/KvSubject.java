@@ -48,6 +48,11 @@ record KvSubject(Function<Path, KeyValueStore> opener)
   }
 
   @Override
+  public boolean writesParts() {
+    return true;
+  }
+
+  @Override
   public Object digest(KeyValueStore machine) {
     return machine.stateHash();
   }
