@@ -8,13 +8,16 @@ import dengine.chaos.cluster.ServerLog;
 import dengine.chaos.cluster.TestClient;
 import dengine.chaos.machine.LoopDisk;
 import dengine.chaos.workload.SetWorkload;
+import dengine.client.GrpcClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -34,7 +37,8 @@ import picocli.CommandLine.Option;
 /// come a moment after such a start, during recovery and election.
 ///
 /// Two nodes use RocksDB, and one the in-memory store. In the end, each node must have exactly the
-/// writes that the cluster has.
+/// writes that the cluster has. The run fails unless both stores have written and deleted parts of
+/// snapshots, and RocksDB has linked some.
 ///
 /// The next cut goes on from there. With `--expect-loss yes` the nodes acknowledge before they sync
 /// (`MemFirst`), and the run passes only if cuts lose acknowledged writes: it proves that the check
@@ -77,6 +81,8 @@ final class PowerCutCommand implements Callable<Integer> {
       Pattern.compile("(contradicts|lacks|leads without) the committed entr|rule L5");
   private static final Pattern VIOLATION = Pattern.compile("invariant violated");
   private static final int RECEIVER = 1;
+  private static final List<TransferCut> TRANSFER_CUTS =
+      List.of(new TransferCut(2, true), new TransferCut(2, false), new TransferCut(3, true));
   private static final int LARGE_VALUE_BYTES = 8 << 10;
   private static final long DISK_BYTES = 1L << 30;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -88,6 +94,11 @@ final class PowerCutCommand implements Callable<Integer> {
 
   /// One cut in this many is followed by another one during the start.
   private static final int SECOND_CUT_EVERY = 4;
+
+  /// A cut that concerns a transfer of parts.
+  ///
+  /// @param midway whether it comes during the transfer, or just after it
+  private record TransferCut(int sender, boolean midway) {}
 
   @Option(names = "--cuts", paramLabel = "N", description = "How often the power is cut.")
   int cuts = 20;
@@ -115,8 +126,8 @@ final class PowerCutCommand implements Callable<Integer> {
       arity = "1",
       showDefaultValue = Help.Visibility.NEVER,
       description =
-          "Cut the power alternately while a follower on RocksDB receives a snapshot, and just "
-              + "after it has received one. Default: no.")
+          "Cut the power while a follower on RocksDB receives the parts of a snapshot from each "
+              + "store, and just after it has received them. Default: no.")
   ChaosMain.YesNo duringTransfer = ChaosMain.YesNo.NO;
 
   @Override
@@ -156,16 +167,17 @@ final class PowerCutCommand implements Callable<Integer> {
     private final List<LoopDisk> disks;
     private final SetWorkload writes = new SetWorkload();
     private final Random random = new Random(seed);
+    private final Queue<TransferCut> missingCuts = new ArrayDeque<>(TRANSFER_CUTS);
+    private final PartCoverage parts;
     private int done;
     private int duringStarts;
-    private int duringTransfers;
-    private int afterTransfers;
     private int lost;
     private int checksWithLoss;
 
     Run(ProcessCluster cluster, List<LoopDisk> disks) {
       this.cluster = cluster;
       this.disks = disks;
+      this.parts = new PartCoverage(cluster, ON_ROCKSDB);
     }
 
     void run() throws IOException, InterruptedException {
@@ -196,16 +208,24 @@ final class PowerCutCommand implements Callable<Integer> {
       for (int node : cluster.nodes()) {
         awaitAgreement(node);
       }
+      report();
+    }
+
+    private void report() {
       List<String> failures = expectLoss.isYes() ? List.of() : cluster.failures();
       System.out.printf(
           "%d power cuts of the whole cluster, %d of them during a start; %d writes tried, %d"
               + " acknowledged and there, %d acknowledged and lost (in %d checks)%n",
           done, duringStarts, writes.attempted(), writes.acknowledged(), lost, checksWithLoss);
+      System.out.println(parts);
       if (!failures.isEmpty()) {
         throw new IllegalStateException("not by a power cut: " + failures);
       }
       if (lacksTransferCut()) {
-        throw new IllegalStateException("the cuts missed the snapshot transfers");
+        throw new IllegalStateException("the cuts missed the snapshot transfers: " + missingCuts);
+      }
+      if (!parts.missing().isEmpty()) {
+        throw new IllegalStateException("the cuts missed the parts: " + parts.missing());
       }
       if (expectLoss.isYes() && lost == 0) {
         throw new IllegalStateException("nothing was lost although nothing was synced");
@@ -214,11 +234,13 @@ final class PowerCutCommand implements Callable<Integer> {
 
     /// A cut right after a sync loses nothing, and a transfer may end before the cut.
     private boolean needsExtraCut() {
-      return ((expectLoss.isYes() && lost == 0) || lacksTransferCut()) && done < cuts + EXTRA_CUTS;
+      boolean lacksLoss = expectLoss.isYes() && lost == 0;
+      return (lacksLoss || lacksTransferCut() || !parts.missing().isEmpty())
+          && done < cuts + EXTRA_CUTS;
     }
 
     private boolean lacksTransferCut() {
-      return duringTransfer.isYes() && (duringTransfers == 0 || afterTransfers == 0);
+      return duringTransfer.isYes() && !missingCuts.isEmpty();
     }
 
     /// Writes large values until RocksDB creates a table file. Otherwise its whole state would stay
@@ -235,35 +257,55 @@ final class PowerCutCommand implements Callable<Integer> {
     }
 
     private void freezeInTransfer() throws IOException {
-      cluster.kill(RECEIVER);
-      List<ServerLog> senders = new ArrayList<>();
-      for (int node : cluster.nodes()) {
-        if (node != RECEIVER) {
-          senders.add(ServerLog.fromNow(cluster.log(node)));
-        }
-      }
-      for (ServerLog sender : senders) {
-        Await.await("the log to be compacted", PATIENCE)
-            .until(() -> sender.events("snapshot-taken").size() >= 3);
-      }
+      TransferCut wanted =
+          missingCuts.isEmpty()
+              ? TRANSFER_CUTS.get(done % TRANSFER_CUTS.size())
+              : missingCuts.element();
+      fallBehind(wanted.sender());
       ServerLog log = ServerLog.fromNow(cluster.log(RECEIVER));
       DataDirectory data = new DataDirectory(cluster.data(RECEIVER));
-      boolean midway = duringTransfers <= afterTransfers;
       cluster.start(RECEIVER);
       Await.await("a snapshot transfer", PATIENCE)
           .until(
               () ->
                   !log.events("snapshot-fetched").isEmpty()
-                      || (midway
+                      || (wanted.midway()
                           && !log.events("snapshot-fetch").isEmpty()
-                          && data.receivedBytes() > 0));
+                          && data.receivedBytes()
+                              > ServerLog.number(log.events("snapshot-fetch").getLast(), "from")));
       cluster.freezeAll();
-      if (log.events("snapshot-fetched").isEmpty()) {
-        duringTransfers++;
-        System.out.printf("cut after %d bytes of a snapshot%n", data.receivedBytes());
-      } else {
-        afterTransfers++;
-        System.out.println("cut just after a snapshot arrived");
+      boolean midway = log.events("snapshot-fetched").isEmpty();
+      int sender = (int) ServerLog.number(log.events("snapshot-fetch").getLast(), "peer");
+      Optional<String> format = midway ? data.incomingFormat() : data.snapshotFormat();
+      if (format.isPresent()) {
+        missingCuts.remove(new TransferCut(sender, midway));
+      }
+      System.out.printf(
+          "cut %s a snapshot from node %d, format: %s%n",
+          midway ? "after " + data.receivedBytes() + " bytes of" : "just after",
+          sender,
+          format.orElse("single file"));
+    }
+
+    /// Stops the receiver until it needs a snapshot from this sender. The values are large
+    /// meanwhile, because the receiver skips the parts that it has.
+    private void fallBehind(int sender) throws IOException {
+      cluster.kill(RECEIVER);
+      ServerLog log = ServerLog.fromNow(cluster.log(sender));
+      writes.padValuesTo(LARGE_VALUE_BYTES);
+      Await.await("the log to be compacted", PATIENCE)
+          .until(() -> log.events("snapshot-taken").size() >= 3);
+      writes.padValuesTo(0);
+      try (GrpcClient operator = cluster.client(cluster.endpoints()).connect()) {
+        Await.await("node " + sender + " to lead", PATIENCE)
+            .ignoreExceptionsInstanceOf(DEngineException.class)
+            .until(
+                () -> {
+                  if (cluster.awaitLeader(PATIENCE) != sender) {
+                    operator.admin().transferLeadership(sender);
+                  }
+                  return cluster.awaitLeader(PATIENCE) == sender;
+                });
       }
     }
 
@@ -290,6 +332,7 @@ final class PowerCutCommand implements Callable<Integer> {
 
     private void cutPower() throws IOException {
       cluster.freezeAll();
+      parts.observe();
       for (LoopDisk disk : disks) {
         disk.losePower();
       }

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
 final class UpgradeCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final String NEW_VERSION = "2.4";
+  private static final String NEW_VERSION = "2.5";
 
   /// Release 0.2.0 cannot read the identity file. Later releases find the cluster version in it.
   private static final Pattern TOO_NEW =

@@ -1,11 +1,15 @@
 package dengine.chaos.cluster;
 
+import dengine.engine.spi.SnapshotPart;
+import dengine.engine.spi.SnapshotParts;
+import dengine.engine.spi.StorageException;
+import dengine.storage.Disk;
+import dengine.storage.SnapshotFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -33,14 +37,62 @@ public record DataDirectory(Path path) {
         .orElse(0);
   }
 
-  /// How many bytes of an incoming snapshot have arrived; 0 if none is being received.
+  /// Up to which offset an incoming snapshot is on disk; 0 if none is being received. Parts that
+  /// the node already had count too.
   public long receivedBytes() {
-    return files(".part").stream().mapToLong(DataDirectory::size).sum();
+    Optional<Path> file = incoming();
+    if (file.isEmpty()) {
+      return 0;
+    }
+    try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file.get())) {
+      return size(file.get()) + snapshot.parts().map(DataDirectory::receivedBytes).orElse(0L);
+    } catch (StorageException incompleteSingleFile) {
+      return size(file.get());
+    }
   }
 
-  /// The largest complete snapshot.
-  public Optional<Path> snapshot() {
-    return files(".snap").stream().max(Comparator.comparingLong(DataDirectory::size));
+  private static long receivedBytes(SnapshotParts parts) {
+    long bytes = 0;
+    for (SnapshotPart part : parts.list()) {
+      Path file = parts.file(part);
+      if (!Files.exists(file)) {
+        return bytes + size(Path.of(file.toString().replaceFirst("\\.dat$", ".part")));
+      }
+      bytes += part.bytes();
+    }
+    return bytes;
+  }
+
+  /// The format of the parts that are being received; empty if there are none.
+  public Optional<String> incomingFormat() {
+    return incoming().flatMap(DataDirectory::format);
+  }
+
+  /// The format of the parts of the newest snapshot; empty if there are none.
+  public Optional<String> snapshotFormat() {
+    return snapshots(".snap").reduce((_, newer) -> newer).flatMap(DataDirectory::format);
+  }
+
+  private static Optional<String> format(Path file) {
+    try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
+      return snapshot.parts().map(SnapshotParts::format);
+    } catch (StorageException incompleteOrDeleted) {
+      return Optional.empty();
+    }
+  }
+
+  private Optional<Path> incoming() {
+    return snapshots(".part").findFirst();
+  }
+
+  private Stream<Path> snapshots(String extension) {
+    return files(extension).stream()
+        .filter(file -> file.getFileName().toString().startsWith("snapshot-"));
+  }
+
+  /// The complete parts of all snapshots.
+  public List<Path> parts() {
+    return files(".dat");
   }
 
   /// The table files of RocksDB.

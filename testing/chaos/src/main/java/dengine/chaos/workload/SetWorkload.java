@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -84,9 +85,14 @@ public final class SetWorkload {
     return Bytes.of(PREFIX + "%09d".formatted(number));
   }
 
+  /// The padding is random, or RocksDB would compress it to almost nothing.
   private static String value(int number, int length) {
-    String text = "value " + number + " ";
-    return text + ".".repeat(Math.max(0, length - text.length()));
+    StringBuilder text = new StringBuilder("value " + number + " ");
+    SplittableRandom random = new SplittableRandom(number);
+    while (text.length() < length) {
+      text.append((char) random.nextInt('a', 'z' + 1));
+    }
+    return text.toString();
   }
 
   /// Pads the values of later writes to this many bytes, so that the log grows faster.
