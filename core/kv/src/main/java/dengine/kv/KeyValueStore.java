@@ -216,8 +216,8 @@ public interface KeyValueStore extends StateMachine {
   /// Like [#defragment()], but also works on a nearly full disk. The latest snapshot may link to
   /// the store's old files, whose space is then freed only by the next snapshot.
   ///
-  /// @param takeSnapshot called whenever the store needs that space to continue. It returns after
-  ///     the node has replaced its snapshot
+  /// @param takeSnapshot called whenever the store needs that space to continue, and at the end.
+  ///     It returns after the node has replaced its snapshot
   default void defragment(Runnable takeSnapshot) {
     defragment();
   }

@@ -66,6 +66,9 @@ final class ManualCompaction {
                   + " free some disk space first")
               .formatted(database.disk.free(), database.path));
     }
+    if (outcome == Outcome.DONE && database.layout == Layout.SPLIT) {
+      releaseFiles.run();
+    }
     return outcome == Outcome.DONE;
   }
 

@@ -65,6 +65,7 @@ class RocksStoreNodeTest {
     }
 
     RocksStore store = open();
+    store.setLinkSnapshots(false); // a snapshot does not read the tables that it links
     try (EmbeddedEngine engine = ready(EmbeddedEngine.builder(config()).store(store))) {
       // Otherwise a background compaction may find the corruption first.
       store.defragment();
@@ -78,7 +79,7 @@ class RocksStoreNodeTest {
       }
 
       assertThatThrownBy(() -> engine.terminated().get(60, TimeUnit.SECONDS))
-          .hasMessageContainingAll("Corruption", "contains the file STATE");
+          .hasMessageContainingAll("checksum", "contains the file STATE");
     }
   }
 
