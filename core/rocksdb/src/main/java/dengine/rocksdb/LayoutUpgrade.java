@@ -61,7 +61,10 @@ final class LayoutUpgrade {
             + source.total("rocksdb.cur-size-all-mem-tables");
     boolean isInline = size <= MAX_INLINE_BYTES && applied.liveBytes() <= MAX_INLINE_BYTES;
     DiskSpace disk = files.disk();
-    long needed = size + size / 8 + disk.workingBytes() / (isInline ? 2 : 1);
+    // The copy must not make the quota reject writes, because it takes a write to switch to it.
+    long spare =
+        files.options().limits().maxDataBytes() == 0 ? disk.reserve() : disk.workingBytes();
+    long needed = size + size / 8 + (isInline ? disk.workingBytes() / 2 : spare);
     if (disk.isKnown() && disk.free() < needed) {
       postpone(
           source, "it needs %d bytes of free space, but has %d".formatted(needed, disk.free()));

@@ -23,6 +23,9 @@ import org.jetbrains.annotations.ApiStatus;
 @SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class PartsConverter implements SnapshotParts.Converter {
 
+  /// Creates the converter, which has no state.
+  public PartsConverter() {}
+
   @Override
   public String format() {
     return PartsDirectory.FORMAT;

@@ -7,6 +7,7 @@ final class Threads {
 
   /// Waits for a thread that has been told to stop. An interrupt does not end the wait, because the
   /// thread may still be using files or native memory that the caller is about to release.
+  @SuppressWarnings("ThreadJoinLoop") // it suggests Guava, which this module does not use
   static void join(Thread thread) {
     boolean interrupted = false;
     while (thread.isAlive()) {
