@@ -141,6 +141,7 @@ final class Repair {
   /// Like [#resume], for a node whose own snapshot has turned out to be corrupt at startup.
   Runnable startWithoutState(Throwable cause) {
     corruption = cause;
+    trustedIndex = Long.MAX_VALUE; // nothing wrong was served, so watches only need to wait
     Runnable firstTurn = awaitSnapshot("its state is corrupt: " + cause.getMessage(), 0);
     started(true);
     return firstTurn;
