@@ -136,6 +136,7 @@ public final class Node implements AutoCloseable {
     loop.replicas().start(quarantine, corruption, stateMachine.digest().isPresent());
     loop.components().applier().postNextDeadline();
     stateMachine.onCorruption(loop.replicas()::corrupt);
+    stateMachine.onSnapshotOutdated(loop.components().snapshots().taker()::renew);
     loop.components().snapshots().taker().setMemoryBudget(memory);
     life.start(loop, receiver());
   }

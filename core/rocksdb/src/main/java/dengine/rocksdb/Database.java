@@ -47,6 +47,7 @@ final class Database {
   final DiskSpace disk;
   final long writeBufferBytes;
   final GapFinder gaps = new GapFinder(this);
+  final CompactionGuard guard = new CompactionGuard(this);
   final List<SnapshotView> openViews = new CopyOnWriteArrayList<>();
 
   /// Receives a copy of every write; null if no conversion is running. Belongs to the writer.
@@ -199,8 +200,11 @@ final class Database {
       long bytes = batch.getDataSize() + (long) ENTRY_BYTES * batch.count();
       openViews.forEach(view -> view.beforeWrite(bytes));
     }
-    while (!tryWrite(batch)) {
+    for (long attempt = 1; !tryWrite(batch); attempt++) {
       LockSupport.parkNanos(this, STALL_NANOS);
+      if (attempt % (CompactionGuard.PERIOD_NANOS / STALL_NANOS) == 0) {
+        guard.check(); // no other thread does that for a database that is still being built
+      }
     }
   }
 

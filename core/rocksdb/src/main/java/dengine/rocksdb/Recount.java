@@ -38,7 +38,7 @@ final class Recount {
     Recount recount = new Recount(database, snapshot);
     while (recount.advance(STEP_BYTES)) {
       if (cancelled.getAsBoolean()) {
-        throw new CancellationException("the store was closed");
+        throw new CancellationException("the recount was cancelled");
       }
     }
     return recount;

@@ -115,6 +115,7 @@ public final class RocksStore implements KeyValueStore {
 
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
   private volatile Consumer<Throwable> corruption = unused -> {};
+  private volatile Runnable renewSnapshot = () -> {};
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
 
@@ -156,6 +157,7 @@ public final class RocksStore implements KeyValueStore {
             published::retainIfOpen,
             () -> history.current().bytes(),
             compaction,
+            () -> renewSnapshot.run(),
             this::reportIfCorrupt);
     published.set(new ReadSnapshot(database, applied, nextDue, leases));
   }
@@ -330,6 +332,11 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public void onCorruption(Consumer<Throwable> report) {
     corruption = report;
+  }
+
+  @Override
+  public void onSnapshotOutdated(Runnable request) {
+    renewSnapshot = request;
   }
 
   private void reportIfCorrupt(Database source, StorageException failure) {
@@ -652,8 +659,13 @@ public final class RocksStore implements KeyValueStore {
   @Override
   public void defragment(Runnable takeSnapshot) {
     Database source = published.peek().database;
+    Runnable releaseFiles =
+        () -> {
+          renewSnapshot.run();
+          takeSnapshot.run();
+        };
     try {
-      if (!compaction.run(source, this::eraseCompactedHistory, takeSnapshot)) {
+      if (!compaction.run(source, this::eraseCompactedHistory, releaseFiles)) {
         throw closed();
       }
     } catch (StorageException failed) {

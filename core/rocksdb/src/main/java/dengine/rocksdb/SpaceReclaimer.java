@@ -6,14 +6,12 @@ import dengine.rocksdb.ManualCompaction.Slice;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.TimeUnit;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.MutableColumnFamilyOptions;
-import org.rocksdb.RocksDBException;
 
 /// The background thread that keeps compactions within the free disk space, and frees the space of
 /// compacted history and deleted records. A full store gets few writes, so this cannot wait for
@@ -21,13 +19,10 @@ import org.rocksdb.RocksDBException;
 final class SpaceReclaimer {
 
   private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
-  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final int IDLE_TICKS = 4;
 
-  /// RocksDB retries a compaction that had no space every second.
-  private static final int BLOCKED_TICKS = 20;
-
-  private static final int UNLIMITED_FILES = 1 << 20;
+  /// How long to wait for the writes to pause, at most.
+  private static final int PATIENT_TICKS = 120;
 
   /// Less garbage is not worth a flush or a compaction.
   private static final long MIN_GARBAGE_BYTES = 8 << 20;
@@ -35,6 +30,7 @@ final class SpaceReclaimer {
   private final Supplier<@Nullable ReadSnapshot> latest;
   private final LongSupplier historyBytes;
   private final ManualCompaction compaction;
+  private final Runnable renewSnapshot;
   private final RocksChangeLog.Failures failures;
   private final Thread thread =
       Thread.ofPlatform().name("dengine-rocksdb-space").daemon().unstarted(this::run);
@@ -47,10 +43,17 @@ final class SpaceReclaimer {
     final Deque<Slice> slices = new ArrayDeque<>();
     long revision = -1;
     int idleTicks;
-    long backgroundErrors;
-    int blockedTicks;
-    long maxLiveBytes;
+    long maxLiveBytes = -1;
+    int garbageTicks;
     boolean hasWarned;
+
+    /// The size of each table file at the last tick. Null unless the disk was nearly full then.
+    @Nullable Map<String, Long> tables;
+
+    /// The size of the files that were deleted since the last request for a snapshot.
+    long deletedFileBytes;
+
+    int ticksSinceRenewal = PATIENT_TICKS;
 
     Progress(Database database) {
       this.database = database;
@@ -62,10 +65,12 @@ final class SpaceReclaimer {
       Supplier<@Nullable ReadSnapshot> latest,
       LongSupplier historyBytes,
       ManualCompaction compaction,
+      Runnable renewSnapshot,
       RocksChangeLog.Failures failures) {
     this.latest = latest;
     this.historyBytes = historyBytes;
     this.compaction = compaction;
+    this.renewSnapshot = renewSnapshot;
     this.failures = failures;
   }
 
@@ -82,7 +87,7 @@ final class SpaceReclaimer {
 
   private void run() {
     while (!closed) {
-      LockSupport.parkNanos(this, TICK_NANOS);
+      LockSupport.parkNanos(this, CompactionGuard.PERIOD_NANOS);
       ReadSnapshot snapshot = closed ? null : latest.get();
       if (snapshot != null) {
         Database database = snapshot.database;
@@ -105,12 +110,12 @@ final class SpaceReclaimer {
     state.idleTicks = applied.revision() == state.revision ? state.idleTicks + 1 : 0;
     state.revision = applied.revision();
     try {
-      database.limitCompactions();
-      keepWritesGoing(state);
+      database.guard.check();
+      freeRecords(state, applied.liveBytes());
       if (database.layout == Layout.SPLIT) {
         freeHistory(state);
+        freeLinkedFiles(state);
       }
-      freeRecords(state, applied.liveBytes());
     } catch (StorageException failure) {
       failures.report(database, failure);
       LOG.log(
@@ -119,34 +124,6 @@ final class SpaceReclaimer {
               "event=reclaim-failed database=%s cause=\"%s\""
                   .formatted(database.path, RocksErrors.withoutAdvice(failure)));
       state.hasWarned = true;
-    }
-  }
-
-  /// RocksDB stops writes when too many files wait for a compaction. If that has no space, the
-  /// deletes that would free some must not wait for it. RocksDB counts each attempt as an error.
-  private static void keepWritesGoing(Progress state) {
-    long errors = state.database.property(Family.METADATA, "rocksdb.background-errors");
-    boolean wasBlocked = state.blockedTicks > 0;
-    state.blockedTicks =
-        errors > state.backgroundErrors ? BLOCKED_TICKS : Math.max(0, state.blockedTicks - 1);
-    state.backgroundErrors = errors;
-    if (wasBlocked != (state.blockedTicks > 0)) {
-      setMaxNewFiles(state.database, wasBlocked ? DatabaseOptions.MAX_NEW_FILES : UNLIMITED_FILES);
-    }
-  }
-
-  private static void setMaxNewFiles(Database database, int files) {
-    try {
-      for (ColumnFamilyHandle family : database.handles()) {
-        database.db.setOptions(
-            family,
-            MutableColumnFamilyOptions.builder()
-                .setLevel0SlowdownWritesTrigger(files)
-                .setLevel0StopWritesTrigger(files)
-                .build());
-      }
-    } catch (RocksDBException e) {
-      throw RocksErrors.of("changing the options", database.path, e);
     }
   }
 
@@ -165,12 +142,21 @@ final class SpaceReclaimer {
   /// disk and the deletes have ended, this rewrites the records, one slice per tick.
   private void freeRecords(Progress state, long liveBytes) {
     Database database = state.database;
+    if (state.maxLiveBytes < 0) {
+      // Records may have been deleted before the start.
+      state.maxLiveBytes =
+          database.layout == Layout.SPLIT
+              ? database.property(Family.RECORDS, "rocksdb.live-sst-files-size")
+              : 0;
+    }
     state.maxLiveBytes = Math.max(state.maxLiveBytes, liveBytes);
     long deleted = state.maxLiveBytes - liveBytes;
     DiskSpace disk = database.disk;
-    if (deleted >= Math.max(MIN_GARBAGE_BYTES, liveBytes / 8)
-        && state.idleTicks >= IDLE_TICKS
-        && disk.free() < disk.reserve() + deleted) {
+    boolean isWorthIt =
+        deleted >= Math.max(MIN_GARBAGE_BYTES, liveBytes / 8)
+            && disk.free() < disk.reserve() + deleted;
+    state.garbageTicks = isWorthIt ? state.garbageTicks + 1 : 0;
+    if (isWorthIt && (state.idleTicks >= IDLE_TICKS || state.garbageTicks >= PATIENT_TICKS)) {
       state.maxLiveBytes = liveBytes;
       state.slices.clear();
       state.slices.addAll(ManualCompaction.prepare(database));
@@ -178,10 +164,37 @@ final class SpaceReclaimer {
     // The latest snapshot links to the old files, so at first this only uses space.
     Slice next = state.slices.peek();
     if (next != null
-        && state.blockedTicks == 0
+        && !database.guard.isBlocked()
         && disk.free() > disk.workingBytes() / 4 * 3
         && compaction.compact(database, next) != Outcome.NO_SPACE) {
       state.slices.remove();
+    }
+  }
+
+  /// A deleted file keeps its space while a snapshot links to it, and the next snapshot of a full
+  /// store may be an hour away. So this asks for one.
+  private void freeLinkedFiles(Progress state) {
+    DiskSpace disk = state.database.disk;
+    state.ticksSinceRenewal = Math.min(PATIENT_TICKS, state.ticksSinceRenewal + 1);
+    if (disk.free() >= disk.reserve()) {
+      state.tables = null;
+      return;
+    }
+    Map<String, Long> tables = new HashMap<>();
+    state.database.db.getLiveFilesMetaData().forEach(it -> tables.put(it.fileName(), it.size()));
+    if (state.tables == null) {
+      state.deletedFileBytes = MIN_GARBAGE_BYTES; // unknown
+    } else {
+      state.tables.keySet().removeAll(tables.keySet());
+      state.tables.values().forEach(bytes -> state.deletedFileBytes += bytes);
+    }
+    state.tables = tables;
+    boolean isUrgent = state.idleTicks >= IDLE_TICKS || disk.free() < disk.workingBytes();
+    if (state.deletedFileBytes >= MIN_GARBAGE_BYTES
+        && state.ticksSinceRenewal >= (isUrgent ? IDLE_TICKS : PATIENT_TICKS)) {
+      state.deletedFileBytes = 0;
+      state.ticksSinceRenewal = 0;
+      renewSnapshot.run();
     }
   }
 }

@@ -39,9 +39,13 @@ final class DiskUsageTest {
 
   @BeforeEach
   void open() {
+    open(MIB);
+  }
+
+  private void open(long writeBufferBytes) {
     RocksOptions options =
         RocksOptions.of(directory.resolve("state"))
-            .withWriteBufferBytes(MIB)
+            .withWriteBufferBytes(writeBufferBytes)
             .withBlockCacheBytes(MIB);
     DiskSpace disk = new DiskSpace(() -> DISK_BYTES, free::get, MIB);
     store = TestStores.withHistory(RocksStore.open(options, FixedLog.BUDGET, disk, false), PARTS);
@@ -149,6 +153,37 @@ final class DiskUsageTest {
     compactHistory();
 
     await().atMost(HANG).until(() -> tableBytes() < 3 * MIB);
+  }
+
+  @Test
+  void aFullStoreAsksForASnapshotOnceItHasDeletedFiles() {
+    AtomicLong tablesAtRequest = new AtomicLong();
+    store.onSnapshotOutdated(() -> tablesAtRequest.set(store.footprint().heldBytes()));
+    TestStores.fill(store, 20, MIB);
+    free.set(250 * MIB);
+    await().atMost(HANG).until(() -> tablesAtRequest.get() > 15 * MIB);
+
+    deleteKeys(20);
+    compactHistory();
+
+    await().atMost(HANG).until(() -> tablesAtRequest.get() < 11 * MIB);
+  }
+
+  @Test
+  void keysThatWereDeletedBeforeTheStartAreFreedToo() throws IOException {
+    store.close();
+    open(64 * MIB); // too few flushes to cause a compaction
+    TestStores.fill(store, 20, MIB);
+    store.defragment();
+    deleteKeys(20);
+    compactHistory();
+    store.close();
+    free.set(250 * MIB);
+    long before = tableBytes();
+
+    open(64 * MIB);
+
+    await().atMost(HANG).until(() -> tableBytes() < before - 19 * MIB);
   }
 
   @Test

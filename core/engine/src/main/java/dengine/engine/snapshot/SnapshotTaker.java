@@ -73,6 +73,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private volatile boolean olderAreWrong;
 
   private final AtomicBoolean portableRequested = new AtomicBoolean();
+  private final AtomicBoolean renewalRequested = new AtomicBoolean();
   private volatile boolean mismatchTolerated;
   private volatile boolean cleanupDue;
   private volatile boolean closing;
@@ -88,6 +89,9 @@ public final class SnapshotTaker implements Applier.Progress {
 
   /// Whether a request in progress needs a snapshot that every state machine can restore.
   private boolean portable;
+
+  /// Whether a snapshot is needed even if the newest one covers everything applied.
+  private boolean renewing;
 
   private long lastIndex;
   private long lastBytes;
@@ -133,6 +137,12 @@ public final class SnapshotTaker implements Applier.Progress {
   CompletableFuture<Snapshot> requestPortable() {
     portableRequested.set(true);
     return request();
+  }
+
+  /// Replaces the newest snapshot soon, even if it covers everything applied.
+  public void renew() {
+    renewalRequested.set(true);
+    worker.wake();
   }
 
   /// Verifies the state against its digest, unless taking a snapshot does that anyway.
@@ -288,7 +298,11 @@ public final class SnapshotTaker implements Applier.Progress {
     countFromReceived();
     long now = node.clock().nanoTime();
     long next = setThresholds(now);
-    boolean due = isDue(now) || node.unreadable().containsNewest(appliedIndex);
+    boolean due =
+        isDue(now)
+            || renewing
+            || renewalRequested.get()
+            || node.unreadable().containsNewest(appliedIndex);
     if (!requests.isEmpty() || (due && !unsupported && backoff.isOver(now))) {
       requestView();
       return Long.MAX_VALUE;
@@ -354,6 +368,7 @@ public final class SnapshotTaker implements Applier.Progress {
       inProgress.add(next);
     }
     portable = portableRequested.getAndSet(false) || (portable && outdatedViews > 0);
+    renewing |= renewalRequested.getAndSet(false);
     views.accept(this::answer);
   }
 
@@ -382,6 +397,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private void finish(Applier.ViewResult.Taken taken, StateMachine.View view) throws IOException {
     Optional<SnapshotPoint> point = taken.point();
     if (point.isEmpty()) {
+      renewing = false;
       if (inProgress.isEmpty()) {
         // Not a failure, but checking all the time would be useless.
         backoff.failed(node.clock().nanoTime());
@@ -391,24 +407,30 @@ public final class SnapshotTaker implements Applier.Progress {
     }
     Optional<Snapshot> newest = node.store().latest();
     if (newest.isPresent() && isCurrent(newest.get(), point.get().position())) {
+      renewing = false;
       complete(newest.get());
       return;
     }
     Snapshot written = write(point.get(), view, taken);
+    renewing = false;
     backoff.succeeded();
     node.unreadable().remove(point.get().position());
     long entries = Math.max(1, point.get().position().index() - lastIndex);
     adaptPolicy(written, Math.max(1, (taken.totalBytes() - lastBytes) / entries));
     remember(point.get().position().index(), taken.totalBytes());
     node.loop().post(new Event.SnapshotTaken(point.get(), taken.keepFrom()), false);
-    complete(written);
-    deleteOld(Math.max(appliedIndex, point.get().position().index()));
+    try {
+      deleteOld(Math.max(appliedIndex, point.get().position().index()));
+    } finally {
+      complete(written); // last, because the caller may be waiting for the space
+    }
   }
 
   private boolean isCurrent(Snapshot newest, Position wanted) {
     long index = newest.point().position().index();
     return index > wanted.index()
         || (index == wanted.index()
+            && !renewing
             && !node.unreadable().contains(newest)
             && !(portable && cost.isNative()));
   }

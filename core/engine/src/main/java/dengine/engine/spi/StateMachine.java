@@ -275,6 +275,13 @@ public interface StateMachine extends AutoCloseable {
   /// @param report may be called from any thread, and more than once
   default void onCorruption(Consumer<Throwable> report) {}
 
+  /// Gives the machine a way to ask for a new snapshot, even if nothing was applied since the last
+  /// one. A machine whose snapshots link to its files needs that to free the space of files that it
+  /// has deleted. Called once, when the node starts.
+  ///
+  /// @param request does not block, and may be called from any thread
+  default void onSnapshotOutdated(Runnable request) {}
+
   /// Releases the machine's resources. No further calls are made.
   @Override
   default void close() {}

@@ -530,6 +530,11 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
+  public void onSnapshotOutdated(Runnable request) {
+    inner.onSnapshotOutdated(request);
+  }
+
+  @Override
   public void close() {
     inner.close();
   }

@@ -290,6 +290,11 @@ public final class DeduplicatingMachine implements StateMachine {
   }
 
   @Override
+  public void onSnapshotOutdated(Runnable request) {
+    inner.onSnapshotOutdated(request);
+  }
+
+  @Override
   public void close() {
     inner.close();
   }

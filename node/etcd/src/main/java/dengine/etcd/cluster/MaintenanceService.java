@@ -2,8 +2,6 @@ package dengine.etcd.cluster;
 
 import dengine.api.ClusterMember;
 import dengine.api.KeyRange;
-import dengine.api.Transaction;
-import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.Capacity;
@@ -16,7 +14,6 @@ import dengine.etcd.kv.KvMessages;
 import dengine.etcd.kv.RangePages;
 import dengine.etcd.sort.ScratchSpace;
 import dengine.grpc.call.Calls;
-import dengine.kv.TransactionCommand;
 import dengine.proto.etcd.AlarmMember;
 import dengine.proto.etcd.AlarmRequest;
 import dengine.proto.etcd.AlarmResponse;
@@ -59,9 +56,6 @@ public record MaintenanceService(
   /// The server version that clients see. With `RejectOldCluster`, etcd's Go client 3.7 requires
   /// 3.6. Kubernetes requires 3.5.13 to request the progress of watches.
   public static final String RELEASE = "3.6.0";
-
-  private static final System.Logger LOG = System.getLogger(MaintenanceService.class.getName());
-  private static final Duration EMPTY_WRITE_TIMEOUT = Duration.ofSeconds(5);
 
   public MaintenanceService(EtcdContext context, OperatorCalls calls, ScratchSpace scratch) {
     this(context, calls, scratch, new Semaphore(1));
@@ -145,35 +139,18 @@ public record MaintenanceService(
             throw EtcdErrors.error(Status.FAILED_PRECONDITION, "etcdserver: already defragmenting");
           }
           try {
+            // The old files keep their space until no snapshot links to them.
             Runnable takeSnapshot =
                 () -> {
                   var unused = admin.withDeadline(Duration.ofHours(1)).createSnapshot();
                 };
-            context.store().defragment(() -> renewSnapshot(takeSnapshot));
+            context.store().defragment(takeSnapshot);
             takeSnapshot.run();
           } finally {
             defragmenting.release();
           }
           return DefragmentResponse.newBuilder().setHeader(context.header()).build();
         });
-  }
-
-  /// Replaces the snapshot that links to the store's old files. A node takes no second snapshot at
-  /// the same index, so an empty transaction advances the index first.
-  private void renewSnapshot(Runnable takeSnapshot) {
-    byte[] nothing = new TransactionCommand(Transaction.of()).encode();
-    try {
-      var unused = context.node().proposeViaLeader(nothing, EMPTY_WRITE_TIMEOUT);
-      context.node().awaitReadable(EMPTY_WRITE_TIMEOUT);
-    } catch (NodeException e) {
-      // Defragmenting is local, and must also work without a quorum.
-      LOG.log(
-          System.Logger.Level.WARNING,
-          () ->
-              "event=defragment-incomplete detail=\"the old files may remain until the next"
-                  + " snapshot\" cause=\"%s\"".formatted(e.getMessage()));
-    }
-    takeSnapshot.run();
   }
 
   @Override

@@ -163,6 +163,11 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   @Override
+  public void onSnapshotOutdated(Runnable request) {
+    machine.onSnapshotOutdated(request);
+  }
+
+  @Override
   public Optional<View> view() {
     try {
       return machine.view().map(CheckedView::new);

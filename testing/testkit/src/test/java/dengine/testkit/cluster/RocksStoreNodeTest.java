@@ -83,6 +83,42 @@ class RocksStoreNodeTest {
     }
   }
 
+  @Test
+  void defragmentingAnIdleNodeFreesTheFilesOfItsSnapshot() throws IOException {
+    byte[] value = new byte[100_000];
+    Random random = new Random(1);
+    RocksStore store = open();
+    try (EmbeddedEngine engine = ready(EmbeddedEngine.builder(config()).store(store))) {
+      for (int i = 0; i < 40; i++) {
+        random.nextBytes(value);
+        engine.client().put(Bytes.of("key" + i), Bytes.of(value));
+      }
+      engine.admin().createSnapshot();
+      for (int i = 0; i < 40; i++) {
+        engine.client().delete("key" + i);
+      }
+      engine.client().compact(engine.client().put("last", "value"));
+      engine.admin().createSnapshot();
+      assertThat(snapshotBytes()).isGreaterThan(4_000_000);
+
+      store.defragment(() -> engine.admin().createSnapshot());
+
+      assertThat(snapshotBytes()).isLessThan(500_000);
+    }
+    try (EmbeddedEngine engine = start()) {
+      assertThat(engine.client().get("last").map(KeyValue::text)).contains("value");
+    }
+  }
+
+  private long snapshotBytes() throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("node"))) {
+      return files
+          .filter(file -> file.getFileName().toString().startsWith("part-"))
+          .mapToLong(file -> file.toFile().length())
+          .sum();
+    }
+  }
+
   private void flipBitInLargestTable() throws IOException {
     try (Stream<Path> files = Files.walk(directory.resolve("state"))) {
       Path table =

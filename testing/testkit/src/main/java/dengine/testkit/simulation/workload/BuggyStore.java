@@ -189,6 +189,11 @@ final class BuggyStore implements KeyValueStore {
   }
 
   @Override
+  public void onSnapshotOutdated(Runnable request) {
+    honest.onSnapshotOutdated(request);
+  }
+
+  @Override
   public boolean writesParts() {
     return mayWriteParts && honest.writesParts();
   }
