@@ -328,7 +328,7 @@ power-cut() {
 
 # Power cuts while a follower receives a snapshot, and just afterwards.
 power-cut-transfer() {
-  testing/chaos/run power-cut --cuts 2 --seed 1 --during-transfer yes
+  testing/chaos/run power-cut --cuts 3 --seed 1 --during-transfer yes
 }
 
 # The proof that `power-cut` can fail: with deferred syncs, the cuts must lose something.

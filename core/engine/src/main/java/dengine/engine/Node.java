@@ -101,8 +101,7 @@ public final class Node implements AutoCloseable {
         new DataQuota(identity.nodeId(), stateMachine, id -> membership().membership().isVoter(id));
     this.quarantine = storage.meta().quarantine();
     quarantine.ifPresent(stored -> policy.requireRepairable(identity.nodeId(), stored));
-    NodeRecovery recovery =
-        NodeRecovery.recover(parts, policy.autoRepair() && quarantine.isEmpty());
+    var recovery = NodeRecovery.recover(parts, policy.autoRepair() && quarantine.isEmpty());
     this.corruption = recovery.corruption();
     Raft raft = new Raft(recovery.start(), options.raft(), parts.random(), clock.nanoTime());
     this.recoveredLast = raft.last();

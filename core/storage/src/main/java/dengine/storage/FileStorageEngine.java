@@ -111,8 +111,7 @@ public final class FileStorageEngine implements StorageEngine {
         refuseDamaged(directory, expected, options, logFiles, snapshots);
       }
       deleteLeftovers(disk, found);
-      disk.create(directory.resolve(DirectoryFence.PROBE)).close();
-      disk.delete(directory.resolve(DirectoryFence.PROBE));
+      requireWritable(disk, directory);
       if (identity.isEmpty() && !logFiles.isEmpty()) {
         disk.delete(logFiles.getFirst());
         disk.forceDirectory(directory);
@@ -136,6 +135,11 @@ public final class FileStorageEngine implements StorageEngine {
       release(lock);
       throw e;
     }
+  }
+
+  private static void requireWritable(Disk disk, Path directory) throws IOException {
+    disk.create(directory.resolve(DirectoryFence.PROBE)).close();
+    disk.delete(directory.resolve(DirectoryFence.PROBE));
   }
 
   @Override

@@ -207,7 +207,7 @@ final class PaginationTest {
     }
     corrupt.restore(new ByteArrayInputStream(snapshot.toByteArray()), 100, 1, timeOf(100));
     // This read pinned the old state before the repair, and counts it afterwards.
-    var unused =
+    var _ =
         PastVersions.collect(
             RangeCollector.ofLargeResponse(ALL.limit(1), MemoryBudget.wholeHeap()),
             corrupt.history(),
@@ -228,7 +228,7 @@ final class PaginationTest {
     List<NavigableMap<Bytes, Version>> states = new ArrayList<>();
     states.add(new TreeMap<>());
     for (int round = 0; round < 40; round++) {
-      applyEach(store, 20, unused -> randomChange(random, states));
+      applyEach(store, 20, _ -> randomChange(random, states));
       for (int list = 0; list < 6; list++) {
         // Few distinct revisions and ranges, so that different queries share cached counts.
         long revision = Math.max(7, store.revision() - 10L * random.nextInt(12));

@@ -132,9 +132,9 @@ public final class Manifest {
   }
 
   private static String name(ByteBuffer in) {
-    int length = Byte.toUnsignedInt(in.get());
-    in.position(in.position() + length);
-    return new String(in.array(), in.position() - length, length, StandardCharsets.US_ASCII);
+    byte[] name = new byte[Byte.toUnsignedInt(in.get())];
+    in.get(name);
+    return new String(name, StandardCharsets.US_ASCII);
   }
 
   private static StorageException.Corrupt corrupt(Path path, String what) {

@@ -142,7 +142,7 @@ final class StoredPartRules {
   private void aTransferOfPartsResumes(Place place, StorageEngine receiver) throws Exception {
     Sent sent = sent(NEW, SHARED, OLD);
     take(receiver, 5, OLD, SHARED);
-    long interruptedAt = sent.bytes.length - OLD.length / 2;
+    long interruptedAt = sent.bytes.length - OLD.length / 2L;
     long received;
     try (SnapshotStore.Receiving receiving = receiver.snapshots().receive(sent.snapshot)) {
       sent.writeUpTo(receiving, interruptedAt);
