@@ -220,7 +220,7 @@ final class LogCompactionTest {
       assertThat(s.raft(1).base().index()).as("after %d snapshots", i).isEqualTo(3);
     }
 
-    s.proposes(1, "c".repeat(1000)).deliversAll().takesSnapshot(1);
+    s.proposes(1, "c".repeat(1000)).deliversAll();
     assertThat(s.raft(1).base()).isEqualTo(s.node(1).disk().snapshot().orElseThrow().position());
 
     s.fetches(3).deliversAll().beats(1).beats(1);
