@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,8 @@ final class ManualCompaction {
     void run(CompactRangeOptions options) throws RocksDBException;
   }
 
+  private static final long RETRY_NANOS = 500_000_000;
+
   /// Held while the database is in use, so that [#close] can wait for its release.
   private final ReentrantLock turn = new ReentrantLock();
 
@@ -57,7 +60,7 @@ final class ManualCompaction {
       outcome = compact(database, slices.get(i));
       if (outcome == Outcome.NO_SPACE) {
         releaseFiles.run();
-        outcome = compact(database, slices.get(i));
+        outcome = compactOnceSpaceIsFree(database, slices.get(i));
       }
     }
     if (outcome == Outcome.NO_SPACE) {
@@ -70,6 +73,21 @@ final class ManualCompaction {
       releaseFiles.run();
     }
     return outcome == Outcome.DONE;
+  }
+
+  /// The node frees deleted files in the background, so this retries while the free space grows.
+  private Outcome compactOnceSpaceIsFree(Database database, Slice slice) {
+    while (true) {
+      long free = database.disk.free();
+      Outcome outcome = compact(database, slice);
+      if (outcome != Outcome.NO_SPACE) {
+        return outcome;
+      }
+      LockSupport.parkNanos(this, RETRY_NANOS);
+      if (database.disk.free() <= free) {
+        return outcome;
+      }
+    }
   }
 
   /// Flushes the database, drops its compacted history, and returns the slices to compact.

@@ -15,7 +15,8 @@ final class RocksErrors {
   private static final String ADVICE =
       "; the state can be rebuilt from the snapshot and log. If it is corrupt and the node does not"
           + " repair itself, stop the node, move the directory that contains the file STATE aside,"
-          + " and start the node again";
+          + " and start the node again. If the snapshot shares the corrupt file and there are no"
+          + " other voters, restore a backup";
 
   /// RocksDB passes `EIO` on only as text. These are glibc's and musl's, in English.
   private static final Pattern UNREADABLE = Pattern.compile("Input/output error|I/O error");

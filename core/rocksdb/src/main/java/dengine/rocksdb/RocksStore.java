@@ -93,8 +93,8 @@ public final class RocksStore implements KeyValueStore {
   private volatile boolean closing;
   private volatile boolean linksSnapshots = true;
 
-  /// The version of the state machine. Belongs to the writer thread.
-  private int version = 1;
+  /// The version of the state machine.
+  private volatile int version = 1;
 
   /// Held by the store; null when closed. Belongs to the writer thread.
   private @Nullable Database database;
@@ -115,7 +115,6 @@ public final class RocksStore implements KeyValueStore {
 
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
   private volatile Consumer<Throwable> corruption = unused -> {};
-  private volatile Runnable renewSnapshot = () -> {};
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
 
@@ -157,7 +156,7 @@ public final class RocksStore implements KeyValueStore {
             published::retainIfOpen,
             () -> history.current().bytes(),
             compaction,
-            () -> renewSnapshot.run(),
+            () -> wantedLayout() == Layout.SPLIT,
             this::reportIfCorrupt);
     published.set(new ReadSnapshot(database, applied, nextDue, leases));
   }
@@ -336,7 +335,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void onSnapshotOutdated(Runnable request) {
-    renewSnapshot = request;
+    reclaimer.onSnapshotOutdated(request);
   }
 
   private void reportIfCorrupt(Database source, StorageException failure) {
@@ -661,7 +660,7 @@ public final class RocksStore implements KeyValueStore {
     Database source = published.peek().database;
     Runnable releaseFiles =
         () -> {
-          renewSnapshot.run();
+          reclaimer.renewSnapshot();
           takeSnapshot.run();
         };
     try {

@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ final class SpaceReclaimer {
   private static final System.Logger LOG = System.getLogger(RocksStore.class.getName());
   private static final int IDLE_TICKS = 4;
 
+  private static final int CONVERSION_TICKS = 20;
+
   /// How long to wait for the writes to pause, at most.
   private static final int PATIENT_TICKS = 120;
 
@@ -30,11 +33,12 @@ final class SpaceReclaimer {
   private final Supplier<@Nullable ReadSnapshot> latest;
   private final LongSupplier historyBytes;
   private final ManualCompaction compaction;
-  private final Runnable renewSnapshot;
+  private final BooleanSupplier awaitsConversion;
   private final RocksChangeLog.Failures failures;
   private final Thread thread =
       Thread.ofPlatform().name("dengine-rocksdb-space").daemon().unstarted(this::run);
   private volatile boolean closed;
+  private volatile @Nullable Runnable snapshotRequest;
   private @Nullable Progress progress;
 
   /// What is known about the current database.
@@ -65,13 +69,26 @@ final class SpaceReclaimer {
       Supplier<@Nullable ReadSnapshot> latest,
       LongSupplier historyBytes,
       ManualCompaction compaction,
-      Runnable renewSnapshot,
+      BooleanSupplier awaitsConversion,
       RocksChangeLog.Failures failures) {
     this.latest = latest;
     this.historyBytes = historyBytes;
     this.compaction = compaction;
-    this.renewSnapshot = renewSnapshot;
+    this.awaitsConversion = awaitsConversion;
     this.failures = failures;
+  }
+
+  /// See [dengine.engine.spi.StateMachine#onSnapshotOutdated].
+  void onSnapshotOutdated(Runnable request) {
+    snapshotRequest = request;
+  }
+
+  /// Asks the node for a new snapshot, if there is a node. Any thread.
+  void renewSnapshot() {
+    Runnable request = snapshotRequest;
+    if (request != null) {
+      request.run();
+    }
   }
 
   void start() {
@@ -115,6 +132,10 @@ final class SpaceReclaimer {
       if (database.layout == Layout.SPLIT) {
         freeHistory(state);
         freeLinkedFiles(state);
+      } else if (state.idleTicks % CONVERSION_TICKS == IDLE_TICKS
+          && awaitsConversion.getAsBoolean()) {
+        // Only the writer thread can advance the conversion. This gets an idle node to call it.
+        renewSnapshot();
       }
     } catch (StorageException failure) {
       failures.report(database, failure);
@@ -176,7 +197,7 @@ final class SpaceReclaimer {
   private void freeLinkedFiles(Progress state) {
     DiskSpace disk = state.database.disk;
     state.ticksSinceRenewal = Math.min(PATIENT_TICKS, state.ticksSinceRenewal + 1);
-    if (disk.free() >= disk.reserve()) {
+    if (snapshotRequest == null || disk.free() >= disk.reserve()) {
       state.tables = null;
       return;
     }
@@ -194,7 +215,7 @@ final class SpaceReclaimer {
         && state.ticksSinceRenewal >= (isUrgent ? IDLE_TICKS : PATIENT_TICKS)) {
       state.deletedFileBytes = 0;
       state.ticksSinceRenewal = 0;
-      renewSnapshot.run();
+      renewSnapshot();
     }
   }
 }

@@ -14,6 +14,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
@@ -86,6 +88,19 @@ final class ConversionTest {
       assertThat(Snapshots.take(store)).isEqualTo(Snapshots.take(reference));
     }
     assertThat(RocksStore.verify(directory)).isEqualTo(reference.revision());
+  }
+
+  @Test
+  void anIdleStoreAsksForTheCallsThatAdvanceItsConversion() throws InterruptedException {
+    Semaphore requests = new Semaphore(0);
+    try (RocksStore store = openLarge()) {
+      store.onSnapshotOutdated(requests::release);
+      store.setVersion(PARTS);
+
+      do {
+        assertThat(requests.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+      } while (!store.writesParts());
+    }
   }
 
   @Test

@@ -35,6 +35,7 @@ final class DiskUsageTest {
 
   @TempDir Path directory;
   private final AtomicLong free = new AtomicLong(DISK_BYTES);
+  private final AtomicLong freedPerQuery = new AtomicLong();
   private RocksStore store;
 
   @BeforeEach
@@ -47,7 +48,8 @@ final class DiskUsageTest {
         RocksOptions.of(directory.resolve("state"))
             .withWriteBufferBytes(writeBufferBytes)
             .withBlockCacheBytes(MIB);
-    DiskSpace disk = new DiskSpace(() -> DISK_BYTES, free::get, MIB);
+    DiskSpace disk =
+        new DiskSpace(() -> DISK_BYTES, () -> free.addAndGet(freedPerQuery.get()), MIB);
     store = TestStores.withHistory(RocksStore.open(options, FixedLog.BUDGET, disk, false), PARTS);
   }
 
@@ -197,6 +199,18 @@ final class DiskUsageTest {
     store.defragment(() -> free.set(100 * MIB));
 
     assertThat(tableBytes()).as("the history has the last delete").isLessThan(2 * MIB);
+  }
+
+  @Test
+  void defragmentingWaitsForSpaceThatIsFreedInTheBackground() throws IOException {
+    TestStores.fill(store, 10, MIB);
+    deleteKeys(10);
+    compactHistory();
+    free.set(MIB);
+
+    store.defragment(() -> freedPerQuery.set(4 * MIB));
+
+    assertThat(tableBytes()).isLessThan(2 * MIB);
   }
 
   @Test

@@ -139,7 +139,8 @@ public final class SnapshotTaker implements Applier.Progress {
     return request();
   }
 
-  /// Replaces the newest snapshot soon, even if it covers everything applied.
+  /// Replaces the newest snapshot soon, even if it covers everything applied. Does nothing unless
+  /// the state machine writes parts.
   public void renew() {
     renewalRequested.set(true);
     worker.wake();
@@ -298,11 +299,7 @@ public final class SnapshotTaker implements Applier.Progress {
     countFromReceived();
     long now = node.clock().nanoTime();
     long next = setThresholds(now);
-    boolean due =
-        isDue(now)
-            || renewing
-            || renewalRequested.get()
-            || node.unreadable().containsNewest(appliedIndex);
+    boolean due = isDue(now) || renewing || renewalRequested.get();
     if (!requests.isEmpty() || (due && !unsupported && backoff.isOver(now))) {
       requestView();
       return Long.MAX_VALUE;
@@ -339,7 +336,8 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   private boolean isDue(long now) {
-    return policy.isDue(appliedIndex - lastIndex, appliedBytes - lastBytes, now - lastAt);
+    return policy.isDue(appliedIndex - lastIndex, appliedBytes - lastBytes, now - lastAt)
+        || node.unreadable().containsNewest(appliedIndex);
   }
 
   /// Sets the thresholds at which the applier wakes this worker, **before** reading how far the
@@ -373,6 +371,13 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   private void finish(Applier.ViewResult view) {
+    if (renewing && !(view instanceof Applier.ViewResult.Taken taken && taken.asParts())) {
+      renewing = false; // only parts can link to the state machine's files
+      if (inProgress.isEmpty() && !isDue(node.clock().nanoTime())) {
+        view.release();
+        return;
+      }
+    }
     switch (view) {
       case Applier.ViewResult.Failed(Throwable cause) -> failed(cause);
       case Applier.ViewResult.Taken taken when taken.view().isEmpty() -> {

@@ -277,7 +277,8 @@ public interface StateMachine extends AutoCloseable {
 
   /// Gives the machine a way to ask for a new snapshot, even if nothing was applied since the last
   /// one. A machine whose snapshots link to its files needs that to free the space of files that it
-  /// has deleted. Called once, when the node starts.
+  /// has deleted. The node takes the snapshot only if [#writesParts] then returns true. Called
+  /// once, when the node starts.
   ///
   /// @param request does not block, and may be called from any thread
   default void onSnapshotOutdated(Runnable request) {}

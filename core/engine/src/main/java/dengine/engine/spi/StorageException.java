@@ -91,15 +91,17 @@ public sealed class StorageException extends RuntimeException {
     private final String what;
 
     public Corrupt(Path file, long offset, String what) {
-      super(
-          "corrupt data in "
-              + file
-              + " at offset "
-              + offset
-              + ": "
-              + what
-              + "; the node refuses to start on it. Keep a copy of the directory; if the other"
-              + " nodes are healthy, replace this node with an empty one");
+      this(
+          file,
+          offset,
+          what,
+          "the node refuses to start on it. Keep a copy of the directory; if the other nodes are"
+              + " healthy, replace this node with an empty one. Otherwise restore a backup");
+    }
+
+    /// @param advice what the operator should do
+    public Corrupt(Path file, long offset, String what, String advice) {
+      super("corrupt data in " + file + " at offset " + offset + ": " + what + "; " + advice);
       this.file = file;
       this.offset = offset;
       this.what = what;

@@ -105,7 +105,13 @@ final class PartInputStream extends InputStream {
 
   private StorageException.Corrupt corrupt(long at, String what) {
     onUnreadable.accept(part);
-    return new StorageException.Corrupt(path, at, "this part of the snapshot " + what);
+    return new StorageException.Corrupt(
+        path,
+        at,
+        "this part of the snapshot " + what,
+        "with cluster.auto_repair, a node repairs itself from the other voters when it needs this"
+            + " part. To repair a stopped RocksDB node at its next start, move its directory"
+            + " `state` aside. If there are no other voters, restore a backup");
   }
 
   @Override

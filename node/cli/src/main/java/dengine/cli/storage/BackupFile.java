@@ -70,6 +70,14 @@ public final class BackupFile implements AutoCloseable {
     if (Files.exists(file.resolveSibling("IDENTITY"))) {
       return damage;
     }
+    if (!damage.file().equals(file) && Files.notExists(damage.file())) {
+      return new CommandException(
+          ExitCode.NODE_STOPPED,
+          file
+              + " is not a complete backup: it was copied from a data directory without "
+              + damage.file().getFileName()
+              + ". Copy the part-* files too, or create a backup with 'dengine snapshot save'");
+    }
     return new CommandException(
         ExitCode.NODE_STOPPED,
         "backup "

@@ -116,6 +116,19 @@ final class FileCommandsTest {
   }
 
   @Test
+  void aSnapshotThatWasCopiedWithoutItsPartsIsReportedAsSuch() throws IOException {
+    Path copy = folder.resolve("copy.snap");
+    try (var files = Files.list(data)) {
+      Files.copy(
+          files.filter(file -> file.toString().endsWith(".snap")).findFirst().orElseThrow(), copy);
+    }
+
+    assertThat(shell.run("snapshot", "verify", copy.toString())).isEqualTo(74);
+
+    assertThat(shell.err).contains("is not a complete backup", "without part-");
+  }
+
+  @Test
   void aDamagedSnapshotInADataDirectoryIsReportedAsSuch() throws IOException {
     Path own;
     try (var files = Files.list(data)) {
