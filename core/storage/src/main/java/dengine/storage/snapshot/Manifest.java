@@ -114,12 +114,12 @@ public final class Manifest {
     try {
       ByteBuffer in = ByteBuffer.wrap(bytes);
       in.position(SnapshotHeader.length(in) + Integer.BYTES);
-      String format = name(in);
+      String format = name(in, bytes);
       long rewrittenBytes = in.getLong();
       List<SnapshotPart> parts =
           new ArrayList<>(Math.min(MAX_PARTS, in.remaining() / (PART_BYTES + 1)));
       while (in.remaining() > DIGEST_BYTES && parts.size() < MAX_PARTS) {
-        parts.add(new SnapshotPart(name(in), in.getLong(), in.getInt()));
+        parts.add(new SnapshotPart(name(in, bytes), in.getLong(), in.getInt()));
       }
       Manifest manifest = new Manifest(header, format, rewrittenBytes, parts);
       if (rewrittenBytes >= 0 && Arrays.equals(manifest.encoded, bytes)) {
@@ -131,10 +131,11 @@ public final class Manifest {
     throw corrupt(path, "fails verification");
   }
 
-  private static String name(ByteBuffer in) {
-    byte[] name = new byte[Byte.toUnsignedInt(in.get())];
-    in.get(name);
-    return new String(name, StandardCharsets.US_ASCII);
+  /// @param in wraps `bytes`
+  private static String name(ByteBuffer in, byte[] bytes) {
+    int length = Byte.toUnsignedInt(in.get());
+    in.position(in.position() + length);
+    return new String(bytes, in.position() - length, length, StandardCharsets.US_ASCII);
   }
 
   private static StorageException.Corrupt corrupt(Path path, String what) {

@@ -108,7 +108,7 @@ public final class RestartCommand implements Callable<Integer> {
     DataDirectory data = new DataDirectory(cluster.data(NODE));
     List<Path> files = new ArrayList<>(data.logFiles());
     if (withSnapshot) {
-      files.add(data.snapshot().orElseThrow());
+      files.addAll(data.parts());
     }
     long bytes = files.stream().mapToLong(DataDirectory::size).sum();
     double readSeconds = MachineBaseline.diskReadTime(files).toNanos() / 1e9;
