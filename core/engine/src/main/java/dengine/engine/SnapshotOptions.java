@@ -41,7 +41,8 @@ public record SnapshotOptions(
   /// The defaults: a snapshot after 100 000 entries, 256 MiB of entries, or an hour. The first two
   /// grow with the bytes that a snapshot has to rewrite. The node keeps two snapshots, and 100 000
   /// entries or 256 MiB of the log before the newest. If snapshots consist of the state machine's
-  /// own files, as with RocksDB, one is taken after 64 MiB, and only one is kept.
+  /// own files, as with RocksDB, one is taken after 64 MiB, and only one is kept. The log before
+  /// it is then also limited to a quarter of its size, or 16 MiB if that is more.
   public static final SnapshotOptions DEFAULT =
       new SnapshotOptions(
           SnapshotPolicy.firstOf(

@@ -1,5 +1,7 @@
 package dengine.engine.apply;
 
+import java.util.ArrayList;
+import java.util.function.LongUnaryOperator;
 import dengine.engine.SnapshotOptions;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Entry;
@@ -7,7 +9,6 @@ import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -114,11 +115,13 @@ public final class AppliedState {
         new SnapshotPoint(position, time, membership.withVersion(version), membershipIndex));
   }
 
-  /// The first entry that the log has to keep after a snapshot taken now.
-  long keepFrom() {
+  /// The first entry that the log has to keep after a snapshot taken now, for a limit in bytes
+  /// that is at most the configured one. Any thread may use the result.
+  LongUnaryOperator keepFrom() {
     long end = position.index() + 1;
     long byEntries = end - Math.min(end - 1, options.retainedLogEntries());
-    return Math.max(byEntries, bytes.firstWithinLimit());
+    LongUnaryOperator byBytes = bytes.firstWithin();
+    return maxBytes -> Math.max(byEntries, byBytes.applyAsLong(maxBytes));
   }
 
   /// Sizes of the newest applied entries, summed over coarse ranges of indexes: enough to decide
@@ -188,24 +191,22 @@ public final class AppliedState {
       last = index;
     }
 
-    /// The first of the newest entries that together have about as many bytes as the limit; one
-    /// after the last if there is room for none.
-    long firstWithinLimit() {
-      Range open = new Range(openFirst, last, openBytes);
-      long left = limit;
-      long first = last + 1;
-      Iterator<Range> older = ranges.iterator();
-      for (Range range = open; ; range = older.next()) {
-        if (range.bytes > left) {
-          long count = range.last - range.first + 1;
-          return range.last + 1 - (long) (count * ((double) left / range.bytes));
+    /// The first of the newest entries that together have about a given number of bytes; one after
+    /// the last if there is room for none. Later entries do not change the result.
+    LongUnaryOperator firstWithin() {
+      List<Range> newestFirst = new ArrayList<>(ranges);
+      newestFirst.addFirst(new Range(openFirst, last, openBytes));
+      return maxBytes -> {
+        long left = maxBytes;
+        for (Range range : newestFirst) {
+          if (range.bytes > left) {
+            long count = range.last - range.first + 1;
+            return range.last + 1 - (long) (count * ((double) left / range.bytes));
+          }
+          left -= range.bytes;
         }
-        left -= range.bytes;
-        first = Math.min(first, range.first);
-        if (!older.hasNext()) {
-          return first;
-        }
-      }
+        return newestFirst.getLast().first;
+      };
     }
   }
 }

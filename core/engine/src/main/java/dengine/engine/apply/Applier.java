@@ -1,5 +1,6 @@
 package dengine.engine.apply;
 
+import java.util.function.LongUnaryOperator;
 import dengine.engine.NodeException;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
@@ -583,13 +584,14 @@ public final class Applier {
     /// @param point the position of the view; empty if no snapshot can be taken there
     /// @param view the receiver closes it; empty if the state machine does not support snapshots
     /// @param asParts see [StateMachine#writesParts]
-    /// @param keepFrom the first entry that the log has to keep after a snapshot of this view
+    /// @param keepFrom the first entry that the log has to keep after a snapshot of this view,
+    ///     given the most bytes to keep
     /// @param totalBytes of all entries applied by this process
     record Taken(
         Optional<SnapshotPoint> point,
         Optional<StateMachine.View> view,
         boolean asParts,
-        long keepFrom,
+        LongUnaryOperator keepFrom,
         long totalBytes)
         implements ViewResult {
 

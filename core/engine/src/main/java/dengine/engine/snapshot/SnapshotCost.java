@@ -20,6 +20,8 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
   /// A native snapshot costs only a flush, so the log can be released in smaller steps.
   private static final long NATIVE_THRESHOLD_BYTES = 64L << 20;
 
+  private static final long MIN_RETAINED_BYTES = 16L << 20;
+
   static SnapshotCost of(SnapshotStore store, Snapshot snapshot) {
     try (SnapshotStore.Reading reading = store.open(snapshot.point().position())) {
       return new SnapshotCost(reading.rewrittenBytes(), isNative(reading));
@@ -52,6 +54,14 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
         age == Long.MAX_VALUE
             ? SnapshotPolicy.onDemand()
             : new SnapshotPolicy.Age(Duration.ofNanos(age)));
+  }
+
+  /// Replaying the log takes several times as long as copying a native snapshot of the same size.
+  /// So a peer that is far behind catches up sooner if the log does not reach back to it.
+  long retainedLogBytes(long configured, Snapshot newest) {
+    return isNative && configured == SnapshotOptions.DEFAULT.retainedLogBytes()
+        ? Math.clamp(newest.bytes() / 4, MIN_RETAINED_BYTES, configured)
+        : configured;
   }
 
   /// An older native snapshot shares most files with the newest, so it is no fallback. It would

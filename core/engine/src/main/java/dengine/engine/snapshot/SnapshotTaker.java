@@ -423,7 +423,8 @@ public final class SnapshotTaker implements Applier.Progress {
     long entries = Math.max(1, point.get().position().index() - lastIndex);
     adaptPolicy(written, Math.max(1, (taken.totalBytes() - lastBytes) / entries));
     remember(point.get().position().index(), taken.totalBytes());
-    node.loop().post(new Event.SnapshotTaken(point.get(), taken.keepFrom()), false);
+    long keepBytes = cost.retainedLogBytes(node.options().retainedLogBytes(), written);
+    node.loop().post(new Event.SnapshotTaken(point.get(), taken.keepFrom().applyAsLong(keepBytes)), false);
     try {
       deleteOld(Math.max(appliedIndex, point.get().position().index()));
     } finally {

@@ -1,5 +1,6 @@
 package dengine.engine.apply;
 
+import java.util.function.LongUnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.SnapshotOptions;
@@ -45,7 +46,7 @@ final class AppliedStateTest {
 
     state.advance(commands(1, 100, 0));
 
-    assertThat(state.keepFrom()).isEqualTo(91);
+    assertThat(state.keepFrom().applyAsLong(1 << 20)).isEqualTo(91);
   }
 
   @Test
@@ -54,7 +55,7 @@ final class AppliedStateTest {
 
     state.advance(commands(1, 100, 0));
 
-    assertThat(state.keepFrom()).isEqualTo(1);
+    assertThat(state.keepFrom().applyAsLong(1 << 20)).isEqualTo(1);
   }
 
   @Test
@@ -63,7 +64,7 @@ final class AppliedStateTest {
 
     state.advance(commands(1, 100, 0));
 
-    assertThat(state.keepFrom()).isEqualTo(101);
+    assertThat(state.keepFrom().applyAsLong(1 << 20)).isEqualTo(101);
   }
 
   @Test
@@ -74,7 +75,18 @@ final class AppliedStateTest {
       state.advance(commands(i, i, 0));
     }
 
-    assertThat(state.keepFrom()).isBetween(1001L - 64, 1001L - 60);
+    assertThat(state.keepFrom().applyAsLong(64L * ENTRY)).isBetween(1001L - 64, 1001L - 60);
+  }
+
+  @Test
+  void aLowerLimitCanBeChosenAfterLaterEntriesWereApplied() {
+    AppliedState state = fresh(1_000_000, 64L * ENTRY);
+    state.advance(commands(1, 50, 0));
+    LongUnaryOperator keepFrom = state.keepFrom();
+
+    state.advance(commands(51, 500, 0));
+
+    assertThat(keepFrom.applyAsLong(25L * ENTRY)).isEqualTo(26);
   }
 
   @Test
@@ -84,7 +96,7 @@ final class AppliedStateTest {
 
     state.advance(commands(51, 51, 65 * ENTRY));
 
-    assertThat(state.keepFrom()).isEqualTo(52);
+    assertThat(state.keepFrom().applyAsLong(64L * ENTRY)).isEqualTo(52);
   }
 
   @Test
@@ -97,7 +109,7 @@ final class AppliedStateTest {
       again.advance(commands(i, i, 0));
     }
 
-    assertThat(again.keepFrom()).as("half of what was there before").isBetween(490L, 510L);
+    assertThat(again.keepFrom().applyAsLong(1000L * ENTRY)).as("half of what was there before").isBetween(490L, 510L);
   }
 
   @Test
@@ -109,7 +121,7 @@ final class AppliedStateTest {
     state.advance(commands(51, 60, 0));
 
     assertThat(state.index()).isEqualTo(60);
-    assertThat(state.keepFrom()).isEqualTo(51);
+    assertThat(state.keepFrom().applyAsLong(1 << 20)).isEqualTo(51);
   }
 
   private static AppliedState fresh(long entries, long bytes) {

@@ -145,6 +145,19 @@ final class SnapshotTakerTest {
   }
 
   @Test
+  void theLogBeforeANativeSnapshotIsShortUnlessTheUserSaysOtherwise() {
+    SnapshotCost cost = new SnapshotCost(1000, true);
+    long standard = SnapshotOptions.DEFAULT.retainedLogBytes();
+    Snapshot small = new Snapshot(point(1), 1000, 0, 0);
+
+    assertThat(cost.retainedLogBytes(standard, small)).isEqualTo(16L << 20);
+    assertThat(cost.retainedLogBytes(standard, new Snapshot(point(1), 1L << 40, 0, 0)))
+        .isEqualTo(standard);
+    assertThat(cost.retainedLogBytes(1L << 30, small)).isEqualTo(1L << 30);
+    assertThat(SnapshotCost.UNKNOWN.retainedLogBytes(standard, small)).isEqualTo(standard);
+  }
+
+  @Test
   void theNextSnapshotIsDueCountedFromTheLast() {
     SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
     taker.applied(10, 0);
@@ -327,7 +340,7 @@ final class SnapshotTakerTest {
     asked
         .remove()
         .accept(
-            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, 1, 0));
+            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
 
     taker.applied(1000, 0);
     threads.pass(Duration.ofHours(1));
@@ -338,7 +351,7 @@ final class SnapshotTakerTest {
     asked
         .remove()
         .accept(
-            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, 1, 0));
+            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
     threads.settle();
     assertThatThrownBy(answer::join).hasMessageContaining("does not support snapshots");
   }
@@ -528,7 +541,7 @@ final class SnapshotTakerTest {
           }
         };
     return new Applier.ViewResult.Taken(
-        Optional.of(point(index)), Optional.of(view), false, 3, index);
+        Optional.of(point(index)), Optional.of(view), false, bytes -> 3, index);
   }
 
   private static void muchInTwoSteps(OutputStream out) throws IOException {
