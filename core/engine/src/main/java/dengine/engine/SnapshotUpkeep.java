@@ -5,4 +5,6 @@ package dengine.engine;
 /// @param bytesWritten by snapshots, without the parts that they reused or linked
 /// @param scrubs finished verifications of the data that snapshots reuse
 /// @param scrubsFailed verifications that found corrupt data, or could not read it
-public record SnapshotUpkeep(long bytesWritten, long scrubs, long scrubsFailed) {}
+/// @param pendingLogBytes the size of the entries that were applied since the newest snapshot
+public record SnapshotUpkeep(
+    long bytesWritten, long scrubs, long scrubsFailed, long pendingLogBytes) {}

@@ -292,6 +292,7 @@ public final class StandaloneEngine implements AutoCloseable {
     boolean graceful = closing.compareAndSet(false, true) && !engine.terminated().isDone();
     if (graceful) {
       log("event=stopping");
+      ShutdownSnapshot.takeIfUseful(engine.node());
     }
     backups.close();
     engine.node().announceStop();

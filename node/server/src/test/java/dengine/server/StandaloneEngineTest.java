@@ -51,6 +51,20 @@ final class StandaloneEngineTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 70})
+  void aGracefulShutdownTakesASnapshotOnlyAfterALongLog(int puts) {
+    StandaloneEngine server = StandaloneEngine.start(config("127.0.0.1:0"));
+    try (server) {
+      server.engine().waitReady(LONG);
+      for (int i = 0; i < puts; i++) {
+        server.engine().client().put("key", "x".repeat(500_000));
+      }
+    }
+
+    assertThat(server.engine().node().snapshotActivity().taken()).isEqualTo(puts == 1 ? 0 : 1);
+  }
+
   @Test
   void aNodeThatFoundsAClusterAloneIsReachedWhereItSays() {
     ServerConfig config =

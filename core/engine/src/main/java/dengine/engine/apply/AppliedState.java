@@ -1,7 +1,5 @@
 package dengine.engine.apply;
 
-import java.util.ArrayList;
-import java.util.function.LongUnaryOperator;
 import dengine.engine.SnapshotOptions;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Entry;
@@ -9,8 +7,10 @@ import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 
 /// The position of the state machine in the log, with the cluster time and the membership that a
 /// snapshot taken there has to contain. Owned by the thread that runs the [Applier].

@@ -1,6 +1,5 @@
 package dengine.engine.apply;
 
-import java.util.function.LongUnaryOperator;
 import dengine.engine.NodeException;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
@@ -29,6 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 
 /// Owns the state machine. Applies committed entries in order, then completes the calls that wait
 /// for them. Between two batches it takes views of the state for snapshots, or restores one. It

@@ -138,7 +138,7 @@ public final class NodeSnapshots {
   }
 
   public SnapshotUpkeep upkeep() {
-    return counters.upkeep();
+    return counters.upkeep(taker.pendingLogBytes());
   }
 
   public NodeStatus.History status() {

@@ -21,8 +21,9 @@ final class SnapshotCounters {
   volatile long lastBytes;
   volatile long lastMillis;
 
-  SnapshotUpkeep upkeep() {
-    return new SnapshotUpkeep(bytesWritten.sum(), scrubs.sum(), scrubsFailed.sum());
+  SnapshotUpkeep upkeep(long pendingLogBytes) {
+    return new SnapshotUpkeep(
+        bytesWritten.sum(), scrubs.sum(), scrubsFailed.sum(), pendingLogBytes);
   }
 
   SnapshotActivity sum() {

@@ -94,7 +94,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private boolean renewing;
 
   private long lastIndex;
-  private long lastBytes;
+  private volatile long lastBytes;
   private long lastAt;
 
   private volatile SnapshotCost cost = SnapshotCost.UNKNOWN;
@@ -324,6 +324,11 @@ public final class SnapshotTaker implements Applier.Progress {
     return policy;
   }
 
+  /// The size of the entries that were applied since the newest snapshot. Any thread.
+  long pendingLogBytes() {
+    return Math.max(0, appliedBytes - lastBytes);
+  }
+
   private void adaptPolicy(Snapshot newest, long bytesPerEntry) {
     cost = SnapshotCost.of(node.store(), newest);
     policy = cost.adapt(node.options().policy(), bytesPerEntry, maxEntries);
@@ -424,7 +429,8 @@ public final class SnapshotTaker implements Applier.Progress {
     adaptPolicy(written, Math.max(1, (taken.totalBytes() - lastBytes) / entries));
     remember(point.get().position().index(), taken.totalBytes());
     long keepBytes = cost.retainedLogBytes(node.options().retainedLogBytes(), written);
-    node.loop().post(new Event.SnapshotTaken(point.get(), taken.keepFrom().applyAsLong(keepBytes)), false);
+    node.loop()
+        .post(new Event.SnapshotTaken(point.get(), taken.keepFrom().applyAsLong(keepBytes)), false);
     try {
       deleteOld(Math.max(appliedIndex, point.get().position().index()));
     } finally {

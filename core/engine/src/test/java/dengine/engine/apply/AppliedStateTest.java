@@ -1,6 +1,5 @@
 package dengine.engine.apply;
 
-import java.util.function.LongUnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.SnapshotOptions;
@@ -9,6 +8,7 @@ import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /// The contents of a snapshot's position, and how much of the log stays before it.
@@ -109,7 +109,9 @@ final class AppliedStateTest {
       again.advance(commands(i, i, 0));
     }
 
-    assertThat(again.keepFrom().applyAsLong(1000L * ENTRY)).as("half of what was there before").isBetween(490L, 510L);
+    assertThat(again.keepFrom().applyAsLong(1000L * ENTRY))
+        .as("half of what was there before")
+        .isBetween(490L, 510L);
   }
 
   @Test

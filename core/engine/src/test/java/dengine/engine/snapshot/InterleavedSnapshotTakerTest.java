@@ -132,7 +132,11 @@ public class InterleavedSnapshotTakerTest {
           new SnapshotPoint(new Position(appliedIndex, 1), 0, Membership.of(1), 0);
       answer.accept(
           new Applier.ViewResult.Taken(
-              Optional.of(point), Optional.of(new OneByte()), false, bytes -> 1, point.position().index()));
+              Optional.of(point),
+              Optional.of(new OneByte()),
+              false,
+              bytes -> 1,
+              point.position().index()));
     }
 
     void mustBeWhole() {

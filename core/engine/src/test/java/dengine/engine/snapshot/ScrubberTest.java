@@ -49,10 +49,10 @@ final class ScrubberTest {
     run(Duration.ofSeconds(51));
     assertThat(machine.verified).isBetween(49 * RATE, 51 * RATE);
     run(Duration.ofHours(23));
-    assertThat(counters.upkeep()).isEqualTo(new SnapshotUpkeep(0, 1, 0));
+    assertThat(counters.upkeep(0)).isEqualTo(new SnapshotUpkeep(0, 1, 0, 0));
     run(Duration.ofHours(2));
 
-    assertThat(counters.upkeep()).isEqualTo(new SnapshotUpkeep(0, 2, 0));
+    assertThat(counters.upkeep(0)).isEqualTo(new SnapshotUpkeep(0, 2, 0, 0));
     assertThat(machine.open).isZero();
   }
 
@@ -78,7 +78,7 @@ final class ScrubberTest {
 
     assertThat(requested).isCompletedExceptionally();
     assertThat(mismatches).hasSize(1);
-    assertThat(counters.upkeep()).isEqualTo(new SnapshotUpkeep(0, 0, 1));
+    assertThat(counters.upkeep(0)).isEqualTo(new SnapshotUpkeep(0, 0, 1, 0));
     assertThat(machine.open).isZero();
   }
 

@@ -340,7 +340,8 @@ final class SnapshotTakerTest {
     asked
         .remove()
         .accept(
-            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
+            new Applier.ViewResult.Taken(
+                Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
 
     taker.applied(1000, 0);
     threads.pass(Duration.ofHours(1));
@@ -351,7 +352,8 @@ final class SnapshotTakerTest {
     asked
         .remove()
         .accept(
-            new Applier.ViewResult.Taken(Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
+            new Applier.ViewResult.Taken(
+                Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
     threads.settle();
     assertThatThrownBy(answer::join).hasMessageContaining("does not support snapshots");
   }
