@@ -71,14 +71,14 @@ final class LogCompaction {
   }
 
   /// Entries stay while the disk reads them for a peer, and while a peer is being sent a snapshot:
-  /// the entries after the snapshot must still be there when it arrives, or the peer would need the
+  /// the entries after the snapshot must stay until the peer has them, or it would need the
   /// next snapshot, and so on (rule C7). But they do not stay for ever.
   private void compact() {
     long upTo = Math.min(compactableTo, state.firstReadForPeers() - 1);
     if (upTo <= state.log().base().index()) {
       return;
     }
-    if (isPeerAwaitingSnapshot()) {
+    if (isNeededByPeer(upTo)) {
       deferredAt = deferredAt < 0 ? applyQueue.totalBytes() : deferredAt;
       if (applyQueue.totalBytes() - deferredAt < maxDeferredBytes) {
         return;
@@ -90,11 +90,11 @@ final class LogCompaction {
     state.emit(new Effect.Compact(position));
   }
 
-  private boolean isPeerAwaitingSnapshot() {
+  private boolean isNeededByPeer(long upTo) {
     long timeout = state.options().electionTimeout().toNanos();
     return state.role() instanceof Role.Leader leader
         && leader.peers.values().stream()
-            .anyMatch(peer -> peer.needsLogAfterSnapshot(state.now(), timeout));
+            .anyMatch(peer -> peer.needsLogAfterSnapshot(upTo, state.now(), timeout));
   }
 
   /// The leader of this term offers a snapshot.

@@ -44,6 +44,10 @@ final class Progress {
   private long round;
   private long sentCommit;
   private int failedSnapshots;
+
+  /// Whether the peer has needed a snapshot, and has not reached the commit index since.
+  private boolean isCatchingUp;
+
   private long catchUpTarget;
   private long catchUpSince;
   private boolean caughtUpQuickly;
@@ -97,6 +101,12 @@ final class Progress {
   void awaitSnapshot() {
     probeFrom(match + 1);
     state = State.SNAPSHOT;
+    isCatchingUp = true;
+  }
+
+  /// The peer holds every committed entry.
+  void caughtUp() {
+    isCatchingUp = false;
   }
 
   /// Rule C8: the transfer has ended, and whether or not the peer has the snapshot now, a probe
@@ -110,8 +120,10 @@ final class Progress {
 
   /// Whether the log must keep the entries after the snapshot for this peer (rule C7). Not if the
   /// peer is gone or has failed to take several snapshots: the log would grow without end.
-  boolean needsLogAfterSnapshot(long now, long electionTimeout) {
-    return (isAwaitingSnapshot() || failedSnapshots > 0)
+  ///
+  /// @param upTo the last entry that would be dropped
+  boolean needsLogAfterSnapshot(long upTo, long now, long electionTimeout) {
+    return (isAwaitingSnapshot() || failedSnapshots > 0 || (isCatchingUp && match < upTo))
         && failedSnapshots < MAX_FAILED_SNAPSHOTS
         && now - lastContact < MAX_SILENT_TIMEOUTS * electionTimeout;
   }

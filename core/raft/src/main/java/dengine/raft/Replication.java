@@ -57,6 +57,9 @@ final class Replication {
     long before = peer.match();
     peer.renewLease(message.sentAt());
     peer.acknowledged(message.matched());
+    if (peer.match() >= state.commit()) {
+      peer.caughtUp();
+    }
     fillWindow(peer);
     return peer.match() > before;
   }

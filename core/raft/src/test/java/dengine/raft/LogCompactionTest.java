@@ -183,6 +183,21 @@ final class LogCompactionTest {
   }
 
   @Test
+  @DisplayName("C7: and until the peer has received it, which takes more than one window")
+  void theLogWaitsUntilThePeerHasTheEntriesAfterItsSnapshot() {
+    Scenario s = untilOffered(withoutNode3().holdsFetching(3));
+    for (int i = 0; i < 24; i++) {
+      s.proposes(1, "c".repeat(900_000)).deliversAll();
+    }
+    s.takesSnapshot(1);
+
+    s.fetches(3).deliversAll().beats(1).beats(1);
+
+    agrees(s, 3);
+    assertThat(all(s, Effect.Install.class)).hasSize(1);
+  }
+
+  @Test
   @DisplayName("C7: but not for a peer that is gone, or takes none: the log would grow for ever")
   void theLogDoesNotWaitForAPeerThatIsGone() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3)).isolates(3);
