@@ -18,6 +18,7 @@ import dengine.grpc.service.ClientServices;
 import dengine.raft.Membership;
 import dengine.server.backup.ScheduledBackups;
 import dengine.server.config.ServerConfig;
+import dengine.server.config.StateMachineKind;
 import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
 import dengine.server.page.ClusterPage;
@@ -292,10 +293,12 @@ public final class StandaloneEngine implements AutoCloseable {
     boolean graceful = closing.compareAndSet(false, true) && !engine.terminated().isDone();
     if (graceful) {
       log("event=stopping");
-      ShutdownSnapshot.takeIfUseful(engine.node());
     }
     backups.close();
     engine.node().announceStop();
+    if (graceful && config.stateMachine() == StateMachineKind.MEMORY) {
+      ShutdownSnapshot.takeIfUseful(engine.node());
+    }
     background.close();
     reporter.close();
     statuses.close();

@@ -141,10 +141,17 @@ final class CorruptStateTest {
   /// @param position as a fraction of the file's length
   private void flipBit(int id, double position) throws IOException {
     try (Stream<Path> files = Files.walk(directory.resolve("n" + id + "/state"))) {
-      Path table = files.filter(file -> file.toString().endsWith(".sst")).findFirst().orElseThrow();
-      byte[] bytes = Files.readAllBytes(table);
-      bytes[(int) (position * bytes.length)] ^= 1;
-      Files.write(table, bytes);
+      // One of these has the records. The history may have a table that is just as large.
+      List<Path> tables =
+          files
+              .filter(file -> file.toString().endsWith(".sst") && file.toFile().length() > 50_000)
+              .toList();
+      assertThat(tables).isNotEmpty();
+      for (Path table : tables) {
+        byte[] bytes = Files.readAllBytes(table);
+        bytes[(int) (position * bytes.length)] ^= 1;
+        Files.write(table, bytes);
+      }
     }
   }
 }
