@@ -5,35 +5,30 @@ import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StorageException;
 import dengine.kv.history.HistoryView;
 import dengine.kv.lease.LeaseTable;
-import dengine.raft.SnapshotPoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.jetbrains.annotations.ApiStatus;
 
 /// Reads a snapshot of a [RocksStore] as the stream that every store can restore. It opens the
 /// parts as a read-only database, through links in a temporary directory.
-///
-/// Public only for [java.util.ServiceLoader].
-///
-/// @hidden
-@ApiStatus.Internal
-@SuppressWarnings({"exports", "InvalidBlockTag"})
-public final class PartsConverter implements SnapshotParts.Converter {
+final class PartsConverter {
 
-  /// Creates the converter, which has no state.
-  public PartsConverter() {}
+  private PartsConverter() {}
 
-  @Override
-  public String format() {
-    return PartsDirectory.FORMAT;
-  }
+  /// Registered for [java.util.ServiceLoader], which requires a public class.
+  public static final class Service implements SnapshotParts.Converter {
 
-  @Override
-  public InputStream stream(SnapshotParts parts, SnapshotPoint point) {
-    return stream(parts, point.position().index(), point.position().term(), point.time());
+    @Override
+    public String format() {
+      return PartsDirectory.FORMAT;
+    }
+
+    @Override
+    public InputStream stream(SnapshotParts parts, long index, long term, long time) {
+      return PartsConverter.stream(parts, index, term, time);
+    }
   }
 
   static InputStream stream(SnapshotParts parts, long index, long term, long time) {

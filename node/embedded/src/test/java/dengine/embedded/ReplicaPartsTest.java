@@ -9,7 +9,6 @@ import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
-import dengine.raft.SnapshotPoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -73,7 +72,7 @@ public final class ReplicaPartsTest {
     }
 
     @Override
-    public InputStream stream(SnapshotParts parts, SnapshotPoint point) {
+    public InputStream stream(SnapshotParts parts, long index, long term, long time) {
       return parts.open(parts.list().getFirst());
     }
   }

@@ -1,6 +1,5 @@
 package dengine.engine.spi;
 
-import dengine.raft.SnapshotPoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -89,7 +88,9 @@ public interface SnapshotParts {
     /// caller closes the stream, and does so before it closes the snapshot.
     ///
     /// @param parts without a [#PREFIX]
-    /// @param point where the snapshot was taken
-    InputStream stream(SnapshotParts parts, SnapshotPoint point) throws IOException;
+    /// @param index of the last entry that the snapshot covers
+    /// @param term of that entry
+    /// @param time the cluster time of that entry
+    InputStream stream(SnapshotParts parts, long index, long term, long time) throws IOException;
   }
 }

@@ -4,6 +4,7 @@ import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
+import dengine.raft.Position;
 import dengine.storage.Disk;
 import dengine.storage.file.DiskErrors;
 import java.io.IOException;
@@ -223,7 +224,9 @@ final class ManifestSnapshot implements StoredSnapshot, SnapshotParts {
         current = open(remaining.element());
         remaining.remove();
       } else if (current == null && converter != null) {
-        current = converter.stream(withoutPrefix(), header().point());
+        Position last = header().point().position();
+        current =
+            converter.stream(withoutPrefix(), last.index(), last.term(), header().point().time());
         converter = null;
       }
       return current;

@@ -3,7 +3,6 @@ package dengine.testkit.simulation;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StateMachine;
-import dengine.raft.SnapshotPoint;
 import dengine.storage.Disk;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -248,7 +247,8 @@ public class TableMachine implements StateMachine {
     }
 
     @Override
-    public InputStream stream(SnapshotParts parts, SnapshotPoint point) throws IOException {
+    public InputStream stream(SnapshotParts parts, long index, long term, long time)
+        throws IOException {
       return new ByteArrayInputStream(portable(decode(parts)));
     }
   }
