@@ -47,6 +47,7 @@ set "_tuning=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 if "%_word%"=="server" set "_tuning=%_node%"
 if "%_word%"=="dev" set "_tuning=%_node%"
 if "%_word%"=="bench" set "_tuning="
+for %%c in (snapshot log recover import export) do if "%_word%"=="%%c" set "_tuning=-XX:+UseSerialGC"
 
 "%_java%" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders %_tuning% %DENGINE_OPTS% -cp "%_jar%" dengine.cli.Main %*
 exit /b %ERRORLEVEL%
