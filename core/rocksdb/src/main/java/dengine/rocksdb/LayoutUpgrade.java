@@ -55,11 +55,19 @@ final class LayoutUpgrade {
     }
   }
 
+  /// Whether the database is so small that [#advance] converts it in one call.
+  static boolean isInline(Database source, AppliedPosition applied) {
+    return size(source) <= MAX_INLINE_BYTES && applied.liveBytes() <= MAX_INLINE_BYTES;
+  }
+
+  private static long size(Database source) {
+    return source.total("rocksdb.live-sst-files-size")
+        + source.total("rocksdb.cur-size-all-mem-tables");
+  }
+
   private void start(Database source, AppliedPosition applied) throws IOException {
-    long size =
-        source.total("rocksdb.live-sst-files-size")
-            + source.total("rocksdb.cur-size-all-mem-tables");
-    boolean isInline = size <= MAX_INLINE_BYTES && applied.liveBytes() <= MAX_INLINE_BYTES;
+    long size = size(source);
+    boolean isInline = isInline(source, applied);
     DiskSpace disk = files.disk();
     // The copy must not make the quota reject writes, because it takes a write to switch to it.
     long spare =

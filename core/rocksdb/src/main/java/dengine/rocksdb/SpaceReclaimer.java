@@ -133,7 +133,8 @@ final class SpaceReclaimer {
         freeHistory(state);
         freeLinkedFiles(state);
       } else if (state.idleTicks % CONVERSION_TICKS == IDLE_TICKS
-          && awaitsConversion.getAsBoolean()) {
+          && awaitsConversion.getAsBoolean()
+          && !LayoutUpgrade.isInline(database, applied)) {
         // Only the writer thread can advance the conversion. This gets an idle node to call it.
         renewSnapshot();
       }

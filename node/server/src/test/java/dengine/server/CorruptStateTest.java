@@ -46,7 +46,7 @@ final class CorruptStateTest {
     startCluster(1);
     writeAll(servers.getFirst().engine().client(), 1);
     servers.getFirst().close();
-    flipBit(1, 0.001);
+    flipBits(1, 0, 0.001);
 
     assertThatThrownBy(() -> start(config(1).set("cluster.auto_repair", "false")))
         .hasMessageContaining("Corruption");
@@ -66,7 +66,7 @@ final class CorruptStateTest {
     writeAll(client, 1);
     awaitValues(servers.get(victim - 1), 1);
     servers.get(victim - 1).close();
-    flipBit(victim, 0.5);
+    flipBits(victim, 50_000, 0.5); // the records and the history, which a start does not read
     StandaloneEngine restarted = start(config(victim));
 
     writeAll(client, 2);
@@ -138,13 +138,14 @@ final class CorruptStateTest {
     return Bytes.wrap(value);
   }
 
+  /// Corrupts each table file that is larger than `minBytes`.
+  ///
   /// @param position as a fraction of the file's length
-  private void flipBit(int id, double position) throws IOException {
+  private void flipBits(int id, int minBytes, double position) throws IOException {
     try (Stream<Path> files = Files.walk(directory.resolve("n" + id + "/state"))) {
-      // One of these has the records. The history may have a table that is just as large.
       List<Path> tables =
           files
-              .filter(file -> file.toString().endsWith(".sst") && file.toFile().length() > 50_000)
+              .filter(file -> file.toString().endsWith(".sst") && file.toFile().length() > minBytes)
               .toList();
       assertThat(tables).isNotEmpty();
       for (Path table : tables) {
