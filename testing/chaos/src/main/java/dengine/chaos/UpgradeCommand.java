@@ -42,9 +42,11 @@ final class UpgradeCommand implements Callable<Integer> {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final String NEW_VERSION = "2.5";
 
-  /// Release 0.2.0 cannot read the identity file. Later releases find the cluster version in it.
+  /// Release 0.2.0 cannot read the identity file. Release 0.3.0 finds the cluster version in it,
+  /// unless it first finds a manifest that was written since.
   private static final Pattern TOO_NEW =
-      Pattern.compile("IDENTITY|cluster version is " + Pattern.quote(NEW_VERSION));
+      Pattern.compile(
+          "IDENTITY|\\.snap has format 3,|cluster version is " + Pattern.quote(NEW_VERSION));
 
   private static final int ON_ROCKSDB = 1;
 
