@@ -32,6 +32,7 @@ class ScrubTest {
       corruptFirstPart(node);
 
       cluster.advance(Duration.ofMinutes(61));
+      node.snapshot().join(); // writes nothing, but wakes the worker, which then reads the clock
 
       Cluster.await("a new snapshot", () -> node.snapshotActivity().taken() == 2);
       assertThat(node.snapshotUpkeep().scrubsFailed()).isOne();
