@@ -2,6 +2,7 @@ package dengine.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.KeyValue;
@@ -103,7 +104,8 @@ class RocksStoreNodeTest {
 
       store.defragment(() -> engine.admin().createSnapshot());
 
-      assertThat(snapshotBytes()).isLessThan(500_000);
+      // Obsolete parts are freed in the background.
+      await().untilAsserted(() -> assertThat(snapshotBytes()).isLessThan(500_000));
     }
     try (EmbeddedEngine engine = start()) {
       assertThat(engine.client().get("last").map(KeyValue::text)).contains("value");
