@@ -84,7 +84,11 @@ final class LogCompaction {
         return;
       }
     }
-    deferredAt = -1;
+    // A pending read permits only a part. Restarting the limit then would let a slow peer hold the
+    // log indefinitely.
+    if (upTo == compactableTo) {
+      deferredAt = -1;
+    }
     Position position = new Position(upTo, state.log().termAt(upTo));
     state.log().compactTo(upTo);
     state.emit(new Effect.Compact(position));

@@ -48,6 +48,9 @@ final class Progress {
   /// Whether the peer has needed a snapshot, and has not reached the commit index since.
   private boolean isCatchingUp;
 
+  /// When the peer last acknowledged new entries.
+  private long advancedAt;
+
   private long catchUpTarget;
   private long catchUpSince;
   private boolean caughtUpQuickly;
@@ -119,13 +122,15 @@ final class Progress {
   }
 
   /// Whether the log must keep the entries after the snapshot for this peer (rule C7). Not if the
-  /// peer is gone or has failed to take several snapshots: the log would grow without end.
+  /// peer is gone, has stalled or has failed to take several snapshots: the log would keep growing.
   ///
   /// @param upTo the last entry that would be dropped
   boolean needsLogAfterSnapshot(long upTo, long now, long electionTimeout) {
-    return (isAwaitingSnapshot() || failedSnapshots > 0 || (isCatchingUp && match < upTo))
+    long patience = MAX_SILENT_TIMEOUTS * electionTimeout;
+    boolean takesEntries = isCatchingUp && match < upTo && now - advancedAt < patience;
+    return (isAwaitingSnapshot() || failedSnapshots > 0 || takesEntries)
         && failedSnapshots < MAX_FAILED_SNAPSHOTS
-        && now - lastContact < MAX_SILENT_TIMEOUTS * electionTimeout;
+        && now - lastContact < patience;
   }
 
   /// Measures how quickly a learner catches up (thesis §4.2.1). A round ends when the learner holds
@@ -237,7 +242,10 @@ final class Progress {
   }
 
   /// The peer durably holds everything up to `matched`.
-  void acknowledged(long matched) {
+  void acknowledged(long matched, long now) {
+    if (matched > match) {
+      advancedAt = now;
+    }
     match = Math.max(match, matched);
     next = Math.max(next, match + 1);
     probeUnanswered = false;

@@ -56,7 +56,7 @@ final class Replication {
     }
     long before = peer.match();
     peer.renewLease(message.sentAt());
-    peer.acknowledged(message.matched());
+    peer.acknowledged(message.matched(), state.now());
     if (peer.match() >= state.commit()) {
       peer.caughtUp();
     }

@@ -243,6 +243,66 @@ final class LogCompactionTest {
   }
 
   @Test
+  @DisplayName("C7: nor for one that takes the entries after it more slowly than the log grows")
+  void aSlowPeerThatAcknowledgesWholeWindowsDoesNotRestartTheLimit() {
+    Scenario s = catchingUp();
+    s.raft(1).limitLogForTransfers(30 << 10);
+
+    for (int round = 0; round < 6; round++) {
+      // The leader now reads the next window from its disk, so it may compact what came before.
+      s.holdsReading(1).delivers(1, 3).delivers(3, 1).readsAll(1);
+      writesWithoutNode3(s, 10).takesSnapshot(1);
+    }
+
+    assertThat(s.raft(1).last().index() - s.raft(1).base().index()).isLessThan(40);
+  }
+
+  @Test
+  @DisplayName("C7: nor for one that responds, but no longer stores entries")
+  void theLogDoesNotWaitForAPeerThatHasStalled() {
+    Scenario s = catchingUp().holdsDisk(3);
+
+    for (int i = 0; i < 60; i++) {
+      s.beats(1);
+    }
+
+    assertThat(s.raft(1).base()).isEqualTo(s.node(1).disk().snapshot().orElseThrow().position());
+  }
+
+  /// n3 has installed a snapshot, and the first of several windows after it is in flight.
+  private static Scenario catchingUp() {
+    RaftOptions smallWindow =
+        new RaftOptions(
+            TIMEOUT,
+            TIMEOUT.dividedBy(4),
+            0.05,
+            1024,
+            8,
+            4096,
+            1 << 20,
+            8192,
+            4096,
+            10,
+            10,
+            true,
+            2);
+    Scenario s = Scenario.ofNewDisks(Scenario.votersUpTo(3), smallWindow).founds().elects(1);
+    s.beats(1).isolates(3).proposes(1, "a", "b").deliversAll().takesSnapshot(1);
+    untilOffered(s.holdsFetching(3));
+    writesWithoutNode3(s, 20).takesSnapshot(1).fetches(3).delivers(3, 1);
+    assertThat(s.raft(1).base().index()).isEqualTo(3);
+    return s;
+  }
+
+  private static Scenario writesWithoutNode3(Scenario s, int entries) {
+    String value = "c".repeat(900);
+    for (int i = 0; i < entries; i++) {
+      s.proposes(1, value).delivers(1, 2).delivers(2, 1);
+    }
+    return s;
+  }
+
+  @Test
   @DisplayName("L14: a new leader whose connection breaks does not begin with what it has not got")
   void aBrokenConnectionIsNoReasonForASnapshot() {
     Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);

@@ -39,7 +39,7 @@ final class ProgressTest {
       List<Long> inflight = new ArrayList<>();
       long match = 0;
       long next = 1;
-      peer.acknowledged(0);
+      peer.acknowledged(0, 0);
       for (int step = 0; step < 100; step++) {
         switch (random.nextInt(4)) {
           case 0, 1 -> {
@@ -51,7 +51,7 @@ final class ProgressTest {
           }
           case 2 -> {
             long acknowledged = random.nextLong(next);
-            peer.acknowledged(acknowledged);
+            peer.acknowledged(acknowledged, 0);
             match = Math.max(match, acknowledged);
             next = Math.max(next, match + 1);
           }
@@ -60,7 +60,7 @@ final class ProgressTest {
               next = match + 1;
               inflight.clear();
               peer.probeFrom(random.nextLong(match + 2));
-              peer.acknowledged(match);
+              peer.acknowledged(match, 0);
             }
           }
         }
