@@ -614,8 +614,9 @@
               dengine.api.expiry, dengine.api.scope, dengine.cli.*, dengine.client.*, dengine.engine.apply, dengine.engine.event,
               dengine.engine.file, dengine.engine.latency, dengine.engine.log, dengine.engine.loop, dengine.engine.memory,
               dengine.engine.quota, dengine.engine.recovery, dengine.engine.replica, dengine.engine.snapshot, dengine.etcd.*,
-              dengine.grpc.*, dengine.kv.access, dengine.kv.encoding, dengine.kv.heap, dengine.kv.history, dengine.kv.lease,
-              dengine.kv.memory, dengine.kv.provider, dengine.kv.range, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*,
+              dengine.grpc.*, dengine.kv.access, dengine.kv.command, dengine.kv.dedup, dengine.kv.encoding, dengine.kv.heap,
+              dengine.kv.history, dengine.kv.lease, dengine.kv.memory, dengine.kv.provider, dengine.kv.quota, dengine.kv.range,
+              dengine.kv.request, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*,
               dengine.server.backup, dengine.server.http, dengine.server.config.check, dengine.server.page, dengine.storage.*,
               dengine.testkit.simulation.*, dengine.testkit.storage
             </excludePackageNames>

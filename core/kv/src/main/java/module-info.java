@@ -9,10 +9,14 @@ module dengine.kv {
 
   exports dengine.kv;
   exports dengine.kv.access;
+  exports dengine.kv.command;
+  exports dengine.kv.dedup;
   exports dengine.kv.encoding;
   exports dengine.kv.history;
   exports dengine.kv.lease;
   exports dengine.kv.provider;
+  exports dengine.kv.quota;
   exports dengine.kv.range;
+  exports dengine.kv.request;
   exports dengine.kv.watch;
 }

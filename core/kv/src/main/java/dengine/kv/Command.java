@@ -2,26 +2,14 @@ package dengine.kv;
 
 import dengine.api.Bytes;
 import dengine.api.expiry.Expiry;
+import dengine.kv.command.CommandEncoder;
 import dengine.kv.encoding.EncodedCommand;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.jetbrains.annotations.ApiStatus;
 
-/// A write to the store, in the form in which it is replicated through the log.
-///
-/// The encoded form, integers big-endian:
-///
-/// ```
-/// version  1 byte   1
-/// kind     1 byte   1 put, 2 delete, 3 swap if absent, 4 swap if equal; plus 64 with a ttl
-/// key      2 bytes  length, then the bytes. The empty key has the rules of access: a put or swap
-///                   without a ttl changes them; no request can name it
-/// ttl      8 bytes  Expiry.encode(), at most Limits.LONGEST_TTL_MILLIS; omitted if the key never
-///                   expires
-/// expected 4 bytes  length, then the bytes      swap if equal only
-/// value    4 bytes  length, then the bytes      not for delete
-/// ```
-///
-/// Nothing may follow, so that a command has exactly one encoded form.
+/// A write of one key, in the format that `EncodedCommand` describes. Kept for applications that
+/// encode or decode commands themselves.
 ///
 /// @hidden
 @ApiStatus.Internal
@@ -59,7 +47,7 @@ public sealed interface Command {
   /// @throws MalformedCommandException if these bytes are not exactly one command
   static Command decode(byte[] encoded) {
     EncodedCommand command = new EncodedCommand();
-    String fault = command.parse(encoded);
+    String fault = command.parse(encoded, 0, encoded.length);
     if (fault != null) {
       throw new MalformedCommandException(fault);
     }
@@ -90,7 +78,7 @@ public sealed interface Command {
 
     @Override
     public int encodedLength() {
-      return EncodedCommand.lengthOfHead(key, expiry()) + EncodedCommand.lengthOfValue(value);
+      return (int) EncodedCommand.length(key, expiry(), -1, value.length());
     }
 
     @Override
@@ -105,10 +93,7 @@ public sealed interface Command {
 
     @Override
     public byte[] encode() {
-      byte[] encoded = new byte[encodedLength()];
-      int at = EncodedCommand.writeHead(encoded, EncodedCommand.PUT, key, expiry());
-      EncodedCommand.writeValue(encoded, at, value);
-      return encoded;
+      return CommandEncoder.PLAIN.put(key, ByteBuffer.wrap(value.unsafeArray()), expiry());
     }
 
     Expiry expiry() {
@@ -123,14 +108,12 @@ public sealed interface Command {
 
     @Override
     public int encodedLength() {
-      return EncodedCommand.lengthOfHead(key, Expiry.NEVER);
+      return (int) EncodedCommand.length(key, Expiry.NEVER, -1, -1);
     }
 
     @Override
     public byte[] encode() {
-      byte[] encoded = new byte[encodedLength()];
-      EncodedCommand.writeHead(encoded, EncodedCommand.DELETE, key, Expiry.NEVER);
-      return encoded;
+      return CommandEncoder.PLAIN.delete(key);
     }
   }
 
@@ -151,8 +134,8 @@ public sealed interface Command {
 
     @Override
     public int encodedLength() {
-      int length = EncodedCommand.lengthOfHead(key, expiry()) + EncodedCommand.lengthOfValue(value);
-      return expected.isEmpty() ? length : length + EncodedCommand.lengthOfValue(expected.get());
+      int expectedSize = expected.map(Bytes::length).orElse(-1);
+      return (int) EncodedCommand.length(key, expiry(), expectedSize, value.length());
     }
 
     @Override
@@ -167,16 +150,8 @@ public sealed interface Command {
 
     @Override
     public byte[] encode() {
-      byte[] encoded = new byte[encodedLength()];
-      int at;
-      if (expected.isEmpty()) {
-        at = EncodedCommand.writeHead(encoded, EncodedCommand.SWAP_IF_ABSENT, key, expiry());
-      } else {
-        at = EncodedCommand.writeHead(encoded, EncodedCommand.SWAP_IF_EQUAL, key, expiry());
-        at = EncodedCommand.writeValue(encoded, at, expected.get());
-      }
-      EncodedCommand.writeValue(encoded, at, value);
-      return encoded;
+      return CommandEncoder.PLAIN.swap(
+          key, expected, ByteBuffer.wrap(value.unsafeArray()), expiry());
     }
 
     Expiry expiry() {

@@ -3,18 +3,24 @@ package dengine.kv;
 import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
+import dengine.api.LeaseRequest;
 import dengine.api.NotFoundException;
 import dengine.api.Swap;
+import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.Batch;
+import dengine.kv.command.Action;
+import dengine.kv.command.LogCommand;
+import dengine.kv.command.ParsedBatch;
+import dengine.kv.command.WriteId;
+import dengine.kv.dedup.DeduplicationCache;
+import dengine.kv.dedup.Deduplicator;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.encoding.StoredRecord;
 import dengine.kv.history.LoggedChange;
-import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
-import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.Objects;
 import org.jetbrains.annotations.ApiStatus;
@@ -60,9 +66,11 @@ public final class CommandInterpreter {
   private final Records records;
   private final LeaseTable leases;
   private final ExpiryBudget budget;
-  private final EncodedCommand command = new EncodedCommand();
 
-  /// Stands for the removal of a key while [#command] holds the entry's command.
+  /// Stands for the current operation of a transaction.
+  private final EncodedCommand step = new EncodedCommand();
+
+  /// Stands for the removal of an expired or leased key, which may interrupt a [#step].
   private final EncodedCommand removal = new EncodedCommand();
 
   private final StoredRecord found = new StoredRecord();
@@ -107,16 +115,19 @@ public final class CommandInterpreter {
       time = batch.time(i);
       leases.begin(batch.term(i), time);
       expire();
-      if (batch.isCommand(i)) {
-        batch.complete(i, execute(batch.command(i)));
+      LogCommand command = batch.isCommand(i) ? ParsedBatch.commandOf(batch, i) : null;
+      if (command != null) {
+        batch.complete(i, deduplicate(command));
       }
       versions.end(revision, time, versions.isOn() && records.hasExpired(time));
-      if (!versions.isOn() && batch.isCommand(i) && CompactCommand.is(batch.command(i))) {
+      if (!versions.isOn() && command != null && command.action() instanceof Action.Compact) {
         versions.begin(revision + 1, time); // the entry has removed expired keys, unrecorded
       }
       batchWork.applied(batch, i);
     }
-    found.setMissing(); // it would keep the record's array in memory
+    // These would keep their arrays in memory.
+    found.setMissing();
+    step.setDelete(Bytes.EMPTY.unsafeArray());
   }
 
   /// Removes as many expired keys and leases as the entry's budget allows.
@@ -129,27 +140,35 @@ public final class CommandInterpreter {
     }
   }
 
-  private Object execute(byte[] encoded) {
-    if (TransactionCommand.is(encoded)) {
-      return transact(encoded);
+  private Object deduplicate(LogCommand command) {
+    WriteId id = command.writeId();
+    if (id == null) {
+      return execute(command.action());
     }
-    if (NumberedCommand.is(encoded)) {
-      return leases.applyOnce(encoded, revision, time, leasedKeys, this::execute);
+    Object invalid = Deduplicator.check(id);
+    if (invalid != null) {
+      return invalid;
     }
-    if (CompactCommand.is(encoded)) {
-      return compact(encoded);
-    }
-    if (LeaseCommand.is(encoded)) {
-      return leases.apply(encoded, revision, time, leasedKeys);
-    }
-    String fault = command.parse(encoded);
-    return fault == null ? change() : EncodedCommand.malformed(revision, fault);
+    DeduplicationCache session = leases.session(id.session(), id.owner(), time, leasedKeys);
+    return session == null
+        ? NotFoundException.session(id.session())
+        : leases.deduplicator().applyOnce(session, id, () -> execute(command.action()));
   }
 
-  private Object compact(byte[] encoded) {
+  private Object execute(Action action) {
+    return switch (action) {
+      case Action.WriteKey(EncodedCommand write) -> change(write);
+      case Action.Commit(Transaction transaction) -> commit(transaction);
+      case Action.Lease(LeaseRequest request) -> leases.apply(request, time, leasedKeys);
+      case Action.Compact compaction -> compact(compaction);
+      case Action.Malformed(String fault) -> EncodedCommand.malformed(revision, fault);
+    };
+  }
+
+  private Object compact(Action.Compact compaction) {
     VersionHistory versions = Objects.requireNonNull(history);
-    long oldest = Math.min(revision, CompactCommand.decode(encoded).revision());
-    if (CompactCommand.isAutomatic(encoded)) {
+    long oldest = Math.min(revision, compaction.revision());
+    if (compaction.automatic()) {
       versions.compactThrough(oldest);
     } else {
       versions.compact(oldest, revision);
@@ -159,26 +178,20 @@ public final class CommandInterpreter {
     return revision;
   }
 
-  private Object transact(byte[] encoded) {
-    TransactionCommand transaction;
-    try {
-      transaction = TransactionCommand.decode(encoded);
-    } catch (MalformedCommandException malformed) {
-      return malformed.result(revision);
-    }
+  private Object commit(Transaction transaction) {
     deadlinesOfTransaction = new DistinctDeadlines();
-    Object result = transaction.apply(revision, steps, Objects.requireNonNull(work));
+    Object result =
+        new TransactionRun(steps, revision, Objects.requireNonNull(work)).run(transaction);
     deadlinesOfTransaction = null;
     return result;
   }
 
-  /// Applies [#command].
-  private Object change() {
+  private Object change(EncodedCommand command) {
     if (command.expiry instanceof Expiry.WithLease(long lease)
         && !leases.has(lease, time, leasedKeys)) {
       return NotFoundException.lease(lease);
     }
-    find();
+    find(command);
     if (command.kind == EncodedCommand.DELETE) {
       delete(command, false);
       return revision;
@@ -191,14 +204,14 @@ public final class CommandInterpreter {
           default -> true;
         };
     if (isExpected) {
-      put();
+      put(command);
     }
     return command.kind == EncodedCommand.PUT ? revision : new Swap(isExpected, revision);
   }
 
   /// Reads the record of the command's key. If it has expired and the entry's budget left it there,
   /// it is removed now: a command never sees an expired key.
-  private void find() {
+  private void find(EncodedCommand command) {
     records.find(command, found);
     if (StoredDeadline.hasExpired(found.deadline, time)) {
       remove(command.key().unsafeArray(), true);
@@ -206,8 +219,7 @@ public final class CommandInterpreter {
     }
   }
 
-  private void put() {
-    EncodedCommand put = command;
+  private void put(EncodedCommand put) {
     long wanted = StoredDeadline.of(put.expiry, time, found.deadline);
     put.deadline = DistinctDeadlines.of(deadlinesOfTransaction, wanted);
     record(LoggedChange.Kind.PUT, put);
@@ -216,7 +228,7 @@ public final class CommandInterpreter {
         put.bytes,
         put.keyAt,
         put.keyLength,
-        put.bytes,
+        put.valueBytes,
         put.valueAt,
         put.valueLength,
         previousValue());
@@ -261,8 +273,8 @@ public final class CommandInterpreter {
   private final class TransactionSteps implements TransactionCommand.Steps {
     @Override
     public @Nullable Entry find(Bytes key) {
-      command.setDelete(key.unsafeArray());
-      CommandInterpreter.this.find();
+      step.setDelete(key.unsafeArray());
+      CommandInterpreter.this.find(step);
       return found.exists ? found.entry(key) : null;
     }
 
@@ -278,7 +290,19 @@ public final class CommandInterpreter {
 
     @Override
     public void execute(byte[] write) {
-      var unused = CommandInterpreter.this.execute(write);
+      var unused = deduplicate(LogCommand.parseWithoutCaller(write));
+    }
+
+    @Override
+    public void put(Bytes key, Bytes value, Expiry expiry) {
+      step.setPut(key, value, expiry);
+      var unused = change(step);
+    }
+
+    @Override
+    public void delete(Bytes key) {
+      step.setDelete(key.unsafeArray());
+      var unused = change(step);
     }
   }
 }

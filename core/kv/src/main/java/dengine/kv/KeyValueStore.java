@@ -11,9 +11,12 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.api.expiry.Expiry;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
+import dengine.kv.command.Action;
+import dengine.kv.command.LogCommand;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.watch.ChangeRecorder;
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// - a `Long`, the revision, for [Command.Put] and [Command.Delete],
 /// - a [dengine.api.Swap] for [Command.CompareAndSwap],
 /// - a [dengine.api.TransactionResult] for a [TransactionCommand],
-/// - a list of [LeaseStatus] for a [dengine.kv.lease.LeaseCommand],
+/// - a list of [LeaseStatus] for a lease request,
 /// - a [dengine.api.NotFoundException] for a write with a lease that has ended,
 /// - an [InvalidRequestException], returned and not thrown, for bytes that are not a command. They
 ///   change nothing on any node. [Limits] are not checked here: they may differ from node to node,
@@ -91,9 +94,23 @@ public interface KeyValueStore extends StateMachine {
 
   @Override
   default int requiredVersion(byte[] command) {
-    return CompactCommand.isAutomatic(command)
-        ? VersionHistory.DURABLE_VERSION
-        : EncodedCommand.requiredVersion(command);
+    LogCommand parsed = LogCommand.parse(command);
+    if (parsed.hasCaller() || parsed.writeId() != null || parsed.isTransaction()) {
+      return 2;
+    }
+    return switch (parsed.action()) {
+      case Action.WriteKey(EncodedCommand write) ->
+          // The empty key holds the access rules.
+          write.keyLength == 0
+                  || write.expiry instanceof Expiry.Keep
+                  || write.expiry instanceof Expiry.WithLease
+              ? 2
+              : 1;
+      case Action.Commit unused -> 2;
+      case Action.Lease unused -> 2;
+      case Action.Compact compact -> compact.automatic() ? VersionHistory.DURABLE_VERSION : 2;
+      case Action.Malformed unused -> 1;
+    };
   }
 
   /// The size limits of requests.

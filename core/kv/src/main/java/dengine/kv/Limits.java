@@ -7,8 +7,10 @@ import dengine.api.Scan;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine;
+import dengine.kv.command.TransactionCodec;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The size limits of requests. They are checked before a command reaches the log. A command in the
 /// log is applied regardless of the local limits: limits may differ between nodes, but the state
@@ -55,14 +57,11 @@ public record Limits(
   public static final Limits DEFAULT = new Limits(4096, 3 << 19, 3 << 19, 1024);
 
   /// The maximum nesting depth of transactions.
-  public static final int DEEPEST_TRANSACTION = 8;
+  public static final int DEEPEST_TRANSACTION = TransactionCodec.MAX_DEPTH;
 
   /// The maximum number of parts (conditions, operations and alternatives, including nested ones)
   /// that release 0.2.0 accepts in a transaction. Larger transactions require cluster version 2.2.
   public static final int MOST_PARTS = 1024;
-
-  /// The most parts that a transaction in the log may have. The same on all nodes.
-  static final int MAX_PARTS = 4 * MAX_OPERATIONS_LIMIT;
 
   /// The maximum number of ranges in a transaction, including nested ones. A single key is not a
   /// range.
@@ -131,7 +130,7 @@ public record Limits(
   /// The maximum number of parts that a transaction may have: all its conditions, operations and
   /// alternatives, including nested ones.
   public int maxParts() {
-    return Math.min(64 * maxOperations, MAX_PARTS);
+    return Math.min(64 * maxOperations, TransactionCodec.MAX_PARTS);
   }
 
   /// The maximum total size of the keys and values in one response. It is twice the request limit,
@@ -146,22 +145,29 @@ public record Limits(
   ///
   /// @throws InvalidRequestException naming field, size and limit
   public void check(Command command) {
-    checkKey(command.key());
     switch (command) {
-      case Command.Put put -> {
-        checkValue("value", put.value());
-        checkTtl(put.expiry());
-      }
-      case Command.Delete delete -> {}
+      case Command.Put put -> checkWrite(put.key(), put.expiry(), -1, put.value().length());
+      case Command.Delete delete -> checkWrite(delete.key(), Expiry.NEVER, -1, -1);
       case Command.CompareAndSwap swap -> {
-        if (swap.expected().isPresent()) {
-          checkValue("expected", swap.expected().get());
-        }
-        checkValue("value", swap.value());
-        checkTtl(swap.expiry());
+        int expectedSize = swap.expected().map(Bytes::length).orElse(-1);
+        checkWrite(swap.key(), swap.expiry(), expectedSize, swap.value().length());
       }
     }
-    checkRequest(command.encodedLength());
+  }
+
+  /// Checks a write of one key before it is proposed. Internal.
+  ///
+  /// @param expectedSize negative unless it is a swap that expects a value
+  /// @param valueSize negative for a delete
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public void checkWrite(Bytes key, Expiry expiry, int expectedSize, int valueSize) {
+    checkKey(key);
+    checkValue("expected", expectedSize);
+    checkValue("value", valueSize);
+    checkTtl(expiry);
+    checkRequest(EncodedCommand.length(key, expiry, expectedSize, valueSize));
   }
 
   /// Checks a transaction before it is proposed.
@@ -269,10 +275,10 @@ public record Limits(
     }
   }
 
-  void checkValue(String field, Bytes value) {
-    if (value.length() > maxValueBytes) {
+  void checkValue(String field, int size) {
+    if (size > maxValueBytes) {
       throw new InvalidRequestException(
-          field + " bytes", value.length(), "0 to " + maxValueBytes + VALUE_SETTING);
+          field + " bytes", size, "0 to " + maxValueBytes + VALUE_SETTING);
     }
   }
 

@@ -1,5 +1,6 @@
 package dengine.kv;
 
+import dengine.kv.dedup.DeduplicationCache;
 import dengine.kv.encoding.BigEndian;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredDeadline;
@@ -113,7 +114,7 @@ public final class StateInput {
     while (isLeaseNext()) {
       last = lease(last);
     }
-    boolean hasSessions = leases.values().stream().anyMatch(one -> one.answers().length > 0);
+    boolean hasSessions = leases.values().stream().anyMatch(one -> one.session().length > 0);
     if (!hasHistory && hasSessions != (format == StateOutput.WITH_SESSIONS)) {
       throw malformed(
           position(), "format version " + format + " is inconsistent with the stored leases");
@@ -153,7 +154,7 @@ public final class StateInput {
         isSession
             ? new LeaseTable.Stored(id, ttl, expiresAt, answers())
             : new LeaseTable.Stored(id, ttl, expiresAt);
-    if (!stored.isWhole()) {
+    if (!stored.isValid()) {
       throw malformed(position(), "the deduplication cache of session " + id + " is invalid");
     }
     leases.put(id, stored);
@@ -163,7 +164,7 @@ public final class StateInput {
   private byte[] answers() throws IOException {
     require(Integer.BYTES, "the length of a deduplication cache");
     int length = (int) BigEndian.INT.get(buffer, from);
-    if (length < 1 || length > LeaseTable.MOST_ANSWER_BYTES) {
+    if (length < 1 || length > DeduplicationCache.MAX_ENCODED_BYTES) {
       throw malformed(
           position(),
           "a deduplication cache with an invalid length of "

@@ -98,7 +98,7 @@ public final class StateOutput {
     this.history = history;
     for (LeaseTable.Stored lease : leases) {
       makeRoom(LEASE_BYTES);
-      byte[] answers = lease.answers();
+      byte[] answers = lease.session();
       buffer[end] = answers.length == 0 ? LEASE : SESSION;
       BigEndian.LONG.set(buffer, end + 1, lease.id());
       BigEndian.LONG.set(buffer, end + 9, lease.ttl());
@@ -120,7 +120,7 @@ public final class StateOutput {
   }
 
   private static byte version(List<LeaseTable.Stored> leases) {
-    boolean hasSessions = leases.stream().anyMatch(lease -> lease.answers().length > 0);
+    boolean hasSessions = leases.stream().anyMatch(lease -> lease.session().length > 0);
     return hasSessions ? WITH_SESSIONS : leases.isEmpty() ? VERSION : WITH_LEASES;
   }
 

@@ -7,6 +7,7 @@ import dengine.api.KeyRange;
 import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.Transaction;
+import dengine.kv.command.TransactionCodec;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -103,12 +104,12 @@ final class TransactionCheck {
         case Operation.Put put -> {
           key(put.key());
           value("value", put.value());
-          Limits.checkTtl(TransactionCommand.expiry(put.ttl()));
+          Limits.checkTtl(TransactionCodec.expiry(put.ttl()));
           add(field, written, put.key());
         }
         case Operation.Touch touch -> {
           key(touch.key());
-          Limits.checkTtl(TransactionCommand.expiry(touch.ttl()));
+          Limits.checkTtl(TransactionCodec.expiry(touch.ttl()));
           add(field, written, touch.key());
         }
         case Operation.Delete(Bytes key) -> {
@@ -189,7 +190,7 @@ final class TransactionCheck {
   }
 
   private void value(String field, Bytes value) {
-    limits.checkValue(field, value);
+    limits.checkValue(field, value.length());
     bytes += value.length();
   }
 }

@@ -13,7 +13,8 @@ import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.api.expiry.Expiry;
-import dengine.kv.lease.ForgottenReads;
+import dengine.kv.command.TransactionCodec;
+import dengine.kv.dedup.EvictedResult;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -67,7 +68,7 @@ final class TransactionRun {
 
   /// Does what is due.
   ///
-  /// @return a [TransactionResult]; [ForgottenReads] if this node has no memory for it; or why
+  /// @return a [TransactionResult]; [EvictedResult] if this node has no memory for it; or why
   ///     nothing was done
   Object run(Transaction transaction) {
     NotFoundException missing = decide(transaction);
@@ -95,7 +96,7 @@ final class TransactionRun {
     }
     TransactionResult result = apply(transaction);
     work.add(changed);
-    return memoryLeft < 0 ? new ForgottenReads(result.succeeded(), revision) : result;
+    return memoryLeft < 0 ? new EvictedResult(result.succeeded(), revision) : result;
   }
 
   private @Nullable NotFoundException decide(Transaction transaction) {
@@ -112,7 +113,7 @@ final class TransactionRun {
               store.visit(query.keys(), false, (unused, ignored, unused2) -> mayVisit());
               yield null;
             }
-            case Operation.Put put -> missingLease(TransactionCommand.expiry(put.ttl()));
+            case Operation.Put put -> missingLease(TransactionCodec.expiry(put.ttl()));
             case Operation.Touch touch -> missing(touch);
             case Operation.DeleteRange range -> {
               measure(range);
@@ -133,7 +134,7 @@ final class TransactionRun {
   }
 
   private @Nullable NotFoundException missing(Operation.Touch touch) {
-    NotFoundException lease = missingLease(TransactionCommand.expiry(touch.ttl()));
+    NotFoundException lease = missingLease(TransactionCodec.expiry(touch.ttl()));
     if (lease != null) {
       return lease;
     }
@@ -217,8 +218,9 @@ final class TransactionRun {
     List<TransactionResult> nested = new ArrayList<>();
     for (Operation operation : due(transaction)) {
       switch (operation) {
-        case Operation.Put put -> store.execute(TransactionCommand.command(put));
-        case Operation.Delete(Bytes key) -> store.execute(new Command.Delete(key).encode());
+        case Operation.Put put ->
+            store.put(put.key(), put.value(), TransactionCodec.expiry(put.ttl()));
+        case Operation.Delete(Bytes key) -> store.delete(key);
         case Operation.Get(Bytes key) -> found.add(get(key));
         case Operation.Query(RangeQuery query) -> ranges.add(read(query));
         case Operation.DeleteRange range -> removed.add(delete(range));
@@ -261,15 +263,14 @@ final class TransactionRun {
   private long delete(Operation.DeleteRange range) {
     List<Bytes> keys = new ArrayList<>();
     store.visit(range.keys(), false, (unused, ignored, entry) -> keys.add(entry.get().key()));
-    keys.forEach(key -> store.execute(new Command.Delete(key).encode()));
+    keys.forEach(store::delete);
     return keys.size();
   }
 
   private void touch(Operation.Touch touch) {
     Entry now = store.find(touch.key());
     if (now != null) { // an operation before may have removed it
-      store.execute(
-          TransactionCommand.command(new Operation.Put(touch.key(), now.value(), touch.ttl())));
+      store.put(touch.key(), now.value(), TransactionCodec.expiry(touch.ttl()));
     }
   }
 }

@@ -8,6 +8,7 @@ import dengine.api.KeyValue;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
+import dengine.kv.command.CommandEncoder;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.encoding.StoredRecord;
@@ -359,12 +360,13 @@ public final class VersionHistory {
         bounds.versions, maxBytes(), minTime < 0 ? minTime : minTime - bounds.millis / SLACK)) {
       return null;
     }
-    return CompactCommand.automatic(
+    long cut =
         history.cutFor(
             bounds.versions - bounds.versions / SLACK,
             maxBytes() - maxBytes() / SLACK,
             minTime,
-            published));
+            published);
+    return CommandEncoder.PLAIN.compact(cut, true);
   }
 
   /// The newest revision that readers see, as of the last batch.

@@ -1,5 +1,8 @@
 package dengine.kv;
 
+import static dengine.kv.TestCommands.deduplicated;
+import static dengine.kv.TestCommands.leaseCommand;
+import static dengine.kv.TestCommands.withCaller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -13,10 +16,7 @@ import dengine.api.expiry.Expiry;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.access.Caller;
-import dengine.kv.access.CallerCommand;
 import dengine.kv.access.GuardedStore;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.NumberedCommand;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
@@ -70,19 +70,19 @@ public abstract class GrowthConformance extends WatchConformance {
   @Test
   void aDeduplicatedWriteCountsWhatItsSessionCaches() {
     byte[] put = put(SIZE, Expiry.NEVER);
-    run(grant(), put, new NumberedCommand(LEASE, 1, 0, put).encode());
-    byte[] farAhead = new NumberedCommand(LEASE, 4096, 0, put).encode();
+    run(grant(), put, deduplicated(LEASE, 1, 0, put));
+    byte[] farAhead = deduplicated(LEASE, 4096, 0, put);
 
-    assertThat(guarded.growth(new NumberedCommand(LEASE, 2, 1, put).encode())).isZero();
+    assertThat(guarded.growth(deduplicated(LEASE, 2, 1, put))).isZero();
     assertThat(guarded.growth(farAhead)).isGreaterThan(30_000);
     run(farAhead);
-    assertThat(guarded.growth(new NumberedCommand(LEASE, 4095, 0, put).encode())).isZero();
+    assertThat(guarded.growth(deduplicated(LEASE, 4095, 0, put))).isZero();
   }
 
   @Test
   void aSmallerValueMakesUpForItsSessionUnlessLeasesAreTheLimit() {
     run(grant(), put(SIZE, Expiry.NEVER));
-    byte[] shrinking = new NumberedCommand(LEASE, 1, 0, put(1, Expiry.NEVER)).encode();
+    byte[] shrinking = deduplicated(LEASE, 1, 0, put(1, Expiry.NEVER));
 
     assertThat(guarded.growth(shrinking)).isNegative();
 
@@ -91,8 +91,8 @@ public abstract class GrowthConformance extends WatchConformance {
     byte[] delete = new Command.Delete(Bytes.of("absent")).encode();
     for (long id = 100; id < 600; id++) {
       run(
-          new LeaseCommand(new LeaseRequest.Grant(id, Duration.ofHours(1))).encode(),
-          new NumberedCommand(id, 4096, 0, delete).encode());
+          leaseCommand(new LeaseRequest.Grant(id, Duration.ofHours(1))),
+          deduplicated(id, 4096, 0, delete));
     }
     boolean limitedByLeases =
         store.capacity().limitBytes() == MemoryShare.ROCKSDB_LEASES.of(budget);
@@ -137,15 +137,15 @@ public abstract class GrowthConformance extends WatchConformance {
             new Command.Delete(KEY).encode(),
             transaction(Operation.delete(KEY)),
             transaction(Operation.delete(KeyRange.all())),
-            new LeaseCommand(new LeaseRequest.Revoke(LEASE)).encode())) {
+            leaseCommand(new LeaseRequest.Revoke(LEASE)))) {
       assertThat(wrappings(delete))
           .allMatch(command -> guarded.growth(command) == 0 && guarded.bytesWritten(command) == 0);
     }
   }
 
   private static List<byte[]> wrappings(byte[] command) {
-    byte[] numbered = new NumberedCommand(LEASE, 4096, 0, command).encode();
-    return List.of(command, numbered, new CallerCommand(Caller.NOBODY, numbered).encode());
+    byte[] numbered = deduplicated(LEASE, 4096, 0, command);
+    return List.of(command, numbered, withCaller(Caller.NOBODY, numbered));
   }
 
   private void run(byte[]... commands) {
@@ -155,7 +155,7 @@ public abstract class GrowthConformance extends WatchConformance {
   }
 
   private static byte[] grant() {
-    return new LeaseCommand(new LeaseRequest.Grant(LEASE, Duration.ofHours(1))).encode();
+    return leaseCommand(new LeaseRequest.Grant(LEASE, Duration.ofHours(1)));
   }
 
   private static byte[] put(int valueBytes, Expiry expiry) {

@@ -1,5 +1,7 @@
 package dengine.kv;
 
+import static dengine.kv.TestCommands.deduplicated;
+import static dengine.kv.TestCommands.leaseCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
@@ -14,9 +16,7 @@ import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
-import dengine.kv.lease.ForgottenReads;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.NumberedCommand;
+import dengine.kv.dedup.EvictedResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -68,12 +68,12 @@ final class LargeTransactionsTest {
   @Test
   void oneWhoseAnswerHasNoMemoryTakesPlaceOnceAndSaysSo() {
     fill(MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap()) / AnswerMemory.ENTRY_BYTES / 100, 0);
-    apply(new LeaseCommand(new LeaseRequest.Grant(7, Duration.ofDays(1))).encode());
-    byte[] numbered = new NumberedCommand(7, 1, 0, writeAndRead(101, ALL)).encode();
+    apply(leaseCommand(new LeaseRequest.Grant(7, Duration.ofDays(1))));
+    byte[] numbered = deduplicated(7, 1, 0, writeAndRead(101, ALL));
 
     Object first = apply(numbered);
 
-    assertThat(first).isEqualTo(new ForgottenReads(true, store.revision()));
+    assertThat(first).isEqualTo(new EvictedResult(true, store.revision()));
     assertThat(apply(numbered)).isEqualTo(first);
     assertThat(store.get(MARK).orElseThrow().version()).isEqualTo(1);
   }
@@ -120,7 +120,7 @@ final class LargeTransactionsTest {
         new TransactionCommand(new Transaction(List.of(), reads, List.of()))
             .apply(2, steps, new BatchWork());
 
-    assertThat(result).isEqualTo(new ForgottenReads(true, 2));
+    assertThat(result).isEqualTo(new EvictedResult(true, 2));
     assertThat(read)
         .hasSizeLessThanOrEqualTo((Limits.LARGEST_RESPONSE >> 20) + 3)
         .endsWith(Bytes.of("other"));

@@ -1,5 +1,6 @@
 package dengine.kv;
 
+import static dengine.kv.TestCommands.leaseCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
@@ -17,7 +18,6 @@ import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.RulesCodec;
-import dengine.kv.lease.LeaseCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,7 +51,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
 
   protected final void grant(KeyValueStore to, long id, int millis) {
     LeaseRequest request = new LeaseRequest.Grant(id, Duration.ofMillis(millis));
-    assertThat(applyTo(to, new LeaseCommand(request).encode())).isInstanceOf(List.class);
+    assertThat(applyTo(to, leaseCommand(request))).isInstanceOf(List.class);
   }
 
   private static Command leased(Bytes key, long lease) {
@@ -294,11 +294,10 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
 
   @Test
   void leasesCountAsData() {
-    byte[] grant = new LeaseCommand(new LeaseRequest.Grant(1, Duration.ofSeconds(9))).encode();
+    byte[] grant = leaseCommand(new LeaseRequest.Grant(1, Duration.ofSeconds(9)));
     assertThat(store.growth(grant)).isPositive();
-    assertThat(store.growth(new LeaseCommand(new LeaseRequest.Renew(List.of(1L))).encode()))
-        .isNotPositive();
-    assertThat(store.growth(new LeaseCommand(new LeaseRequest.Revoke(1)).encode())).isNotPositive();
+    assertThat(store.growth(leaseCommand(new LeaseRequest.Renew(List.of(1L))))).isNotPositive();
+    assertThat(store.growth(leaseCommand(new LeaseRequest.Revoke(1)))).isNotPositive();
     assertThat(store.growth(leased(A, 1).encode()))
         .isGreaterThan(store.growth(new Command.Put(A, ONE, 1).encode()));
 

@@ -1,5 +1,6 @@
 package dengine.kv;
 
+import static dengine.kv.TestCommands.leaseCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
@@ -20,7 +21,6 @@ import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.engine.spi.StateMachine;
 import dengine.fixtures.TestSeed;
-import dengine.kv.lease.LeaseCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -143,7 +143,7 @@ public abstract class ModelConformance extends NumberedConformance {
           expected.add("none");
         } else if (leases && random.nextInt(6) == 0) {
           LeaseRequest request = leaseRequest();
-          batch.add(new LeaseCommand(request).encode());
+          batch.add(leaseCommand(request));
           expected.add(model.apply(request, TestBatch.timeOf(revision)));
         } else if (random.nextInt(8) == 0) {
           Transaction transaction = transaction();

@@ -1,5 +1,6 @@
 package dengine.kv;
 
+import static dengine.kv.TestCommands.deduplicated;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
@@ -12,8 +13,7 @@ import dengine.api.Swap;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.kv.access.AccessRules;
-import dengine.kv.lease.ForgottenReads;
-import dengine.kv.lease.NumberedCommand;
+import dengine.kv.dedup.EvictedResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +34,7 @@ public abstract class NumberedConformance extends LeaseConformance {
   private static final Bytes TWO = Bytes.of("2");
 
   private @Nullable Object write(KeyValueStore to, long number, long answered, byte[] command) {
-    return applyTo(to, new NumberedCommand(SESSION, number, answered, command).encode());
+    return applyTo(to, deduplicated(SESSION, number, answered, command));
   }
 
   private static byte[] put(Bytes value) {
@@ -68,7 +68,7 @@ public abstract class NumberedConformance extends LeaseConformance {
       assertThat(write(each, 2, 0, swap)).isEqualTo(second);
       assertThat(write(each, 3, 0, both)).isEqualTo(third);
       assertThat(write(each, 4, 0, reading))
-          .isEqualTo(each.equals(store) ? fourth : new ForgottenReads(true, fourth.revision()));
+          .isEqualTo(each.equals(store) ? fourth : new EvictedResult(true, fourth.revision()));
       assertThat(version(each)).isEqualTo(2);
       assertThat(each.get(Bytes.of("y")).map(KeyValue::version)).contains(1L);
     }
@@ -124,7 +124,7 @@ public abstract class NumberedConformance extends LeaseConformance {
   void nothingButWritesOfKeysHasNumbers() {
     grant(store, SESSION, 10_000);
     byte[] rules = new Command.Put(AccessRules.KEY, ONE).encode();
-    byte[] numbered = new NumberedCommand(SESSION, 1, 0, put(ONE)).encode();
+    byte[] numbered = deduplicated(SESSION, 1, 0, put(ONE));
 
     for (byte[] command :
         List.of(rules, numbered, new byte[] {1, 7, 4, 0, 0, 0, 0, 0}, new byte[1])) {

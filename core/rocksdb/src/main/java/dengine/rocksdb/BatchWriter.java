@@ -262,7 +262,7 @@ final class BatchWriter implements CommandInterpreter.Records {
   public void put(EncodedCommand write, long revision, long create, long version) {
     byte[] record =
         RecordFormat.value(
-            write.bytes,
+            write.valueBytes,
             write.valueAt,
             write.valueLength,
             create,

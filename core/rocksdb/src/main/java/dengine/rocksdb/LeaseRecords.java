@@ -34,10 +34,10 @@ final class LeaseRecords {
     } else {
       batch.put(
           key,
-          ByteBuffer.allocate(LEASE_BYTES + stored.answers().length)
+          ByteBuffer.allocate(LEASE_BYTES + stored.session().length)
               .putLong(stored.ttl())
               .putLong(stored.deadline())
-              .put(stored.answers())
+              .put(stored.session())
               .array());
     }
   }
@@ -89,7 +89,7 @@ final class LeaseRecords {
               times.getLong(),
               times.getLong(),
               Arrays.copyOfRange(value, LEASE_BYTES, value.length));
-      if (!stored.isWhole()) {
+      if (!stored.isValid()) {
         throw RocksErrors.damaged(database.path, "an invalid deduplication cache");
       }
       leases.load(stored);

@@ -2,8 +2,8 @@ package dengine.rocksdb;
 
 import dengine.api.Bytes;
 import dengine.engine.spi.StorageException;
-import dengine.kv.lease.Growth;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.quota.Growth;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;

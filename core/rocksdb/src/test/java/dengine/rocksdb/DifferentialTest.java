@@ -15,7 +15,7 @@ import dengine.kv.Limits;
 import dengine.kv.Snapshots;
 import dengine.kv.VersionHistory;
 import dengine.kv.access.GuardedStore;
-import dengine.kv.lease.ForgottenReads;
+import dengine.kv.dedup.EvictedResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -168,7 +168,7 @@ class DifferentialTest {
     /// What a transaction has read is cached only until a restore or restart.
     private void compare(Object expected, Object found) {
       kindsOfResults.add(expected.getClass().getSimpleName());
-      if (expected instanceof ForgottenReads || found instanceof ForgottenReads) {
+      if (expected instanceof EvictedResult || found instanceof EvictedResult) {
         assertThat(withoutReads(found)).isEqualTo(withoutReads(expected));
       } else if (expected instanceof Exception) {
         assertThat(found).hasToString(expected.toString());
@@ -228,7 +228,7 @@ class DifferentialTest {
 
   private static Object withoutReads(Object result) {
     return result instanceof TransactionResult full
-        ? new ForgottenReads(full.succeeded(), full.revision())
+        ? new EvictedResult(full.succeeded(), full.revision())
         : result;
   }
 

@@ -1,5 +1,7 @@
 package dengine.rocksdb;
 
+import static dengine.kv.TestCommands.leaseCommand;
+
 import dengine.api.Bytes;
 import dengine.api.LeaseRequest;
 import dengine.api.TimeToLive;
@@ -9,7 +11,6 @@ import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.Limits;
 import dengine.kv.TestBatch;
-import dengine.kv.lease.LeaseCommand;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -60,7 +61,7 @@ final class FixedLog {
   /// Some keys expire, some end with one of a few leases, which are renewed now and then.
   private static byte[] command(long index) {
     if (index % 13 == 0) {
-      return new LeaseCommand(leaseRequest(1 + index % 5, index)).encode();
+      return leaseCommand(leaseRequest(1 + index % 5, index));
     }
     return write(index).encode();
   }

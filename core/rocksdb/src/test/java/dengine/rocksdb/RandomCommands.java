@@ -1,5 +1,9 @@
 package dengine.rocksdb;
 
+import static dengine.kv.TestCommands.deduplicated;
+import static dengine.kv.TestCommands.leaseCommand;
+import static dengine.kv.TestCommands.withCaller;
+
 import dengine.api.Bytes;
 import dengine.api.Condition;
 import dengine.api.Condition.Comparison;
@@ -17,10 +21,7 @@ import dengine.kv.TransactionCommand;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Account;
 import dengine.kv.access.Caller;
-import dengine.kv.access.CallerCommand;
 import dengine.kv.access.RulesCodec;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.NumberedCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,13 +54,11 @@ final class RandomCommands {
                   .encode();
           case 1 -> rules();
           case 2 -> truncate(write());
-          case 3, 4, 5, 6, 7, 8 -> new LeaseCommand(leaseRequest()).encode();
+          case 3, 4, 5, 6, 7, 8 -> leaseCommand(leaseRequest());
           case 9, 10, 11, 12, 13, 14, 15, 16 -> numbered();
           default -> write();
         };
-    return random.nextInt(8) == 0
-        ? new CallerCommand(new Caller("ada", 1), command).encode()
-        : command;
+    return random.nextInt(8) == 0 ? withCaller(new Caller("ada", 1), command) : command;
   }
 
   Bytes key() {
@@ -106,7 +105,7 @@ final class RandomCommands {
     long number = Math.max(1, lastNumbers[session] - random.nextInt(2));
     long answered = Math.max(0, number - 1 - random.nextInt(60));
     long owner = random.nextInt(20) == 0 ? 9 : session % 2;
-    return new NumberedCommand(session, number, answered, owner, write()).encode();
+    return deduplicated(session, number, answered, owner, write());
   }
 
   private LeaseRequest leaseRequest() {

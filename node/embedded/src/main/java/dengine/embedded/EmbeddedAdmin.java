@@ -26,8 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /// Implements cluster administration on the node in this process.
 ///
@@ -37,21 +37,21 @@ record EmbeddedAdmin(
     ClusterView cluster,
     NodeErrors errors,
     Duration deadline,
-    BiFunction<NodeErrors, Duration, Auth> users)
+    Function<Duration, Auth> users)
     implements Admin, ReadIndexSource {
 
   EmbeddedAdmin {
     EngineConfig.checkDeadline(deadline);
   }
 
-  static EmbeddedAdmin of(NodeHost host, BiFunction<NodeErrors, Duration, Auth> users) {
+  static EmbeddedAdmin of(NodeHost host, Function<Duration, Auth> users) {
     NodeErrors errors = new NodeErrors(host.cluster());
     return new EmbeddedAdmin(host.node(), host.cluster(), errors, host.config().deadline(), users);
   }
 
   @Override
   public Auth auth() {
-    return users.apply(errors, deadline);
+    return users.apply(deadline);
   }
 
   @Override

@@ -7,9 +7,9 @@ import dengine.api.User;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.Account;
 import dengine.kv.access.PasswordHash;
+import dengine.kv.request.RequestContext;
 import java.nio.CharBuffer;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +30,11 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
 
   /// The cluster's users and roles.
   ///
-  /// @param store as the caller who changes them sees it
-  EmbeddedAuth(AuthorizedStore store, NodeErrors errors, Duration deadline) {
+  /// @param context of the caller who changes them
+  EmbeddedAuth(StoreService service, RequestContext context) {
     this(
-        new ReplicatedRules(store, errors, deadline),
-        store.store(),
+        new ReplicatedRules(service, context),
+        service.store(),
         password -> hash(password, SHORTEST_PASSWORD));
   }
 

@@ -12,7 +12,6 @@ import dengine.api.KeyValue;
 import dengine.api.Leader;
 import dengine.api.Leases;
 import dengine.api.Member;
-import dengine.api.OutcomeUnknownException;
 import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
@@ -25,12 +24,15 @@ import dengine.api.TransactionResult;
 import dengine.api.Values;
 import dengine.api.Watch;
 import dengine.api.WatchOptions;
+import dengine.api.expiry.Expiry;
 import dengine.api.scope.RecipeScope;
 import dengine.engine.Node;
-import dengine.kv.Command;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
+import dengine.kv.request.Delivery;
+import dengine.kv.request.Request;
+import dengine.kv.request.RequestContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +41,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jetbrains.annotations.ApiStatus;
 
 /// A client for an engine in the same JVM, without serialization or sockets. It uses only the local
@@ -52,36 +53,23 @@ import org.jetbrains.annotations.ApiStatus;
 /// `EVENTUAL` and `LEASE` reads run on the caller's thread and take no lock. Thread-safe.
 public final class EmbeddedClient implements Client, CallerAware {
 
-  private final Node node;
-  private final AuthorizedStore store;
-  private final ClusterView cluster;
-  private final NodeReads reads;
-  private final NodeErrors errors;
-  private final Duration deadline;
+  private final StoreService service;
+  private final AccessGate gate;
+  private final RequestContext context;
   private final ClientScope scope;
-
-  /// Reads are at least as new.
-  private final long leastRevision;
-
   private final AsyncClient async;
 
-  EmbeddedClient(
-      AuthorizedStore store,
-      ClusterView cluster,
-      NodeReads reads,
-      Duration deadline,
-      ClientScope scope,
-      long leastRevision) {
-    EngineConfig.checkDeadline(deadline);
-    this.node = store.node();
-    this.store = store;
-    this.cluster = cluster;
-    this.reads = reads;
-    this.errors = reads.errors();
-    this.deadline = deadline;
+  EmbeddedClient(StoreService service, AccessGate gate, RequestContext context, ClientScope scope) {
+    EngineConfig.checkDeadline(context.deadline());
+    this.service = service;
+    this.gate = gate;
+    this.context = context;
     this.scope = scope;
-    this.leastRevision = leastRevision;
-    this.async = new EmbeddedAsyncClient(store, cluster, reads, deadline, scope, leastRevision);
+    this.async = new EmbeddedAsyncClient(service, context, scope);
+  }
+
+  private EmbeddedClient with(RequestContext other) {
+    return new EmbeddedClient(service, gate, other, scope);
   }
 
   @Override
@@ -91,7 +79,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public EmbeddedClient withDeadline(Duration other) {
-    return new EmbeddedClient(store, cluster, reads, other, scope, leastRevision);
+    return with(context.withDeadline(other));
   }
 
   @Override
@@ -99,7 +87,7 @@ public final class EmbeddedClient implements Client, CallerAware {
     if (revision < 0) {
       throw new InvalidRequestException("revision", revision, "0 or more");
     }
-    return new EmbeddedClient(store, cluster, reads, deadline, scope, revision);
+    return with(context.atLeast(revision));
   }
 
   /// Returns a client with request forwarding, which works on every node, for example for locks.
@@ -112,14 +100,13 @@ public final class EmbeddedClient implements Client, CallerAware {
   ///
   /// The two clients share everything else; closing one closes both.
   public EmbeddedClient viaLeader() {
-    return new EmbeddedClient(store.viaLeader(), cluster, reads, deadline, scope, leastRevision);
+    return with(context.withForwarding());
   }
 
   /// A client whose queries may return up to a sixth of the node's memory budget, without the
   /// usual limit of 56 MiB. The two share everything else; closing one closes both.
   public EmbeddedClient withLargeQueries() {
-    return new EmbeddedClient(
-        store.withLargeQueries(), cluster, reads, deadline, scope, leastRevision);
+    return with(context.withLargeQueries());
   }
 
   /// @hidden
@@ -127,7 +114,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   @SuppressWarnings("InvalidBlockTag")
   @Override
   public EmbeddedClient as(Caller caller) {
-    return new EmbeddedClient(store.as(caller), cluster, reads, deadline, scope, leastRevision);
+    return with(context.as(caller));
   }
 
   /// @hidden
@@ -135,8 +122,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   @SuppressWarnings("InvalidBlockTag")
   @Override
   public EmbeddedClient serving(Caller caller) {
-    AuthorizedStore direct = store.as(caller).withDelivery(Delivery.DIRECT);
-    return new EmbeddedClient(direct, cluster, reads, deadline, scope, leastRevision);
+    return with(context.as(caller).withDelivery(Delivery.DIRECT));
   }
 
   /// @hidden
@@ -144,7 +130,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   @SuppressWarnings("InvalidBlockTag")
   @Override
   public Auth authAs(Caller caller) {
-    return new EmbeddedAuth(store.as(caller), errors, deadline);
+    return new EmbeddedAuth(service, context.as(caller));
   }
 
   /// @hidden
@@ -152,7 +138,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   @SuppressWarnings("InvalidBlockTag")
   @Override
   public void changeAuthAs(Caller caller, Consumer<Auth> steps) {
-    new EmbeddedAuth(store.as(caller), errors, deadline).withShortPasswords().atomically(steps);
+    new EmbeddedAuth(service, context.as(caller)).withShortPasswords().atomically(steps);
   }
 
   /// @hidden
@@ -160,77 +146,80 @@ public final class EmbeddedClient implements Client, CallerAware {
   @SuppressWarnings("InvalidBlockTag")
   @Override
   public AccessRules rules() {
-    return store.store().rules();
+    return service.store().rules();
   }
 
   @Override
   public boolean hasCaughtUp() {
-    return store.hasCaughtUp();
+    return gate.isOpen(service.store(), service.node());
   }
 
   @Override
   public boolean isNewLeader() {
+    Node node = service.node();
     return node.role().leader() == node.id() && !node.isLeading();
   }
 
   @Override
   public void whenRulesChange(Runnable task) {
-    store.store().whenRulesChange(task);
+    service.store().whenRulesChange(task);
   }
 
   /// The same with another scope. The two count their failures together.
   EmbeddedClient in(ClientScope other) {
-    return new EmbeddedClient(store, cluster, reads, deadline, other, leastRevision);
+    return new EmbeddedClient(service, gate, context, other);
   }
 
   @Override
   public long put(Bytes key, Bytes value) {
-    return (Long) write(new Command.Put(key, value));
+    return write(new Request.Put(key, value, Expiry.NEVER));
   }
 
   @Override
   public long put(Bytes key, Bytes value, Duration ttl) {
-    return (Long) write(new Command.Put(key, value, TimeToLive.millis(ttl)));
+    return write(new Request.Put(key, value, Expiry.decode(TimeToLive.millis(ttl))));
   }
 
   @Override
   public long delete(Bytes key) {
-    return (Long) write(new Command.Delete(key));
+    return write(new Request.Delete(key));
   }
 
   @Override
   public TransactionResult commit(Transaction transaction) {
-    return (TransactionResult) write(() -> store.encode(transaction));
+    scope.requireOpen();
+    return service.commit(transaction, context);
   }
 
   @Override
   public Swap compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value) {
-    return (Swap) write(new Command.CompareAndSwap(key, expected, value));
+    return write(new Request.CompareAndSwap(key, expected, value, Expiry.NEVER));
   }
 
   @Override
   public Swap compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value, Duration ttl) {
-    return (Swap) write(new Command.CompareAndSwap(key, expected, value, TimeToLive.millis(ttl)));
+    Expiry expiry = Expiry.decode(TimeToLive.millis(ttl));
+    return write(new Request.CompareAndSwap(key, expected, value, expiry));
   }
 
   @Override
   public Optional<KeyValue> get(Bytes key, ReadPolicy policy) {
-    return read(policy, store.lookup(key));
+    return read(new Request.Get(key, policy));
   }
 
   @Override
   public Values getMany(List<Bytes> keys, ReadPolicy policy) {
-    return read(policy, store.lookup(keys));
+    return read(new Request.GetMany(keys, policy));
   }
 
   @Override
   public Page scan(Scan scan) {
-    return read(scan.policy(), store.lookup(scan));
+    return read(new Request.ScanPage(scan));
   }
 
   @Override
   public RangeResult query(RangeQuery query) {
-    return read(query.policy(), store.lookup(query));
+    return read(new Request.Query(query));
   }
 
   @Override
@@ -240,7 +229,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public long compact(long revision) {
-    return (Long) write(() -> store.encodeCompaction(revision));
+    return write(new Request.Compact(revision));
   }
 
   @Override
@@ -260,30 +249,25 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public Optional<Duration> timeLeft(Bytes key) {
-    Supplier<Optional<Duration>> lookup = store.lookupTimeLeft(key);
-    try {
-      var unused = commit(Transaction.of()); // brings the store to the present time
-    } catch (OutcomeUnknownException unknown) {
-      throw NodeErrors.ofRead(unknown);
-    }
-    return lookup.get();
+    scope.requireOpen();
+    return service.awaitTimeLeft(key, context);
   }
 
   @Override
   public List<Member> members() {
     scope.requireOpen();
-    return cluster.list();
+    return service.cluster().list();
   }
 
   @Override
   public Optional<Leader> leader() {
     scope.requireOpen();
-    return cluster.leader();
+    return service.cluster().leader();
   }
 
   /// Counts the failed calls of all clients of this engine.
   public FailedCalls failedCalls() {
-    return errors.counted();
+    return service.writes().errors().counted();
   }
 
   /// On [EmbeddedEngine#client], closes the engine; see [EmbeddedEngine#close].
@@ -294,7 +278,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   /// On a client from [#as] or [#serving], does nothing.
   @Override
   public void close() {
-    if (store.isApplication()) {
+    if (context.isApplication()) {
       scope.close();
     }
   }
@@ -303,10 +287,7 @@ public final class EmbeddedClient implements Client, CallerAware {
   /// applied.
   private Watch awaitBegin(CompletableFuture<Watch> watch) {
     try {
-      Watch begun = watch.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
-      // This thread may wake before the asynchronous client has added it, and then close the scope.
-      scope.add(begun);
-      return begun;
+      return watch.get(context.deadline().toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof DEngineException refused) {
         throw refused;
@@ -316,7 +297,7 @@ public final class EmbeddedClient implements Client, CallerAware {
       closeOnceBegun(watch);
       throw new ClusterUnavailableException(
           "cannot start the watch: the batch being applied did not finish within "
-              + deadline.toMillis()
+              + context.deadline().toMillis()
               + " ms",
           e);
     } catch (InterruptedException e) {
@@ -330,37 +311,13 @@ public final class EmbeddedClient implements Client, CallerAware {
     var unused = watch.thenAccept(Watch::close);
   }
 
-  private Object write(Command command) {
-    if (store.route() == Route.VIA_LEADER && store.needsRemainingTtl(command)) {
-      return writeWithRemainingTtl(command);
-    }
-    return write(() -> store.encode(command));
+  private <T> T write(Request.Write<T> request) {
+    scope.requireOpen();
+    return service.write(request, context);
   }
 
-  /// The read and the write share one deadline.
-  private Object writeWithRemainingTtl(Command command) {
-    store.store().limits().check(command);
+  private <T> T read(Request.Read<T> request) {
     scope.requireOpen();
-    long start = node.clock().nanoTime();
-    Command exact =
-        reads.read(store, ReadPolicy.LINEARIZABLE, () -> store.withRemainingTtl(command), deadline);
-    Duration left = deadline.minusNanos(node.clock().nanoTime() - start);
-    if (!left.isPositive()) {
-      throw new ClusterUnavailableException("the deadline passed before the write was sent");
-    }
-    return withDeadline(left).write(() -> store.encode(exact));
-  }
-
-  private Object write(Supplier<byte[]> encoded) {
-    scope.requireOpen();
-    return errors.call(() -> store.propose(encoded.get(), deadline));
-  }
-
-  private <T> T read(ReadPolicy policy, Supplier<T> lookup) {
-    scope.requireOpen();
-    if (leastRevision > 0) {
-      errors.run(() -> node.awaitApplied(leastRevision, deadline));
-    }
-    return reads.read(store, policy, lookup, deadline);
+    return service.reads().call(request, context);
   }
 }

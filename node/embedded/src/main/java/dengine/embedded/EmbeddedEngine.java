@@ -15,6 +15,8 @@ import dengine.engine.spi.Transport;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.CallerAware;
 import dengine.kv.access.GuardedStore;
+import dengine.kv.request.RequestContext;
+import dengine.kv.request.RequestService;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
 import dengine.machine.session.MachineName;
@@ -50,10 +52,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
   private final GuardedStore store;
   private final Watches watches;
-
-  /// The store as the application sees it, which may do everything.
-  private final AuthorizedStore application;
-
+  private final AccessGate gate;
+  private final StoreService service;
   private final EmbeddedClient client;
 
   EmbeddedEngine(NodeHost host, GuardedStore store, AccessGate gate, Watches watches) {
@@ -63,18 +63,17 @@ public final class EmbeddedEngine extends EmbeddedNode {
     this.watches = watches;
     ReadQueues queues =
         ReadQueues.of(node::execute, node.clock(), node.memory(), !store.neverWaits());
-    this.application =
-        new AuthorizedStore(
-            store,
+    this.gate = gate;
+    NodeErrors errors = new NodeErrors(host.cluster());
+    ReadPermissions permissions = new ReadPermissions(store);
+    this.service =
+        new StoreService(
             node,
-            watches,
-            gate,
-            queues,
-            null,
-            Route.THIS_NODE,
-            null,
-            Delivery.CALLBACK,
-            false);
+            store,
+            new StoreWrites(node, store, errors),
+            new StoreReads(node, store, permissions, new NodeReads(node, errors), queues),
+            new StoreWatches(node, store, watches, permissions),
+            host.cluster());
     // The client refers to this engine, so an application may keep the client alone.
     this.client = client(this::close);
     // However the node ends, watches get what was applied, and then their last event.
@@ -89,9 +88,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
   private EmbeddedClient client(Runnable onClose) {
     ClientScope scope = new ClientScope.WholeEngine(onClose, host().shutdown().recipes());
-    ClusterView cluster = host().cluster();
-    NodeReads reads = new NodeReads(host().node(), new NodeErrors(cluster));
-    return new EmbeddedClient(application, cluster, reads, config().deadline(), scope, 0);
+    return new EmbeddedClient(
+        service, gate, RequestContext.ofApplication(config().deadline()), scope);
   }
 
   @Override
@@ -172,9 +170,9 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
   @Override
   public Admin admin() {
-    AuthorizedStore caller = application;
+    StoreService requests = service;
     return EmbeddedAdmin.of(
-        host(), (errors, deadline) -> new EmbeddedAuth(caller, errors, deadline));
+        host(), deadline -> new EmbeddedAuth(requests, RequestContext.ofApplication(deadline)));
   }
 
   /// Resolves the cluster id, and returns the configuration with it. A single node reads the id
@@ -205,6 +203,15 @@ public final class EmbeddedEngine extends EmbeddedNode {
   @SuppressWarnings("InvalidBlockTag")
   public Watches.Dispatch watchDispatch() {
     return watches.dispatch();
+  }
+
+  /// The service that executes requests. Internal: public for the modules that serve protocols.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
+  public RequestService requests() {
+    return service;
   }
 
   /// Builds an engine. Components that are not set have their defaults.

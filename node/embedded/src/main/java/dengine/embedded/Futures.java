@@ -1,6 +1,10 @@
 package dengine.embedded;
 
+import dengine.engine.Node;
+import dengine.kv.request.Delivery;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -9,12 +13,43 @@ final class Futures {
 
   private Futures() {}
 
-  static <T> void complete(CompletableFuture<T> future, T value, @Nullable Throwable failure) {
+  private static <T> void complete(
+      CompletableFuture<T> future, T value, @Nullable Throwable failure) {
     if (failure == null) {
       future.complete(value);
     } else {
       future.completeExceptionally(failure);
     }
+  }
+
+  /// Continues with the next step if the first one succeeds.
+  static <T, R> CompletableFuture<R> then(
+      CompletableFuture<T> first, Function<T, CompletableFuture<R>> next) {
+    CompletableFuture<R> result = new CompletableFuture<>();
+    var unused =
+        first.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                pass(result, () -> next.apply(value));
+              } else {
+                result.completeExceptionally(failure);
+              }
+            });
+    return result;
+  }
+
+  /// Keeps the caller's callbacks off the event loop and the state machine.
+  static <T> CompletableFuture<T> deliver(
+      CompletableFuture<T> result, Node node, Delivery delivery) {
+    if (delivery == Delivery.DIRECT || result.isDone()) {
+      return result;
+    }
+    CompletableFuture<T> future = new CompletableFuture<>();
+    Executor where = delivery == Delivery.TASK ? node::execute : node::executeCallback;
+    var unused =
+        result.whenComplete(
+            (value, failure) -> where.execute(() -> complete(future, value, failure)));
+    return future;
   }
 
   /// Starts a call, and completes the future with its outcome.

@@ -4,8 +4,9 @@ import dengine.api.LeaseStatus;
 import dengine.engine.Node;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
+import dengine.kv.access.GuardedStore;
 import dengine.kv.access.LeasePermissions;
-import dengine.kv.lease.LeaseCommand;
+import dengine.kv.command.CommandEncoder;
 import dengine.kv.lease.LeaseTable;
 import dengine.raft.Renewal;
 import java.time.Duration;
@@ -13,27 +14,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Renews leases on the leader without waiting for the log. The leader confirms its leadership as
 /// for a linearizable read, so any successor is elected after the request arrived, and then gives
 /// every lease its full TTL.
-record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
+///
+/// @param caller null for the application
+record LeaderRenewal(Node node, GuardedStore store, @Nullable Caller caller, List<Long> ids) {
 
   private record Found(Renewal renewal, List<LeaseStatus> renewed) {}
 
   /// Completes with the renewed leases, or with nothing if the request must go through the log.
   /// That is the case if a lease is missing or about to expire, or if the caller lacks permission.
   CompletableFuture<Optional<List<LeaseStatus>>> start(Duration timeout) {
-    return store
-        .node()
-        .read(false, this::find, Runnable::run, timeout)
+    return node.read(false, this::find, Runnable::run, timeout)
         .thenCompose(
             found ->
                 found.isEmpty()
                     ? CompletableFuture.completedFuture(Optional.empty())
-                    : store
-                        .node()
-                        .defer(found.get().renewal())
+                    : node.defer(found.get().renewal())
                         .thenApply(
                             accepted -> found.filter(unused -> accepted).map(Found::renewed)));
   }
@@ -42,7 +42,7 @@ record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
     long deadline = Long.MAX_VALUE;
     List<LeaseStatus> renewed = new ArrayList<>(ids.size());
     for (long id : ids) {
-      LeaseTable.Stored lease = store.store().leaseTimes(id).orElse(null);
+      LeaseTable.Stored lease = store.leaseTimes(id).orElse(null);
       if (lease == null) {
         return Optional.empty();
       }
@@ -50,19 +50,16 @@ record LeaderRenewal(AuthorizedStore store, List<Long> ids) {
       Duration ttl = Duration.ofMillis(lease.ttl());
       renewed.add(new LeaseStatus(id, ttl, ttl, List.of()));
     }
-    AccessRules rules = store.store().rules();
-    Caller caller = store.caller();
-    if (caller != null
-        && LeasePermissions.missingToRenew(store.store(), rules, caller, ids).isPresent()) {
+    AccessRules rules = store.rules();
+    if (caller != null && LeasePermissions.missingToRenew(store, rules, caller, ids).isPresent()) {
       return Optional.empty();
     }
-    Node node = store.node();
     var renewal =
         new Renewal(
             node.role().term(),
             deadline,
             ids,
-            all -> LeaseCommand.renewals(all, node.maxCommandBytes()));
+            all -> CommandEncoder.renewals(all, node.maxCommandBytes()));
     return Optional.of(new Found(renewal, List.copyOf(renewed)));
   }
 }

@@ -14,7 +14,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.engine.NodeException;
 import dengine.grpc.call.ResponseUnavailableException;
-import dengine.kv.lease.ForgottenReads;
+import dengine.kv.dedup.EvictedResult;
 import dengine.raft.Refusal;
 import java.time.Duration;
 import java.util.Objects;
@@ -154,7 +154,7 @@ final class NodeErrors {
     return Objects.requireNonNullElse(failure.getMessage(), "no reason given");
   }
 
-  static OutcomeUnknownException of(ForgottenReads known) {
+  static OutcomeUnknownException of(EvictedResult known) {
     return ResponseUnavailableException.afterWrite(
         "the transaction was applied at revision "
             + known.revision()

@@ -7,7 +7,7 @@ import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.ReplicaStatus.State;
-import java.time.Duration;
+import dengine.kv.request.RequestContext;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -18,21 +18,13 @@ import org.jspecify.annotations.Nullable;
 /// for a [Replica] alike. A lookup may run more than once. Any thread.
 record NodeReads(Node node, NodeErrors errors) {
 
-  /// On whose behalf a lookup runs.
-  interface Reader {
-    /// Whether a node that does not lead passes a linearizable read on, or rejects it.
-    Route route();
-
-    /// False for a remote caller, which is better served by another node than by waiting for this
-    /// one to catch up.
-    boolean isApplication();
-  }
-
   /// Runs the lookup on the calling thread.
-  <T> T read(Reader reader, ReadPolicy policy, Supplier<T> lookup, Duration deadline) {
-    T local = locally(reader, policy, lookup);
+  <T> T read(RequestContext context, ReadPolicy policy, Supplier<T> lookup) {
+    T local = locally(context, policy, lookup);
     try {
-      return local != null ? local : node.read(asksLeader(reader, policy), lookup, deadline);
+      return local != null
+          ? local
+          : node.read(asksLeader(context, policy), lookup, context.deadline());
     } catch (NodeException failure) {
       throw translate(failure, policy);
     }
@@ -43,30 +35,26 @@ record NodeReads(Node node, NodeErrors errors) {
   ///
   /// @param where runs the lookup after a wait: a large one must not delay the event loop
   <T> CompletableFuture<T> readAsync(
-      Reader reader, ReadPolicy policy, Supplier<T> lookup, Executor where, Duration deadline) {
-    T local = locally(reader, policy, lookup);
+      RequestContext context, ReadPolicy policy, Supplier<T> lookup, Executor where) {
+    T local = locally(context, policy, lookup);
     if (local != null) {
       return CompletableFuture.completedFuture(local);
     }
-    return confirmed(reader, policy, lookup, where, deadline);
+    return confirmed(context, policy, lookup, where);
   }
 
   /// Runs the lookup through a scheduler. The policy is checked around the run whose result is
   /// returned, so a read that waited in a queue never relies on a lease from before the wait.
   <T> CompletableFuture<T> readScheduled(
-      Reader reader,
-      ReadPolicy policy,
-      Supplier<T> lookup,
-      ReadScheduler scheduler,
-      Duration deadline) {
+      RequestContext context, ReadPolicy policy, Supplier<T> lookup, ReadScheduler scheduler) {
     ScheduledLookup<T> scheduled = new ScheduledLookup<>(lookup, scheduler);
     if (policy == ReadPolicy.LINEARIZABLE) {
-      return confirmed(reader, policy, scheduled, scheduled, deadline);
+      return confirmed(context, policy, scheduled, scheduled);
     }
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
         scheduler
-            .submit(() -> Optional.ofNullable(locally(reader, policy, lookup)))
+            .submit(() -> Optional.ofNullable(locally(context, policy, lookup)))
             .whenComplete(
                 (local, failure) -> {
                   if (failure != null) {
@@ -74,19 +62,18 @@ record NodeReads(Node node, NodeErrors errors) {
                   } else if (local.isPresent()) {
                     result.complete(local.get());
                   } else {
-                    Futures.pass(
-                        result, () -> confirmed(reader, policy, scheduled, scheduled, deadline));
+                    Futures.pass(result, () -> confirmed(context, policy, scheduled, scheduled));
                   }
                 });
     return result;
   }
 
   private <T> CompletableFuture<T> confirmed(
-      Reader reader, ReadPolicy policy, Supplier<T> lookup, Executor where, Duration deadline) {
+      RequestContext context, ReadPolicy policy, Supplier<T> lookup, Executor where) {
     // Not a dependent future, which would wrap the failure.
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
-        node.read(asksLeader(reader, policy), lookup, where, deadline)
+        node.read(asksLeader(context, policy), lookup, where, context.deadline())
             .whenComplete(
                 (value, failure) -> {
                   switch (failure) {
@@ -102,7 +89,7 @@ record NodeReads(Node node, NodeErrors errors) {
   /// Reads without asking another node, if the policy and this node's state permit that.
   ///
   /// @return null if the read has to be linearizable instead: stronger than requested, never weaker
-  private <T> @Nullable T locally(Reader reader, ReadPolicy policy, Supplier<T> lookup) {
+  private <T> @Nullable T locally(RequestContext context, ReadPolicy policy, Supplier<T> lookup) {
     // A stopped node's state only gets older. The linearizable read reports why it has stopped.
     if (policy == ReadPolicy.LINEARIZABLE || node.condition().phase() == Condition.Phase.STOPPED) {
       return null;
@@ -113,7 +100,7 @@ record NodeReads(Node node, NodeErrors errors) {
       T value = term == 0 ? null : lookup.get();
       return value != null && node.stillHasLease(term) ? value : null;
     }
-    return hasRegainedState(node, reader.isApplication()) ? lookup.get() : null;
+    return hasRegainedState(node, context.isApplication()) ? lookup.get() : null;
   }
 
   /// Whether the node's state may be used as it is. After a restart, it is older than what the node
@@ -145,8 +132,8 @@ record NodeReads(Node node, NodeErrors errors) {
   }
 
   /// An `EVENTUAL` read works on every node, even if it has to wait for the leader's read index.
-  private static boolean asksLeader(Reader reader, ReadPolicy policy) {
-    return policy == ReadPolicy.EVENTUAL || reader.route() == Route.VIA_LEADER;
+  private static boolean asksLeader(RequestContext context, ReadPolicy policy) {
+    return policy == ReadPolicy.EVENTUAL || context.viaLeader();
   }
 
   private DEngineException translate(NodeException failure, ReadPolicy policy) {

@@ -305,7 +305,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   public Admin admin() {
     return EmbeddedAdmin.of(
         host(),
-        (unused, ignored) -> {
+        unused -> {
           throw new InvalidRequestException("only the key-value store has users and roles");
         });
   }

@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import dengine.api.ReadPolicy;
 import dengine.engine.Node;
+import dengine.kv.request.RequestContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs the queries of a [Replica], on any node. Any thread.
 ///
 /// @param callbacks runs asynchronous queries and completes their futures
-record ReplicaReads(NodeReads reads, Executor callbacks) implements NodeReads.Reader {
+record ReplicaReads(NodeReads reads, Executor callbacks) {
 
   /// Holds a result, which may be null.
   private record Found<T extends @Nullable Object>(T value) {}
@@ -21,18 +22,12 @@ record ReplicaReads(NodeReads reads, Executor callbacks) implements NodeReads.Re
     this(new NodeReads(node, errors), callbacks);
   }
 
-  @Override
-  public Route route() {
-    return Route.VIA_LEADER;
-  }
-
-  @Override
-  public boolean isApplication() {
-    return true;
+  private static RequestContext context(Duration deadline) {
+    return RequestContext.ofApplication(deadline).withForwarding();
   }
 
   <T extends @Nullable Object> T read(Supplier<T> query, ReadPolicy policy, Duration deadline) {
-    return reads.read(this, effective(policy), () -> new Found<>(query.get()), deadline).value();
+    return reads.read(context(deadline), effective(policy), () -> new Found<>(query.get())).value();
   }
 
   <T extends @Nullable Object> CompletableFuture<T> readAsync(
@@ -50,7 +45,7 @@ record ReplicaReads(NodeReads reads, Executor callbacks) implements NodeReads.Re
     callbacks.execute(
         () -> {
           try {
-            var read = reads.readAsync(this, effective(policy), lookup, callbacks, deadline);
+            var read = reads.readAsync(context(deadline), effective(policy), lookup, callbacks);
             var unused =
                 read.isDone()
                     ? read.whenComplete(finish)

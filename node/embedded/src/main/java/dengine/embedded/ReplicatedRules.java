@@ -4,12 +4,10 @@ import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
-import dengine.api.Swap;
 import dengine.engine.spi.Clock;
-import dengine.kv.Command;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.RulesCodec;
-import java.time.Duration;
+import dengine.kv.request.RequestContext;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -17,9 +15,8 @@ import java.util.function.UnaryOperator;
 /// The cluster's access rules. A change is a compare-and-swap of all rules, so it is never computed
 /// from rules that another administrator has changed in the meantime.
 ///
-/// @param store as the caller who changes the rules sees it
-record ReplicatedRules(AuthorizedStore store, NodeErrors errors, Duration deadline)
-    implements RulesEditor {
+/// @param context of the caller who changes the rules
+record ReplicatedRules(StoreService service, RequestContext context) implements RulesEditor {
 
   /// Room in a command for everything except the old and the new rules.
   private static final int OVERHEAD_BYTES = 1024;
@@ -27,23 +24,22 @@ record ReplicatedRules(AuthorizedStore store, NodeErrors errors, Duration deadli
   /// A linearizable read.
   @Override
   public AccessRules read() {
-    return read(() -> store.store().rules());
+    return read(() -> service.store().rules());
   }
 
   private <T> T read(Supplier<T> lookup) {
-    return new NodeReads(store.node(), errors)
-        .read(store, ReadPolicy.LINEARIZABLE, lookup, deadline);
+    return service.reads().call(ReadPolicy.LINEARIZABLE, lookup, context.atLeast(0));
   }
 
   @Override
   public void change(UnaryOperator<AccessRules> change) {
-    Clock clock = store.node().clock();
+    Clock clock = service.node().clock();
     long start = clock.nanoTime();
     while (!tryChange(change)) {
-      if (clock.nanoTime() - start > deadline.toNanos()) {
+      if (clock.nanoTime() - start > context.deadline().toNanos()) {
         throw new ClusterUnavailableException(
             "users and roles were changed by others on every attempt for "
-                + deadline.toMillis()
+                + context.deadline().toMillis()
                 + " ms; this change was not made, so retry it");
       }
     }
@@ -51,7 +47,8 @@ record ReplicatedRules(AuthorizedStore store, NodeErrors errors, Duration deadli
 
   /// Returns false if the rules changed between the read and the swap.
   private boolean tryChange(UnaryOperator<AccessRules> change) {
-    Optional<byte[]> stored = read(() -> Optional.ofNullable(store.store().value(AccessRules.KEY)));
+    Optional<byte[]> stored =
+        read(() -> Optional.ofNullable(service.store().value(AccessRules.KEY)));
     AccessRules before = stored.map(RulesCodec::decode).orElse(AccessRules.NONE);
     AccessRules after = change.apply(before);
     if (after.equals(before)) {
@@ -59,13 +56,13 @@ record ReplicatedRules(AuthorizedStore store, NodeErrors errors, Duration deadli
     }
     byte[] encoded = RulesCodec.encode(after);
     checkSize(stored.map(bytes -> bytes.length).orElse(0), encoded.length);
-    return swap(stored.map(Bytes::wrap), Bytes.wrap(encoded));
+    return service.writes().swapRules(stored.map(Bytes::wrap), Bytes.wrap(encoded), context);
   }
 
   /// A command holds both the old and the new rules. Rules may only grow to half of it, so that
   /// there is always room for the next change, which may be the removal of a user.
   private void checkSize(int oldBytes, int newBytes) {
-    int room = store.node().maxCommandBytes() - OVERHEAD_BYTES;
+    int room = service.node().maxCommandBytes() - OVERHEAD_BYTES;
     if (oldBytes + newBytes > room || (newBytes > oldBytes && newBytes > room / 2)) {
       // Rules from before this limit, or from when it was higher, may be too large even to shrink.
       String remove = oldBytes > room / 2 ? "" : "remove unused roles or permissions, or ";
@@ -74,11 +71,5 @@ record ReplicatedRules(AuthorizedStore store, NodeErrors errors, Duration deadli
           newBytes,
           "0 to %d; %sraise limits.max_request_size on all nodes".formatted(room / 2, remove));
     }
-  }
-
-  private boolean swap(Optional<Bytes> expected, Bytes rules) {
-    Command swap = new Command.CompareAndSwap(AccessRules.KEY, expected, rules);
-    Object result = errors.call(() -> store.propose(store.encodeUnchecked(swap), deadline));
-    return ((Swap) result).succeeded();
   }
 }

@@ -7,6 +7,7 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,11 +26,13 @@ final class ClosedPortTest {
       try (GrpcTransport port = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 7, 1))) {
         ClientServices.on(
                 port,
-                engine.client(),
-                engine.admin(),
-                engine.lifecycle(),
-                engine::status,
-                engine.node()::replicas,
+                engine.requests(),
+                new MemberServices.Member(
+                    engine.admin(),
+                    engine.lifecycle(),
+                    engine::status,
+                    engine.node()::replicas,
+                    engine.client()),
                 ServiceOptions.DEFAULT)
             .close();
       }

@@ -134,8 +134,7 @@ public final class EtcdServices implements AutoCloseable {
         new EtcdContext(
             engine.node(),
             engine.store(),
-            RequestPipelines.forEtcd(
-                client.withLargeQueries(), options, transport.requestCounter()),
+            RequestPipelines.forEtcd(engine.requests(), options, transport.requestCounter()),
             new UnaryResponder(transport.executor(), transport.requestMemory()),
             transport.requestMemory(),
             new HistoryStart(
@@ -208,7 +207,7 @@ public final class EtcdServices implements AutoCloseable {
         new ClusterService(context, calls, client, ownPort.orElse(transport.address()), onePort)
             .withRoutes();
     return Stream.of(
-        KVGrpc.bindService(new KvService(context, client::rules)),
+        KVGrpc.bindService(new KvService(context)),
         new LeaseService(context, clients).bindService(),
         onePort
             ? intercept(members, new LeaderForwarding(context.node(), transport, client::rules))

@@ -15,6 +15,7 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import dengine.raft.Membership;
 import dengine.server.backup.ScheduledBackups;
 import dengine.server.config.ServerConfig;
@@ -73,11 +74,13 @@ public final class StandaloneEngine implements AutoCloseable {
     this.services =
         ClientServices.on(
             transport,
-            engine.client(),
-            engine.admin(),
-            engine.lifecycle(),
-            engine::status,
-            engine.node()::replicas,
+            engine.requests(),
+            new MemberServices.Member(
+                engine.admin(),
+                engine.lifecycle(),
+                engine::status,
+                engine.node()::replicas,
+                engine.client()),
             serviceOptions(config));
     this.etcd = EtcdServices.on(transport, engine, serviceOptions(config));
     this.metrics = new EngineMetrics(engine);

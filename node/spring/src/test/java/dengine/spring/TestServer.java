@@ -9,6 +9,7 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import dengine.tls.NodeTls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,11 +37,13 @@ final class TestServer implements AutoCloseable {
     services =
         ClientServices.on(
             transport,
-            engine.client(),
-            engine.admin(),
-            engine.lifecycle(),
-            engine::status,
-            engine.node()::replicas,
+            engine.requests(),
+            new MemberServices.Member(
+                engine.admin(),
+                engine.lifecycle(),
+                engine::status,
+                engine.node()::replicas,
+                engine.client()),
             ServiceOptions.DEFAULT);
   }
 

@@ -48,6 +48,24 @@ public record Transaction(
         values.entrySet().stream().map(e -> Operation.put(e.getKey(), e.getValue())).toList());
   }
 
+  /// Whether there is at least one operation, and all operations of both branches are an
+  /// [Operation.Get] or an [Operation.Query]. Such a transaction is served like a linearizable
+  /// read, normally without a log entry.
+  public boolean isReadOnly() {
+    return !(operations.isEmpty() && alternatives.isEmpty())
+        && onlyReads(operations)
+        && onlyReads(alternatives);
+  }
+
+  private static boolean onlyReads(List<Operation> branch) {
+    for (Operation operation : branch) {
+      if (!(operation instanceof Operation.Get || operation instanceof Operation.Query)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /// Returns a copy that runs these operations if all conditions are true.
   public Transaction then(Operation... whatToDo) {
     return new Transaction(conditions, List.of(whatToDo), alternatives);

@@ -7,7 +7,8 @@ import java.util.Optional;
 ///
 /// @param succeeded whether all conditions were true, and the operations ran; otherwise the
 ///     alternatives did
-/// @param revision the revision of the transaction and of all its writes
+/// @param revision the revision of the transaction and of all its writes; for a
+///     [read-only][Transaction#isReadOnly] transaction, the revision that it read
 /// @param found one for each [Operation.Get] that ran, in order; empty where the key does not exist
 /// @param ranges one for each [Operation.Query] that ran
 /// @param removed number of keys that each [Operation.DeleteRange] removed

@@ -9,7 +9,6 @@ import dengine.grpc.service.SessionTarget;
 import dengine.kv.CommandTarget;
 import dengine.kv.StateTarget;
 import dengine.kv.access.RulesTarget;
-import dengine.kv.lease.LeaseTarget;
 import dengine.machine.session.ReplicaHeaderTarget;
 import dengine.server.config.ConfigTarget;
 import dengine.storage.IdentityTarget;
@@ -37,7 +36,6 @@ final class Targets {
           new ManifestTarget(),
           new PartsTransferTarget(),
           new CommandTarget(),
-          new LeaseTarget(),
           new RulesTarget(),
           new StateTarget(),
           new ReplicaHeaderTarget(),

@@ -1,9 +1,12 @@
 package dengine.kv;
 
+import static dengine.kv.command.CommandEncoder.PLAIN;
+
 import dengine.api.Bytes;
 import dengine.api.Condition;
 import dengine.api.Condition.Comparison;
 import dengine.api.KeyRange;
+import dengine.api.LeaseRequest;
 import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.RangeQuery.Order;
@@ -11,14 +14,18 @@ import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.fuzz.Meter;
 import dengine.fuzz.Target;
+import dengine.kv.command.Action;
+import dengine.kv.command.CommandEncoder;
+import dengine.kv.command.LogCommand;
+import dengine.kv.command.WriteId;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
-/// Decodes commands and transactions of the log, and encodes the valid ones again: each has exactly
-/// one form.
+/// Parses commands of the log, and encodes the valid ones again: each has exactly one form.
 public final class CommandTarget implements Target {
 
   private static final int CONSTANT_BYTES = 64 << 10;
@@ -44,7 +51,13 @@ public final class CommandTarget implements Target {
             .encode(),
         new TransactionCommand(ranges(key)).encode(),
         new CompactCommand(77).encode(),
-        CompactCommand.automatic(77));
+        CompactCommand.automatic(77),
+        PLAIN.lease(new LeaseRequest.Grant(7, Duration.ofSeconds(10))),
+        PLAIN.lease(new LeaseRequest.Renew(List.of(1L, Long.MAX_VALUE))),
+        PLAIN.lease(new LeaseRequest.Revoke(7)),
+        new CommandEncoder(Bytes.of("ada"), 1, null).lease(new LeaseRequest.Inspect(7)),
+        new CommandEncoder(null, 0, new WriteId(7, 2, 1, 0)).delete(key),
+        new CommandEncoder(Bytes.of("ada"), 1, new WriteId(7, 2, 1, 9)).commit(ranges(key)));
   }
 
   private static Transaction ranges(Bytes key) {
@@ -71,7 +84,9 @@ public final class CommandTarget implements Target {
     Transaction wide =
         new Transaction(
             List.of(), Collections.nCopies(20, new Operation.Nested(nested)), List.of());
-    return List.of(new TransactionCommand(small).encode(), new TransactionCommand(wide).encode());
+    List<Long> all = LongStream.rangeClosed(1, LeaseRequest.MOST_RENEWED).boxed().toList();
+    return List.of(
+        PLAIN.commit(small), PLAIN.commit(wide), PLAIN.lease(new LeaseRequest.Renew(all)));
   }
 
   @Override
@@ -80,32 +95,24 @@ public final class CommandTarget implements Target {
         input.length,
         CONSTANT_BYTES,
         () -> {
-          try {
-            if (TransactionCommand.is(input)) {
-              TransactionCommand transaction = TransactionCommand.decode(input);
-              if (!Arrays.equals(transaction.encode(), input)) {
-                throw new IllegalStateException("another form of " + transaction);
-              }
-              return;
-            }
-            if (CompactCommand.is(input)) {
-              CompactCommand decoded = CompactCommand.decode(input);
-              byte[] again =
-                  CompactCommand.isAutomatic(input)
-                      ? CompactCommand.automatic(decoded.revision())
-                      : decoded.encode();
-              if (!Arrays.equals(again, input)) {
-                throw new IllegalStateException("another form of the same command");
-              }
-              return;
-            }
-            Command command = Command.decode(input);
-            if (!Arrays.equals(command.encode(), input)) {
-              throw new IllegalStateException("another form of " + command);
-            }
-          } catch (MalformedCommandException e) {
-            // The declared answer to malformed bytes.
+          LogCommand command = LogCommand.parse(input);
+          if (command.hasCaller() && command.user().length() > input.length) {
+            throw new IllegalStateException("a name that is longer than its command");
+          }
+          var unused = command.writeId();
+          if (!Arrays.equals(encodeAgain(command), command.body())) {
+            throw new IllegalStateException("another form of " + command.action());
           }
         });
+  }
+
+  private static byte[] encodeAgain(LogCommand command) {
+    return switch (command.action()) {
+      case Action.WriteKey _ -> Command.decode(command.body()).encode();
+      case Action.Commit(Transaction transaction) -> PLAIN.commit(transaction);
+      case Action.Lease(LeaseRequest request) -> PLAIN.lease(request);
+      case Action.Compact(long revision, boolean automatic) -> PLAIN.compact(revision, automatic);
+      case Action.Malformed _ -> command.body();
+    };
   }
 }

@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import dengine.api.Condition;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
+import dengine.api.LeaseStatus;
 import dengine.api.Operation;
 import dengine.api.Permission;
 import dengine.api.PermissionDeniedException;
@@ -253,14 +254,20 @@ public final class AccessRules {
   }
 
   private boolean has(Caller caller, String role) {
-    return account(caller.user())
-        .filter(account -> account.generation() == caller.generation())
-        .filter(account -> account.roles().contains(role))
-        .isPresent();
+    Account account = accounts.get(caller.user());
+    return account != null
+        && account.generation() == caller.generation()
+        && account.roles().contains(role);
+  }
+
+  /// A lease with only those of its keys that the caller may read.
+  public LeaseStatus visibleTo(Caller caller, LeaseStatus lease) {
+    List<Bytes> keys = lease.keys().stream().filter(key -> mayRead(caller, key)).toList();
+    return new LeaseStatus(lease.id(), lease.timeToLive(), lease.remaining(), keys);
   }
 
   /// The error for a caller who may not do something.
-  public PermissionDeniedException refusal(Caller caller, String what) {
+  public PermissionDeniedException denial(Caller caller, String what) {
     return knows(caller)
         ? new PermissionDeniedException("user " + caller + " may not " + what)
         : new PermissionDeniedException(

@@ -9,7 +9,6 @@ import dengine.api.LeaseStatus;
 import dengine.api.Page;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
-import dengine.api.Role;
 import dengine.api.Scan;
 import dengine.api.Values;
 import dengine.engine.spi.Capacity;
@@ -17,26 +16,22 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotParts;
 import dengine.kv.Command;
-import dengine.kv.CompactCommand;
 import dengine.kv.Footprint;
 import dengine.kv.KeyValueStore;
+import dengine.kv.KvStore;
 import dengine.kv.Limits;
-import dengine.kv.MalformedCommandException;
 import dengine.kv.RangeCollector;
-import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
+import dengine.kv.command.Action;
+import dengine.kv.command.CommandCost;
+import dengine.kv.command.LogCommand;
 import dengine.kv.encoding.EncodedCommand;
-import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
-import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,8 +48,11 @@ import org.jspecify.annotations.Nullable;
 /// therefore never serves data under a permission that was revoked before the data was written.
 public final class GuardedStore implements KeyValueStore {
 
-  /// Copying a larger command out of its wrapping costs more than waking a thread for it.
+  /// Many larger commands in one batch would hold up the event loop.
   private static final int LARGE_BYTES = 16 << 10;
+
+  /// A longer transaction is not parsed only to find out whether it has a range.
+  private static final int LARGE_TRANSACTION_BYTES = 2048;
 
   private static final byte[] MARKER =
       new Command.CompareAndSwap(
@@ -112,20 +110,25 @@ public final class GuardedStore implements KeyValueStore {
     listeners.add(task);
   }
 
-  /// Checks lease permissions before a command is proposed, if the cluster version is too old to
-  /// check them in the log. This uses the node's own state, which may be behind.
+  /// Rejects a command before it is proposed, which spares the log. The decision that counts is
+  /// made when the entry is applied. Only while the cluster version is too old to check leases
+  /// there, they are checked here, against this node's state, which may be behind.
   ///
-  /// @param command without its caller
-  /// @throws dengine.api.PermissionDeniedException if the caller may not use one of its leases
-  public void checkLeasesUntilUpgraded(Caller caller, byte[] command) {
+  /// @param hasCurrentRules false if this node may not know the caller's latest permissions
+  /// @throws dengine.api.PermissionDeniedException if the caller lacks a permission
+  public void checkEarly(Caller caller, byte[] command, boolean hasCurrentRules) {
     AccessRules current = rules();
-    if (!checksLeasesInLog && !current.isAdministrator(caller)) {
-      Optional<String> denied =
-          LeasePermissions.missingFor(
-              inner, current, new CallerCommand(caller, command), LeasePermissions.usedBy(command));
-      if (denied.isPresent()) {
-        throw current.refusal(caller, denied.get());
-      }
+    if (current.isAdministrator(caller) || (checksLeasesInLog && !hasCurrentRules)) {
+      return;
+    }
+    Action action = LogCommand.parse(command).action();
+    Authorizer authorizer = new Authorizer(inner, current, caller);
+    Optional<String> missing = hasCurrentRules ? authorizer.checkRules(action) : Optional.empty();
+    if (missing.isEmpty() && !checksLeasesInLog) {
+      missing = authorizer.checkLeases(action, LeasePermissions.usedBy(action));
+    }
+    if (missing.isPresent()) {
+      throw current.denial(caller, missing.get());
     }
   }
 
@@ -136,245 +139,91 @@ public final class GuardedStore implements KeyValueStore {
 
   @Override
   public void apply(Batch batch) {
-    int size = batch.size();
-    for (int i = 0; i < size; i++) {
-      if (batch.isCommand(i) && concernsAccess(batch.command(i))) {
-        applyGuarded(batch);
-        return;
-      }
-    }
-    inner.apply(batch);
-  }
-
-  private static boolean concernsAccess(byte[] command) {
-    return CallerCommand.is(command) || changesRules(command);
-  }
-
-  /// Whether a command without a caller is about the empty key. Only those of single keys can be.
-  private static boolean changesRules(byte[] command) {
-    return command.length > 3
-        && command[2] == 0
-        && command[3] == 0
-        && EncodedCommand.isOfOneKey(command[1]);
-  }
-
-  /// Applies the batch in parts that end with a change of the rules: what follows in the same batch
-  /// is decided by the new ones.
-  private void applyGuarded(Batch batch) {
-    Part part = new Part(batch, 0);
-    for (int i = 0; i < batch.size(); i++) {
-      CallerCommand asked =
-          batch.isCommand(i) && CallerCommand.is(batch.command(i))
-              ? CallerCommand.decode(batch.command(i))
-              : null;
-      List<Long> leases = leasesToCheck(asked);
-      if (part.size > 0
-          && batch.isCommand(i)
-          && (!leases.isEmpty() || endsLease(batch.command(i)))) {
-        // The keys of a lease depend on the earlier entries.
-        inner.apply(part);
-        if (i >= batch.size()) {
-          return; // the store has ended the batch
-        }
-        part = new Part(batch, i);
-      }
-      if (part.add(rules, asked, leases)) {
-        inner.apply(part);
-        if (i >= batch.size()) {
-          return;
-        }
-        changed();
-        part = new Part(batch, i + 1);
-      }
-    }
-    if (part.size > 0) {
-      inner.apply(part);
+    // The store may end the batch early, which reduces its size.
+    for (int next = 0; next < batch.size(); ) {
+      next = applyPart(batch, next);
     }
   }
 
-  private List<Long> leasesToCheck(@Nullable CallerCommand asked) {
-    return asked != null && checksLeasesInLog && !rules.isAdministrator(asked.caller())
-        ? LeasePermissions.usedBy(asked.command())
-        : List.of();
+  /// Authorizes and applies entries up to the first whose decision depends on an earlier one.
+  ///
+  /// @return the position of the next entry
+  private int applyPart(Batch batch, int from) {
+    AuthorizedBatch part = new AuthorizedBatch(batch, from, rules);
+    boolean changesRules = false;
+    int next = from;
+    for (; next < batch.size() && !changesRules && !part.isFull(); next++) {
+      if (!batch.isCommand(next)) {
+        part.skip();
+        continue;
+      }
+      LogCommand command = LogCommand.parse(batch.command(next));
+      Caller caller = restrictedCaller(command);
+      List<Long> leases = caller == null ? List.of() : leasesToCheck(command.action());
+      if (!leases.isEmpty() && next > from) {
+        break; // earlier entries may change the keys of these leases
+      }
+      Object error = caller == null ? null : denial(caller, command.action(), leases);
+      Bytes newRules = error == null ? newRules(command) : null;
+      if (newRules != null) {
+        error = faultOfRules(newRules);
+        changesRules = error == null;
+      }
+      if (error == null) {
+        part.add(command, caller);
+      } else {
+        batch.complete(next, error);
+        part.skip();
+      }
+    }
+    inner.apply(part);
+    if (changesRules && next <= batch.size()) {
+      changed();
+    }
+    return next;
   }
 
-  private static boolean endsLease(byte[] command) {
-    byte[] beginning = CallerCommand.beginning(command);
-    return LeaseCommand.is(beginning) && LeaseCommand.endsOne(beginning);
+  /// The caller of a command; null if it may do everything.
+  private @Nullable Caller restrictedCaller(LogCommand command) {
+    if (!command.hasCaller() || !rules.isEnabled()) {
+      return null;
+    }
+    Caller caller = new Caller(command.user(), command.generation());
+    return rules.isAdministrator(caller) ? null : caller;
   }
 
-  /// Some entries of a batch, with the commands that are permitted, and without their callers.
-  private final class Part implements Batch {
-
-    private final Batch whole;
-    private final int from;
-
-    /// Null for an entry that is no command, or that was refused.
-    private final List<byte @Nullable []> commands = new ArrayList<>();
-
-    /// Who sent each request about leases: the answer has those keys that he may read.
-    private final Map<Integer, Caller> askedAboutLeases = new HashMap<>();
-
-    private int size;
-
-    Part(Batch whole, int from) {
-      this.whole = whole;
-      this.from = from;
+  private List<Long> leasesToCheck(Action action) {
+    if (action instanceof Action.Lease(LeaseRequest.Revoke(long id))) {
+      return List.of(id);
     }
+    return checksLeasesInLog ? LeasePermissions.usedBy(action) : List.of();
+  }
 
-    /// Adds the next entry.
-    ///
-    /// @param asked its command, if that has a caller
-    /// @param leases those that the caller must be permitted to use
-    /// @return whether it may change the rules
-    boolean add(AccessRules rules, @Nullable CallerCommand asked, List<Long> leases) {
-      int i = from + size;
-      byte[] command = whole.isCommand(i) ? whole.command(i) : null;
-      boolean changes = false;
-      if (asked != null) {
-        command = asked.command();
-        Optional<String> refused =
-            refusal(rules, asked)
-                .or(() -> LeasePermissions.missingFor(inner, rules, asked, leases));
-        if (refused.isPresent()) {
-          whole.complete(i, rules.refusal(asked.caller(), refused.get()));
-          command = null;
-        } else if (LeaseCommand.is(command)) {
-          askedAboutLeases.put(size, asked.caller());
-        }
-      }
-      if (command != null && changesRules(command)) {
-        Optional<String> fault = faultOfRules(command);
-        if (fault.isPresent()) {
-          whole.complete(i, new InvalidRequestException(fault.get()));
-          command = null;
-        } else {
-          changes = true;
-        }
-      }
-      commands.add(command);
-      size++;
-      return changes;
+  private @Nullable Object denial(Caller caller, Action action, List<Long> leases) {
+    Authorizer authorizer = new Authorizer(inner, rules, caller);
+    Optional<String> missing = authorizer.checkRules(action);
+    if (missing.isEmpty()) {
+      missing = authorizer.checkLeases(action, leases);
     }
+    return missing.isEmpty() ? null : rules.denial(caller, missing.get());
+  }
 
-    /// What is wrong with new rules. Malformed ones would stop every node.
-    private static Optional<String> faultOfRules(byte[] encoded) {
-      EncodedCommand command = new EncodedCommand();
-      String fault = command.parse(encoded);
-      if (fault != null) {
-        return Optional.of(fault);
-      }
-      try {
-        var unused = RulesCodec.decode(command.value().toByteArray());
-        return Optional.empty();
-      } catch (IllegalArgumentException malformed) {
-        return Optional.of(String.valueOf(malformed.getMessage()));
-      }
-    }
+  /// The encoded rules that a command may store; null for any other command.
+  private static @Nullable Bytes newRules(LogCommand command) {
+    return !command.isTransaction()
+            && command.action() instanceof Action.WriteKey(EncodedCommand write)
+            && write.keyLength == AccessRules.KEY.length()
+        ? write.value()
+        : null;
+  }
 
-    /// What the caller may not do; empty if it is permitted. Bytes that are no command are passed
-    /// on: the store says what is wrong with them.
-    private Optional<String> refusal(AccessRules rules, CallerCommand asked) {
-      if (rules.isAdministrator(asked.caller())) {
-        return Optional.empty();
-      }
-      try {
-        byte[] plain = NumberedCommand.plain(asked.command());
-        if (TransactionCommand.is(plain)) {
-          return rules.forbidden(asked.caller(), TransactionCommand.decode(plain).transaction());
-        }
-        if (CompactCommand.is(asked.command())) {
-          return Optional.of("compact the history: that requires the role " + Role.ADMIN);
-        }
-        if (LeaseCommand.is(asked.command())) {
-          return forbidden(rules, asked.caller(), LeaseCommand.decode(asked.command()).request());
-        }
-      } catch (MalformedCommandException malformed) {
-        return Optional.empty();
-      }
-      EncodedCommand command = new EncodedCommand();
-      if (command.parse(NumberedCommand.plain(asked.command())) != null) {
-        return Optional.empty();
-      }
-      if (command.keyLength == 0) {
-        return Optional.of("change users and roles");
-      }
-      Bytes key = command.key();
-      if (!rules.mayWrite(asked.caller(), key)) {
-        return Optional.of("write " + key);
-      }
-      boolean swap =
-          command.kind == EncodedCommand.SWAP_IF_ABSENT
-              || command.kind == EncodedCommand.SWAP_IF_EQUAL;
-      // Its result says whether the present value is the expected one.
-      return swap && !rules.mayRead(asked.caller(), key)
-          ? Optional.of("read " + key)
-          : Optional.empty();
-    }
-
-    /// Every user may have leases; to end one takes the right to write all of its keys.
-    private Optional<String> forbidden(AccessRules rules, Caller caller, LeaseRequest request) {
-      if (!rules.knows(caller)) {
-        return Optional.of("use leases");
-      }
-      return request instanceof LeaseRequest.Revoke(long id)
-          ? LeasePermissions.missingToChange(inner, rules, caller, List.of(id))
-          : Optional.empty();
-    }
-
-    @Override
-    public int size() {
-      return size;
-    }
-
-    @Override
-    public long index(int i) {
-      return whole.index(from + i);
-    }
-
-    @Override
-    public long term(int i) {
-      return whole.term(from + i);
-    }
-
-    @Override
-    public long time(int i) {
-      return whole.time(from + i);
-    }
-
-    @Override
-    public boolean isCommand(int i) {
-      return commands.get(i) != null;
-    }
-
-    @Override
-    public byte[] command(int i) {
-      byte[] command = commands.get(i);
-      return command == null ? new byte[0] : command;
-    }
-
-    @Override
-    public void complete(int i, Object result) {
-      Caller asking = askedAboutLeases.get(i);
-      whole.complete(
-          from + i,
-          asking != null && result instanceof List<?> leases
-              ? leases.stream().map(one -> readable((LeaseStatus) one, asking)).toList()
-              : result);
-    }
-
-    @Override
-    public void endAfter(int i) {
-      whole.endAfter(from + i);
-      size = Math.min(size, whole.size() - from);
-    }
-
-    private LeaseStatus readable(LeaseStatus lease, Caller asking) {
-      return new LeaseStatus(
-          lease.id(),
-          lease.timeToLive(),
-          lease.remaining(),
-          lease.keys().stream().filter(key -> rules.mayRead(asking, key)).toList());
+  /// Malformed rules would stop every node.
+  private static @Nullable Object faultOfRules(Bytes encoded) {
+    try {
+      var unused = RulesCodec.decode(encoded.unsafeArray());
+      return null;
+    } catch (IllegalArgumentException malformed) {
+      return new InvalidRequestException(String.valueOf(malformed.getMessage()));
     }
   }
 
@@ -417,7 +266,7 @@ public final class GuardedStore implements KeyValueStore {
 
   @Override
   public long growth(byte[] command) {
-    return inner.growth(CallerCommand.plain(command));
+    return inner.growth(LogCommand.parse(command).withoutCaller());
   }
 
   /// Passes the command on with its caller, because removing that would copy every write.
@@ -456,8 +305,13 @@ public final class GuardedStore implements KeyValueStore {
     if (command.length > LARGE_BYTES) {
       return true;
     }
-    byte[] plain = NumberedCommand.plain(CallerCommand.plain(command));
-    return CommandCost.mayTakeLong(plain) || inner.mayTakeLong(plain);
+    LogCommand parsed = LogCommand.parse(command);
+    if (parsed.isTransaction() && parsed.bodyLength() > LARGE_TRANSACTION_BYTES) {
+      return true;
+    }
+    // Asking the in-memory store, which has nothing to add, would copy the command.
+    return CommandCost.dependsOnData(parsed.action())
+        || (!(inner instanceof KvStore) && inner.mayTakeLong(parsed.body()));
   }
 
   @Override

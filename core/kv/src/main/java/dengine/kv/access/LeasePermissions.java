@@ -4,15 +4,12 @@ import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.LeaseRequest;
 import dengine.api.Operation;
-import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
 import dengine.kv.KeyValueStore;
-import dengine.kv.MalformedCommandException;
-import dengine.kv.TransactionCommand;
+import dengine.kv.command.Action;
+import dengine.kv.command.TransactionCodec;
 import dengine.kv.encoding.EncodedCommand;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.NumberedCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,28 +22,18 @@ public final class LeasePermissions {
 
   private LeasePermissions() {}
 
-  /// The leases that a command renews, or may attach a key to. Both branches of a transaction
-  /// count. A malformed command has none, and the store rejects it.
-  ///
-  /// @param command without its caller
-  static List<Long> usedBy(byte[] command) {
-    byte[] plain = NumberedCommand.plain(command);
-    try {
-      if (TransactionCommand.is(plain)) {
-        return usedBy(TransactionCommand.decode(plain).transaction()).distinct().toList();
-      }
-      if (LeaseCommand.is(plain)) {
-        return LeaseCommand.decode(plain).request() instanceof LeaseRequest.Renew renew
-            ? renew.ids()
-            : List.of();
-      }
-    } catch (MalformedCommandException malformed) {
-      return List.of();
-    }
-    EncodedCommand write = new EncodedCommand();
-    return write.parse(plain) == null && write.expiry instanceof Expiry.WithLease(long lease)
-        ? List.of(lease)
-        : List.of();
+  /// The leases that an action renews, or may attach a key to. Both branches of a transaction
+  /// count.
+  static List<Long> usedBy(Action action) {
+    return switch (action) {
+      case Action.WriteKey(EncodedCommand write) ->
+          write.expiry instanceof Expiry.WithLease(long lease) ? List.of(lease) : List.of();
+      case Action.Commit(Transaction transaction) -> usedBy(transaction).distinct().toList();
+      case Action.Lease(LeaseRequest request) ->
+          request instanceof LeaseRequest.Renew renew ? renew.ids() : List.of();
+      case Action.Compact unused -> List.of();
+      case Action.Malformed unused -> List.of();
+    };
   }
 
   private static Stream<Long> usedBy(Transaction transaction) {
@@ -65,24 +52,9 @@ public final class LeasePermissions {
   }
 
   private static Stream<Long> leaseIn(Optional<Duration> ttl) {
-    return Expiry.decode(ttl.map(TimeToLive::millis).orElse(0L))
-            instanceof Expiry.WithLease(long lease)
+    return TransactionCodec.expiry(ttl) instanceof Expiry.WithLease(long lease)
         ? Stream.of(lease)
         : Stream.empty();
-  }
-
-  /// The permission that a caller other than an administrator lacks for a command, worded for
-  /// [AccessRules#refusal].
-  ///
-  /// @param leases see [#usedBy]
-  static Optional<String> missingFor(
-      KeyValueStore store, AccessRules rules, CallerCommand asked, List<Long> leases) {
-    if (leases.isEmpty()) {
-      return Optional.empty();
-    }
-    return LeaseCommand.is(asked.command())
-        ? missingToRenew(store, rules, asked.caller(), leases)
-        : missingToChange(store, rules, asked.caller(), leases);
   }
 
   /// The permission that the caller lacks to renew these leases.

@@ -7,11 +7,21 @@ import dengine.api.expiry.Expiry;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// An encoded command read in place: a flyweight whose fields are offsets into the command's bytes,
-/// so applying a command copies nothing but what is stored. [dengine.kv.Command] describes the
-/// format.
+/// A command for one key, read in place: its fields are offsets into the log entry, so applying it
+/// copies only what is stored. The format, with big-endian integers:
 ///
-/// One instance serves one command after the other, on one thread.
+/// ```
+/// version  1 byte   1
+/// kind     1 byte   1 put, 2 delete, 3 swap if absent, 4 swap if equal; plus 64 with a ttl
+/// key      2 bytes  length, then the bytes. The empty key holds the access rules: a put or swap
+///                   without a ttl changes them, and no request can name it
+/// ttl      8 bytes  Expiry.encode(), at most LONGEST_TTL_MILLIS; omitted if the key never expires
+/// expected 4 bytes  length, then the bytes      swap if equal only
+/// value    4 bytes  length, then the bytes      not for delete
+/// ```
+///
+/// Nothing may follow, so a command has exactly one encoded form. An instance can be reused for
+/// another command, on the same thread.
 public final class EncodedCommand {
 
   public static final byte PUT = 1;
@@ -25,17 +35,23 @@ public final class EncodedCommand {
   /// Longest time to live, in milliseconds.
   public static final long LONGEST_TTL_MILLIS = TimeToLive.LONGEST.toMillis();
 
-  private static final byte VERSION = 1;
+  /// The first byte of every command and header.
+  public static final byte VERSION = 1;
 
   /// Added to the kind of a command with a time to live.
-  private static final byte WITH_TTL = 0x40;
+  public static final byte WITH_TTL = 0x40;
 
   /// Version, kind and length of the key.
   private static final int HEADER_BYTES = 2 + Short.BYTES;
 
   private static final byte[] NOTHING = {};
 
+  /// Holds the key and the expected value.
   public byte[] bytes = NOTHING;
+
+  /// Holds the value.
+  public byte[] valueBytes = NOTHING;
+
   public byte kind;
   public int keyAt;
   public int keyLength;
@@ -49,6 +65,9 @@ public final class EncodedCommand {
   /// [#expiry] when it applies the command.
   public long deadline;
 
+  /// Where the command that is being parsed ends.
+  private int end;
+
   public EncodedCommand() {}
 
   /// Whether the second byte of a command is that of one for a single key.
@@ -57,35 +76,18 @@ public final class EncodedCommand {
     return kindOfCommand >= PUT && kindOfCommand <= SWAP_IF_EQUAL;
   }
 
-  /// The first version of the state machine that can apply a command of any kind. Reads only the
-  /// header. Bytes that no version accepts may yield either result.
-  public static int requiredVersion(byte[] encoded) {
-    if (encoded.length < 2 || encoded[0] != VERSION) {
-      return 1;
-    }
-    if (!isOfOneKey(encoded[1])) {
-      return 2;
-    }
-    if (encoded.length < HEADER_BYTES) {
-      return 1;
-    }
-    int keyBytes = (short) BigEndian.SHORT.get(encoded, 2) & 0xffff;
-    int ttlAt = HEADER_BYTES + keyBytes;
-    // The empty key holds the access rules. A negative time to live means KEEP or a lease.
-    boolean hasNegativeTtl =
-        (encoded[1] & WITH_TTL) != 0 && ttlAt < encoded.length && encoded[ttlAt] < 0;
-    return keyBytes == 0 || hasNegativeTtl ? 2 : 1;
+  /// Whether this is a compare-and-swap.
+  public boolean isSwap() {
+    return kind == SWAP_IF_ABSENT || kind == SWAP_IF_EQUAL;
   }
 
-  /// Reads a command. Allocates nothing unless it has a time to live, a lease or a fault.
+  /// Reads the command that fills a range of an array. Allocates nothing unless it has a time to
+  /// live, a lease or a fault.
   ///
   /// @return what is wrong with the bytes, or null; after a fault the fields mean nothing
-  public @Nullable String parse(byte[] encoded) {
-    return parse(encoded, 0);
-  }
-
-  /// Reads a command that fills the array from this offset on.
-  public @Nullable String parse(byte[] encoded, int from) {
+  public @Nullable String parse(byte[] encoded, int from, int to) {
+    end = to;
+    valueBytes = encoded;
     bytes = encoded;
     expectedAt = 0;
     expectedLength = 0;
@@ -93,7 +95,7 @@ public final class EncodedCommand {
     valueLength = 0;
     expiry = Expiry.NEVER;
     deadline = 0;
-    int length = encoded.length - from;
+    int length = end - from;
     if (length < HEADER_BYTES) {
       return "a command must have at least 5 bytes, but this one has " + length;
     }
@@ -110,14 +112,14 @@ public final class EncodedCommand {
     if (keyLength == 0 && (hasTtl || kind == DELETE)) {
       return "empty key at byte 2";
     }
-    if (keyLength > encoded.length - keyAt) {
+    if (keyLength > end - keyAt) {
       return beyondTheEnd("key", keyLength, 2);
     }
     return hasTtl ? parseTtl(keyAt + keyLength) : parseValues(keyAt + keyLength);
   }
 
   private @Nullable String parseTtl(int at) {
-    if (bytes.length - at < Long.BYTES) {
+    if (end - at < Long.BYTES) {
       return "truncated at byte " + at + ", before the time to live";
     }
     long ttl = (long) BigEndian.LONG.get(bytes, at);
@@ -136,30 +138,28 @@ public final class EncodedCommand {
   private @Nullable String parseValues(int start) {
     int at = start;
     if (kind == SWAP_IF_EQUAL) {
-      if (bytes.length - at < Integer.BYTES) {
+      if (end - at < Integer.BYTES) {
         return "truncated at byte " + at + ", before the expected value's length";
       }
       expectedLength = (int) BigEndian.INT.get(bytes, at);
       expectedAt = at + Integer.BYTES;
-      if (expectedLength < 0 || expectedLength > bytes.length - expectedAt) {
+      if (expectedLength < 0 || expectedLength > end - expectedAt) {
         return beyondTheEnd("expected value", expectedLength, at);
       }
       at = expectedAt + expectedLength;
     }
     if (kind != DELETE) {
-      if (bytes.length - at < Integer.BYTES) {
+      if (end - at < Integer.BYTES) {
         return "truncated at byte " + at + ", before the value's length";
       }
       valueLength = (int) BigEndian.INT.get(bytes, at);
       valueAt = at + Integer.BYTES;
-      if (valueLength < 0 || valueLength > bytes.length - valueAt) {
+      if (valueLength < 0 || valueLength > end - valueAt) {
         return beyondTheEnd("value", valueLength, at);
       }
       at = valueAt + valueLength;
     }
-    return at == bytes.length
-        ? null
-        : (bytes.length - at) + " unexpected trailing bytes, from byte " + at;
+    return at == end ? null : (end - at) + " unexpected trailing bytes, from byte " + at;
   }
 
   private String beyondTheEnd(String what, int claimed, int at) {
@@ -169,7 +169,7 @@ public final class EncodedCommand {
         + " bytes claimed at byte "
         + at
         + " of "
-        + bytes.length;
+        + end;
   }
 
   /// The result of an entry whose bytes are no command: the client gets it instead of a revision.
@@ -180,15 +180,24 @@ public final class EncodedCommand {
   }
 
   /// Stands for a put of a key and the value right behind it, as a snapshot has them.
-  public void setPut(byte[] content, int keyBytes, int valueBytes, long expiresAt) {
+  public void setPut(byte[] content, int keySize, int valueSize, long expiresAt) {
     bytes = content;
+    valueBytes = content;
     kind = PUT;
     keyAt = 0;
-    keyLength = keyBytes;
-    valueAt = keyBytes;
-    valueLength = valueBytes;
+    keyLength = keySize;
+    valueAt = keySize;
+    valueLength = valueSize;
     expiry = Expiry.NEVER;
     deadline = expiresAt;
+  }
+
+  /// Stands for a put within a transaction.
+  public void setPut(Bytes key, Bytes value, Expiry keyExpiry) {
+    setPut(key.unsafeArray(), key.length(), value.length(), 0);
+    valueBytes = value.unsafeArray();
+    valueAt = 0;
+    expiry = keyExpiry;
   }
 
   /// Stands for a delete of a key.
@@ -199,21 +208,21 @@ public final class EncodedCommand {
 
   /// A copy of the key.
   public Bytes key() {
-    return copy(keyAt, keyLength);
+    return copy(bytes, keyAt, keyLength);
   }
 
   /// A copy of the value.
   public Bytes value() {
-    return copy(valueAt, valueLength);
+    return copy(valueBytes, valueAt, valueLength);
   }
 
   /// A copy of the expected value of a swap.
   public Bytes expected() {
-    return copy(expectedAt, expectedLength);
+    return copy(bytes, expectedAt, expectedLength);
   }
 
-  private Bytes copy(int at, int length) {
-    return Bytes.wrap(Arrays.copyOfRange(bytes, at, at + length));
+  private static Bytes copy(byte[] source, int at, int length) {
+    return Bytes.wrap(Arrays.copyOfRange(source, at, at + length));
   }
 
   /// Whether this is a time to live above [#LONGEST_TTL_MILLIS].
@@ -225,52 +234,15 @@ public final class EncodedCommand {
     return !(expiry instanceof Expiry.Never);
   }
 
-  /// Encoded length of version, kind, key and time to live.
-  public static int lengthOfHead(Bytes key, Expiry expiry) {
-    return HEADER_BYTES + key.length() + (hasTtlField(expiry) ? Long.BYTES : 0);
-  }
-
-  /// Encoded length of a value.
-  public static int lengthOfValue(Bytes value) {
-    return Integer.BYTES + value.length();
-  }
-
-  /// Writes version, kind, key and time to live.
+  /// The encoded length of a command.
   ///
-  /// @return where to go on
-  public static int writeHead(byte[] target, byte kind, Bytes key, Expiry expiry) {
-    int length = key.length();
-    // A length that does not fit its two bytes would come back as another key; and the rules of
-    // access, which the empty key has, are never deleted and do not expire.
-    if (length > LONGEST_KEY || (length == 0 && (kind == DELETE || hasTtlField(expiry)))) {
-      throw new IllegalArgumentException(
-          "key bytes = " + length + ", permitted: 1 to " + LONGEST_KEY);
-    }
-    if (isTooLong(expiry)) {
-      throw new IllegalArgumentException(
-          "ttl = " + expiry.encode() + " ms, permitted: 0 to " + LONGEST_TTL_MILLIS);
-    }
-    target[0] = VERSION;
-    target[1] = hasTtlField(expiry) ? (byte) (kind | WITH_TTL) : kind;
-    BigEndian.SHORT.set(target, 2, (short) length);
-    int at = copy(target, HEADER_BYTES, key);
-    if (hasTtlField(expiry)) {
-      BigEndian.LONG.set(target, at, expiry.encode());
-      at += Long.BYTES;
-    }
-    return at;
-  }
-
-  /// Writes length and bytes of a value.
-  ///
-  /// @return where to go on
-  public static int writeValue(byte[] target, int at, Bytes value) {
-    BigEndian.INT.set(target, at, value.length());
-    return copy(target, at + Integer.BYTES, value);
-  }
-
-  private static int copy(byte[] target, int at, Bytes source) {
-    System.arraycopy(source.unsafeArray(), 0, target, at, source.length());
-    return at + source.length();
+  /// @param expectedSize negative unless it is a swap that expects a value
+  /// @param valueSize negative for a delete
+  public static long length(Bytes key, Expiry expiry, int expectedSize, int valueSize) {
+    return (long) HEADER_BYTES
+        + key.length()
+        + (hasTtlField(expiry) ? Long.BYTES : 0)
+        + (expectedSize < 0 ? 0 : (long) Integer.BYTES + expectedSize)
+        + (valueSize < 0 ? 0 : (long) Integer.BYTES + valueSize);
   }
 }

@@ -62,7 +62,7 @@ public final class RecordSum {
   public long hash(EncodedCommand put, long create, long mod, long version) {
     crc.reset();
     crc.update(put.bytes, put.keyAt, put.keyLength);
-    crc.update(put.bytes, put.valueAt, put.valueLength);
+    crc.update(put.valueBytes, put.valueAt, put.valueLength);
     return finish(put.keyLength, put.valueLength, create, mod, version, put.deadline);
   }
 

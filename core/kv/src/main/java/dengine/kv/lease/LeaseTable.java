@@ -5,9 +5,8 @@ import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.NotFoundException;
-import dengine.api.TransactionResult;
-import dengine.kv.MalformedCommandException;
-import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.dedup.DeduplicationCache;
+import dengine.kv.dedup.Deduplicator;
 import dengine.kv.encoding.StoredDeadline;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The key leases of a store, and the keys attached to each. A lease ends with the first entry
@@ -38,10 +36,6 @@ public final class LeaseTable {
 
   /// Bytes of memory for a lease.
   public static final int LEASE_BYTES = 240;
-
-  /// The maximum size in bytes of [Stored#answers].
-  public static final int MOST_ANSWER_BYTES =
-      (1 + DeduplicationCache.MAX_UNACKNOWLEDGED) * 2 * Long.BYTES;
 
   /// The memory overhead of each leased key, in bytes.
   private static final int KEY_BYTES = 96;
@@ -63,8 +57,8 @@ public final class LeaseTable {
   ///
   /// @param ttl milliseconds from each renewal
   /// @param deadline cluster time at which it ends
-  /// @param answers the encoded deduplication cache; empty if the lease is not a client session
-  public record Stored(long id, long ttl, long deadline, byte[] answers) {
+  /// @param session the encoded deduplication cache; empty if the lease is not a client session
+  public record Stored(long id, long ttl, long deadline, byte[] session) {
 
     private static final byte[] NONE = {};
 
@@ -73,14 +67,18 @@ public final class LeaseTable {
       this(id, ttl, deadline, NONE);
     }
 
-    /// Whether the answers are what a store has written.
-    public boolean isWhole() {
-      return answers.length == 0 || DeduplicationCache.decode(answers) != null;
+    /// Whether the session is well-formed.
+    public boolean isValid() {
+      return session.length == 0 || decodeSession() != null;
+    }
+
+    private @Nullable DeduplicationCache decodeSession() {
+      return session.length == 0 ? null : DeduplicationCache.decode(session);
     }
 
     /// A part of [LeaseTable#digest]: the sum of these of all leases.
     public long digest() {
-      DeduplicationCache known = answers.length == 0 ? null : DeduplicationCache.decode(answers);
+      DeduplicationCache known = decodeSession();
       return digest(id, ttl, deadline) + (known == null ? 0 : known.digest());
     }
 
@@ -102,7 +100,7 @@ public final class LeaseTable {
     final NavigableSet<Bytes> keys = new TreeSet<>();
 
     /// Of a client's session. Other threads may only ask for their size.
-    volatile @Nullable DeduplicationCache answers;
+    volatile @Nullable DeduplicationCache session;
 
     Lease(long id, long ttl, long deadline) {
       this.id = id;
@@ -143,15 +141,15 @@ public final class LeaseTable {
     }
 
     Stored stored() {
-      DeduplicationCache known = answers;
+      DeduplicationCache known = session;
       return known == null
           ? new Stored(id, ttl, deadline)
           : new Stored(id, ttl, deadline, known.encode());
     }
 
     boolean isOpenTo(long owner) {
-      DeduplicationCache known = answers;
-      return known == null || known.owner == owner;
+      DeduplicationCache known = session;
+      return known == null || known.owner() == owner;
     }
 
     synchronized int keyCount() {
@@ -159,17 +157,11 @@ public final class LeaseTable {
     }
 
     synchronized boolean isOnlyASession() {
-      return answers != null && keys.isEmpty();
-    }
-
-    long answerBytes() {
-      DeduplicationCache known = answers;
-      return known == null ? 0 : known.bytes();
+      return session != null && keys.isEmpty();
     }
 
     long digest() {
-      DeduplicationCache known = answers;
-      return Stored.digest(id, ttl, deadline) + (known == null ? 0 : known.digest());
+      return Stored.digest(id, ttl, deadline);
     }
   }
 
@@ -181,15 +173,12 @@ public final class LeaseTable {
   /// The leases that have changed since [#takeChanges], for a store on disk.
   private final Set<Long> changes = new HashSet<>();
 
-  private final RecentReads reads = new RecentReads();
+  private final Deduplicator deduplicator = new Deduplicator();
   private final boolean tracksChanges;
   private long digest;
 
   /// Bytes that the keys take.
   private long keyBytes;
-
-  /// The size of all deduplication caches in bytes.
-  private long answerBytes;
 
   /// Term of the last entry; 0 if it is not known.
   private long term;
@@ -208,7 +197,7 @@ public final class LeaseTable {
 
   /// A digest of all leases; 0 if there are none.
   public long digest() {
-    return digest;
+    return digest + deduplicator.digest();
   }
 
   /// Computes [#digest] from scratch.
@@ -218,7 +207,7 @@ public final class LeaseTable {
 
   /// Bytes of memory that the leases take, roughly.
   public long bytes() {
-    return LEASE_BYTES * (long) order.size() + keyBytes + answerBytes;
+    return LEASE_BYTES * (long) order.size() + keyBytes + deduplicator.bytes();
   }
 
   /// Bytes of memory that a key takes here if it is attached to a lease.
@@ -265,7 +254,10 @@ public final class LeaseTable {
     leases.remove(lease.id);
     digest -= lease.digest();
     changed(lease.id);
-    answerBytes -= lease.answerBytes();
+    DeduplicationCache session = lease.session;
+    if (session != null) {
+      deduplicator.remove(session);
+    }
     List<Bytes> keys = lease.sortedKeys();
     for (Bytes key : keys) {
       keyBytes -= bytesOf(key.length());
@@ -274,16 +266,10 @@ public final class LeaseTable {
     return keys.size();
   }
 
-  /// Applies a command.
+  /// Applies a request.
   ///
   /// @return a list of [LeaseStatus], or an exception for the caller
-  public Object apply(byte[] command, long revision, long time, Keys store) {
-    LeaseRequest request;
-    try {
-      request = LeaseCommand.decode(command).request();
-    } catch (MalformedCommandException malformed) {
-      return malformed.result(revision);
-    }
+  public Object apply(LeaseRequest request, long time, Keys store) {
     return switch (request) {
       case LeaseRequest.Grant(long id, Duration ttl) -> grant(id, ttl.toMillis(), time, store);
       case LeaseRequest.Renew(List<Long> ids) ->
@@ -304,74 +290,43 @@ public final class LeaseTable {
     };
   }
 
-  /// Applies a deduplicated write, or returns the original result for a retry. The first write
-  /// turns the lease into its user's session. Each write leaves the lease at least half of its TTL.
+  /// Finds the session of a deduplicated write. The first write turns a lease into its user's
+  /// session. Each write leaves the lease at least half of its TTL.
   ///
-  /// @param execute applies a command
-  /// @return also a [NotFoundException] if the session is over, and [ForgottenReads]
-  public Object applyOnce(
-      byte[] encoded, long revision, long time, Keys store, Function<byte[], Object> execute) {
-    NumberedCommand write = NumberedCommand.decode(encoded);
-    if (!write.isWrite()) {
-      return EncodedCommand.malformed(revision, "invalid deduplicated write");
-    }
-    if (write.answered() > DeduplicationCache.HIGHEST) {
-      return new InvalidRequestException(
-          "last acknowledged write number", write.answered(), "0 to " + DeduplicationCache.HIGHEST);
-    }
-    Lease session = live(write.session(), time, store);
+  /// @return null if the lease has ended, or is the session of another user
+  public @Nullable DeduplicationCache session(long id, long owner, long time, Keys store) {
+    Lease lease = live(id, time, store);
     // Whoever could use the numbers of another user would have those writes acknowledged, and lost.
-    if (session == null || !session.isOpenTo(write.owner())) {
-      return NotFoundException.session(write.session());
+    if (lease == null || !lease.isOpenTo(owner)) {
+      return null;
     }
-    if (session.deadline - time < session.ttl / 2) {
-      move(session, time + session.ttl);
+    if (lease.deadline - time < lease.ttl / 2) {
+      move(lease, time + lease.ttl);
     }
-    changed(session.id);
-    DeduplicationCache answers = session.answers;
-    if (answers == null) {
-      answers = new DeduplicationCache(write.owner());
-      digest += answers.digest();
-      session.answers = answers;
-      answerBytes += answers.bytes();
+    changed(id);
+    DeduplicationCache session = lease.session;
+    if (session == null) {
+      session = new DeduplicationCache(owner);
+      deduplicator.add(session);
+      lease.session = session;
     }
-    digest -= answers.digest();
-    answers.forget(write.answered());
-    digest += answers.digest();
-    if (!answers.isExpected(write.number())) {
-      return outsideWindow(write);
-    }
-    Object known = answers.find(write.number());
-    if (known != null) {
-      return known instanceof ForgottenReads part ? reads.recall(part) : known;
-    }
-    Object answer = execute.apply(write.command());
-    if (answer instanceof TransactionResult result && DeduplicationCache.hasRead(result)) {
-      reads.remember(result);
-    }
-    digest -= answers.digest();
-    answerBytes -= answers.bytes();
-    answers.remember(write.number(), answer);
-    answerBytes += answers.bytes();
-    digest += answers.digest();
-    return answer;
+    return session;
   }
 
-  private static InvalidRequestException outsideWindow(NumberedCommand write) {
-    return new InvalidRequestException(
-        "write number",
-        write.number(),
-        "the "
-            + DeduplicationCache.MAX_UNACKNOWLEDGED
-            + " numbers after the last acknowledged one");
+  /// Applies the writes of this table's sessions.
+  public Deduplicator deduplicator() {
+    return deduplicator;
   }
 
   /// The most bytes by which a write enlarges its session. Any thread.
-  long growthOfSession(long id, long unanswered) {
-    Lease session = leases.get(id);
-    return session == null
-        ? 0
-        : Math.max(0, DeduplicationCache.bytesFor(unanswered) - session.answerBytes());
+  public long growthOfSession(long id, long unacknowledged) {
+    Lease lease = leases.get(id);
+    if (lease == null) {
+      return 0;
+    }
+    DeduplicationCache session = lease.session;
+    long current = session == null ? 0 : session.bytes();
+    return Math.max(0, DeduplicationCache.bytesFor(unacknowledged) - current);
   }
 
   private Object grant(long id, long ttl, long time, Keys store) {
@@ -388,7 +343,6 @@ public final class LeaseTable {
   private void add(Lease lease) {
     leases.put(lease.id, lease);
     order.add(lease);
-    answerBytes += lease.answerBytes();
     digest += lease.digest();
   }
 
@@ -468,7 +422,11 @@ public final class LeaseTable {
   /// Adds a lease from a snapshot, or from the store's disk.
   public void load(Stored stored) {
     Lease lease = new Lease(stored.id, stored.ttl, stored.deadline);
-    lease.answers = stored.answers.length == 0 ? null : DeduplicationCache.decode(stored.answers);
+    DeduplicationCache session = stored.decodeSession();
+    if (session != null) {
+      deduplicator.add(session);
+      lease.session = session;
+    }
     add(lease);
   }
 

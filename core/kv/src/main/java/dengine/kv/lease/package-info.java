@@ -1,4 +1,4 @@
-/// Key leases and write deduplication, which are part of the replicated state of every store.
+/// Key leases, which are part of the replicated state of every store.
 @ApiStatus.Internal
 @NullMarked
 package dengine.kv.lease;

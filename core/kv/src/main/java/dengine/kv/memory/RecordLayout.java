@@ -89,7 +89,7 @@ public final class RecordLayout {
     INT.set(slab, at + VALUE_LENGTH, valueLength);
     int keyAt = at + HEADER_BYTES;
     System.arraycopy(command.bytes, command.keyAt, slab, keyAt, keyLength);
-    System.arraycopy(command.bytes, command.valueAt, slab, keyAt + keyLength, valueLength);
+    System.arraycopy(command.valueBytes, command.valueAt, slab, keyAt + keyLength, valueLength);
     if (hasDeadline) {
       LONG.set(slab, at + deadlineAt(keyLength, valueLength), command.deadline);
     }

@@ -1,5 +1,8 @@
 package dengine.kv.access;
 
+import static dengine.kv.TestCommands.deduplicated;
+import static dengine.kv.TestCommands.leaseCommand;
+import static dengine.kv.TestCommands.withCaller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -27,8 +30,6 @@ import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.TestBatch;
 import dengine.kv.TransactionCommand;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.NumberedCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -73,7 +74,7 @@ final class GuardedStoreTest {
   }
 
   private static byte[] by(Caller caller, Command command) {
-    return new CallerCommand(caller, command.encode()).encode();
+    return withCaller(caller, command.encode());
   }
 
   private TestBatch apply(byte[]... commands) {
@@ -93,10 +94,10 @@ final class GuardedStoreTest {
             List.of(
                 new TransactionCommand(all).encode(),
                 new TransactionCommand(Transaction.of(new Operation.Nested(all))).encode(),
-                new LeaseCommand(new LeaseRequest.Revoke(7)).encode(),
+                leaseCommand(new LeaseRequest.Revoke(7)),
                 new CompactCommand(7).encode()))
         .allMatch(store::mayTakeLong)
-        .allMatch(command -> store.mayTakeLong(new CallerCommand(Caller.NOBODY, command).encode()));
+        .allMatch(command -> store.mayTakeLong(withCaller(Caller.NOBODY, command)));
     assertThat(
             List.of(
                 new TransactionCommand(Transaction.of(Operation.put("a", "1"))).encode(),
@@ -160,10 +161,9 @@ final class GuardedStoreTest {
 
   @Test
   void aLeaseShowsTheKeysThatTheCallerMayReadAndEndsForWhomMayWriteThemAll() {
-    byte[] inspect = new LeaseCommand(new LeaseRequest.Inspect(7)).encode();
-    byte[] revoke = new LeaseCommand(new LeaseRequest.Revoke(7)).encode();
-    apply(
-        change(rules()), new LeaseCommand(new LeaseRequest.Grant(7, Duration.ofHours(1))).encode());
+    byte[] inspect = leaseCommand(new LeaseRequest.Inspect(7));
+    byte[] revoke = leaseCommand(new LeaseRequest.Revoke(7));
+    apply(change(rules()), leaseCommand(new LeaseRequest.Grant(7, Duration.ofHours(1))));
     long lease = TimeToLive.millis(TimeToLive.of(7));
 
     TestBatch done =
@@ -171,11 +171,11 @@ final class GuardedStoreTest {
             new Command.Put(Bytes.of("a/1"), VALUE, lease).encode(),
             new Command.Put(Bytes.of("a/2"), VALUE, lease).encode(),
             new Command.Put(Bytes.of("b"), VALUE, lease).encode(),
-            new CallerCommand(ADA, inspect).encode(),
-            new CallerCommand(ROOT, inspect).encode(),
-            new CallerCommand(ADA, revoke).encode(),
+            withCaller(ADA, inspect),
+            withCaller(ROOT, inspect),
+            withCaller(ADA, revoke),
             new Command.Delete(Bytes.of("b")).encode(),
-            new CallerCommand(ADA, revoke).encode());
+            withCaller(ADA, revoke));
 
     assertThat(keysOfLease(done.result(3))).containsExactly(Bytes.of("a/1"));
     assertThat(keysOfLease(done.result(4)))
@@ -199,7 +199,7 @@ final class GuardedStoreTest {
     Operation nested = new Operation.Nested(Transaction.when(Condition.absent(key)).otherwise(put));
     return List.of(
         attach("a/1"),
-        new NumberedCommand(8, 1, 0, attach("a/1")).encode(),
+        deduplicated(8, 1, 0, attach("a/1")),
         new Command.CompareAndSwap(key, Optional.of(VALUE), VALUE, new Expiry.WithLease(7).encode())
             .encode(),
         new TransactionCommand(Transaction.of(put)).encode(),
@@ -211,8 +211,8 @@ final class GuardedStoreTest {
     store.setVersion(version);
     apply(
         change(rules()),
-        new LeaseCommand(new LeaseRequest.Grant(7, Duration.ofHours(1))).encode(),
-        new LeaseCommand(new LeaseRequest.Grant(8, Duration.ofHours(1))).encode(),
+        leaseCommand(new LeaseRequest.Grant(7, Duration.ofHours(1))),
+        leaseCommand(new LeaseRequest.Grant(8, Duration.ofHours(1))),
         attach("a/1"));
   }
 
@@ -220,7 +220,7 @@ final class GuardedStoreTest {
   @MethodSource("attachments")
   void attachingAKeyRequiresPermissionForTheKeysOfTheLeaseAtThatEntry(byte[] use) {
     grantLeases(4);
-    byte[] byAda = new CallerCommand(ADA, use).encode();
+    byte[] byAda = withCaller(ADA, use);
 
     // The keys just before and just after Ada's prefix.
     for (String foreign : List.of("a.", "a0")) {
@@ -236,22 +236,20 @@ final class GuardedStoreTest {
   @MethodSource("attachments")
   void beforeTheUpgradeLeasesAreCheckedOutsideTheLogAndOldEntriesStillApply(byte[] use) {
     grantLeases(3);
-    store.checkLeasesUntilUpgraded(ADA, use);
+    store.checkEarly(ADA, use, false);
 
-    TestBatch done = apply(attach("b"), new CallerCommand(ADA, use).encode());
+    TestBatch done = apply(attach("b"), withCaller(ADA, use));
 
     assertThat(done.result(1)).isNotInstanceOf(Exception.class);
     assertThatExceptionOfType(PermissionDeniedException.class)
-        .isThrownBy(() -> store.checkLeasesUntilUpgraded(ADA, use));
+        .isThrownBy(() -> store.checkEarly(ADA, use, false));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
   void fromVersionFourRenewingRequiresPermissionForOneKey(int version) {
     grantLeases(version);
-    byte[] renew =
-        new CallerCommand(ADA, new LeaseCommand(new LeaseRequest.Renew(List.of(8L, 7L))).encode())
-            .encode();
+    byte[] renew = withCaller(ADA, leaseCommand(new LeaseRequest.Renew(List.of(8L, 7L))));
 
     TestBatch done =
         apply(
@@ -369,12 +367,12 @@ final class GuardedStoreTest {
         new Command.CompareAndSwap(VALUE, Optional.of(VALUE), VALUE, keep).encode(),
         new Command.Put(VALUE, VALUE, new Expiry.WithLease(7).encode()).encode(),
         new TransactionCommand(Transaction.of(Operation.put("a", "1"))).encode(),
-        new LeaseCommand(new LeaseRequest.Revoke(7)).encode(),
-        new LeaseCommand(new LeaseRequest.Inspect(7)).encode(),
+        leaseCommand(new LeaseRequest.Revoke(7)),
+        leaseCommand(new LeaseRequest.Inspect(7)),
         new CompactCommand(7).encode(),
-        new CallerCommand(ADA, put).encode(),
-        new NumberedCommand(7, 1, 0, put).encode(),
-        new NumberedCommand(7, 1, 0, 9, put).encode(),
+        withCaller(ADA, put),
+        deduplicated(7, 1, 0, put),
+        deduplicated(7, 1, 0, 9, put),
         change(rules()));
   }
 

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
 import dengine.api.LeaseRequest;
-import dengine.kv.Command;
+import dengine.kv.command.WriteId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 final class LeaseTableTest {
@@ -19,7 +20,7 @@ final class LeaseTableTest {
 
   private void grant(long id, int seconds, long time) {
     LeaseRequest request = new LeaseRequest.Grant(id, Duration.ofSeconds(seconds));
-    var unused = leases.apply(new LeaseCommand(request).encode(), 1, time, store);
+    var unused = leases.apply(request, time, store);
   }
 
   @Test
@@ -69,10 +70,10 @@ final class LeaseTableTest {
   void answersCountAsMemoryUntilTheSessionEnds() {
     grant(1, 10, 0);
     long before = leases.bytes();
-    byte[] put = new Command.Put(Bytes.of("k"), Bytes.of("v")).encode();
     for (long number = 1; number <= 4096; number++) {
-      byte[] write = new NumberedCommand(1, number, 0, put).encode();
-      assertThat(leases.applyOnce(write, number, 0, store, unused -> 5L)).isEqualTo(5L);
+      var session = Objects.requireNonNull(leases.session(1, 0, 0, store));
+      WriteId id = new WriteId(1, number, 0, 0);
+      assertThat(leases.deduplicator().applyOnce(session, id, () -> 5L)).isEqualTo(5L);
     }
     assertThat(leases.bytes() - before).isEqualTo(4096 * Long.BYTES);
     LeaseTable copy = new LeaseTable(false);

@@ -1,5 +1,6 @@
 package dengine.kv.memory;
 
+import dengine.api.expiry.Expiry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
@@ -78,7 +79,7 @@ class OrderedIndexTest {
 
   private void add(Bytes key) {
     int slot = records.slots.allocate();
-    assertThat(command.parse(new Command.Put(key, Bytes.EMPTY).encode())).isNull();
+    command.setPut(key, Bytes.EMPTY, Expiry.NEVER);
     records.write(command, slot, false, 1, Slabs.NONE, 1, 1);
     index.add(key.unsafeArray(), 0, key.length(), slot);
     model.put(key, slot);

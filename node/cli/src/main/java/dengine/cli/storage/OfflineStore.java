@@ -5,7 +5,8 @@ import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.KvStore;
 import dengine.kv.access.GuardedStore;
-import dengine.kv.access.StoreCommands;
+import dengine.kv.command.Action;
+import dengine.kv.command.LogCommand;
 import dengine.raft.Entry;
 import dengine.raft.RecoveredLog;
 import dengine.rocksdb.RocksOptions;
@@ -47,7 +48,8 @@ record OfflineStore(long dataBytes) {
       List<Entry> entries = survivor.read(next, log.lastIndex(), READ_BYTES);
       for (Entry entry : entries) {
         if (entry.kind() == Entry.Kind.COMMAND) {
-          if (!StoreCommands.contains(entry.payload())) {
+          // The headers are not enough: an application's commands may begin with the same bytes.
+          if (LogCommand.parse(entry.payload()).action() instanceof Action.Malformed) {
             return Optional.empty();
           }
           bytes += entry.size();

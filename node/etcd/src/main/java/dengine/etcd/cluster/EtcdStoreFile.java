@@ -75,7 +75,7 @@ final class EtcdStoreFile implements Closeable {
     StateInput state = new StateInput(snapshot, point.position().index(), point.time());
     for (LeaseTable.Stored lease : state.leases()) {
       long seconds = Math.max(1, TimeUnit.MILLISECONDS.toSeconds(lease.ttl()));
-      if (lease.answers().length == 0) {
+      if (lease.session().length == 0) {
         addLease(lease.id(), seconds);
       } else {
         sessions.put(lease.id(), seconds);

@@ -3,19 +3,16 @@ package dengine.etcd.kv;
 import dengine.api.InvalidRequestException;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
+import dengine.api.ReadPolicy;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
-import dengine.grpc.auth.CallerInterceptor;
-import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ResultSize;
 import dengine.grpc.request.Metering;
-import dengine.grpc.request.Request;
 import dengine.grpc.request.RequestPipeline;
 import dengine.kv.Limits;
-import dengine.kv.access.AccessRules;
-import dengine.kv.access.Caller;
+import dengine.kv.request.Request;
 import dengine.proto.etcd.CompactionRequest;
 import dengine.proto.etcd.CompactionResponse;
 import dengine.proto.etcd.DeleteRangeRequest;
@@ -32,14 +29,11 @@ import dengine.proto.etcd.TxnRequest;
 import dengine.proto.etcd.TxnResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Implements etcd's KV service.
-public record KvService(EtcdContext context, Supplier<AccessRules> rules)
-    implements KVGrpc.AsyncService {
+public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
@@ -105,7 +99,7 @@ public record KvService(EtcdContext context, Supplier<AccessRules> rules)
   private static Request.Put plainPut(PutRequest request) {
     return new Request.Put(
         KvMessages.key(request.getKey()),
-        ProtoValues.bytes(request.getValue()),
+        request.getValue().asReadOnlyByteBuffer(),
         TxnMessages.expiry(request.getLease()));
   }
 
@@ -118,7 +112,7 @@ public record KvService(EtcdContext context, Supplier<AccessRules> rules)
     context.answer(
         caller,
         Metering.WRITE,
-        pipeline -> transact(alone, HistoricalReads.NONE, all -> commit(pipeline, all)),
+        pipeline -> transact(pipeline, alone, HistoricalReads.NONE),
         done -> {
           TxnResponse whole = response(alone, done);
           return whole.getResponses(0).getResponseDeleteRange().toBuilder()
@@ -129,20 +123,12 @@ public record KvService(EtcdContext context, Supplier<AccessRules> rules)
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
-    Caller who = CallerInterceptor.ofThisCall();
-    Optional<RangeRequest> barrier = ReadOnlyTxn.barrier(request);
     context.answer(
         caller,
-        barrier.isPresent() ? Metering.REQUEST : Metering.WRITE,
-        pipeline -> {
-          Function<Transaction, CompletableFuture<TransactionResult>> execute =
-              all ->
-                  barrier.isPresent()
-                      ? readOnly(pipeline, who, barrier.get(), all)
-                      : commit(pipeline, all);
-          return HistoricalReads.read(request, context.store(), range -> read(pipeline, range))
-              .thenCompose(past -> transact(request, past, execute));
-        },
+        isReadOnly(request) ? Metering.REQUEST : Metering.WRITE,
+        pipeline ->
+            HistoricalReads.read(request, context.store(), range -> read(pipeline, range))
+                .thenCompose(past -> transact(pipeline, request, past)),
         done -> response(request, done));
   }
 
@@ -164,11 +150,13 @@ public record KvService(EtcdContext context, Supplier<AccessRules> rules)
   }
 
   private CompletableFuture<Done> transact(
-      TxnRequest request,
-      HistoricalReads past,
-      Function<Transaction, CompletableFuture<TransactionResult>> execute) {
-    return execute
-        .apply(messages().transaction(request, past))
+      RequestPipeline pipeline, TxnRequest request, HistoricalReads past) {
+    Transaction transaction = messages().transaction(request, past);
+    return submit(
+            pipeline,
+            isReadOnly(request)
+                ? new Request.ReadOnly(transaction, policy(request))
+                : new Request.Commit(transaction))
         .thenApply(
             result -> {
               past.check(request, result);
@@ -176,35 +164,26 @@ public record KvService(EtcdContext context, Supplier<AccessRules> rules)
             });
   }
 
-  /// If the history cannot serve the reads, the transaction goes through the log after all.
-  private CompletableFuture<TransactionResult> readOnly(
-      RequestPipeline pipeline, Caller who, RangeRequest barrier, Transaction transaction) {
-    context.store().limits().check(transaction);
-    CompletableFuture<Optional<TransactionResult>> needsLog =
-        CompletableFuture.completedFuture(Optional.empty());
-    return read(pipeline, barrier)
-        .thenCompose(
-            now ->
-                // Both branches must be permitted. The commit reports and audits a denial.
-                now.revision() == 0 || rules.get().forbidden(who, transaction).isPresent()
-                    ? needsLog
-                    : new ReadOnlyTxn(pipeline, now.revision())
-                        .run(transaction)
-                        .thenApply(Optional::of))
-        .exceptionallyCompose(
-            failure ->
-                ReadOnlyTxn.needsLog(failure) ? needsLog : CompletableFuture.failedFuture(failure))
-        .thenCompose(
-            local ->
-                local
-                    .map(CompletableFuture::completedFuture)
-                    .orElseGet(() -> commit(pipeline, transaction)));
+  /// [Transaction#isReadOnly] for etcd's message. The transaction itself lacks the past ranges.
+  private static boolean isReadOnly(TxnRequest request) {
+    return request.getSuccessCount() + request.getFailureCount() > 0
+        && operations(request).allMatch(RequestOp::hasRequestRange);
   }
 
-  private static CompletableFuture<TransactionResult> commit(
-      RequestPipeline pipeline, Transaction transaction) {
+  private static ReadPolicy policy(TxnRequest request) {
+    return operations(request).allMatch(one -> one.getRequestRange().getSerializable())
+        ? ReadPolicy.EVENTUAL
+        : ReadPolicy.LINEARIZABLE;
+  }
+
+  private static Stream<RequestOp> operations(TxnRequest request) {
+    return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream());
+  }
+
+  private static CompletableFuture<TransactionResult> submit(
+      RequestPipeline pipeline, Request<TransactionResult> transaction) {
     return pipeline
-        .submit(new Request.Commit(transaction))
+        .submit(transaction)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(

@@ -8,6 +8,7 @@ import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.RequestPipelines;
+import dengine.kv.request.RequestService;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.lang.reflect.Proxy;
@@ -20,7 +21,8 @@ final class BlockingCallsTest {
   void aCallOverTheLimitCountsAsARequest() {
     RequestCounter counter = new RequestCounter();
     Client unused = stub(Client.class);
-    var pipelines = new RequestPipelines(unused, ServiceOptions.DEFAULT, counter);
+    var pipelines =
+        new RequestPipelines(stub(RequestService.class), ServiceOptions.DEFAULT, counter);
     Call call = new Call();
 
     new BlockingCalls(ignored -> unused, pipelines, 0)

@@ -143,7 +143,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             .isPresent();
     if (!permitted) {
       String purpose = right.map(one -> one.purpose(now)).orElse("call " + method);
-      return end(call, now.refusal(caller, purpose));
+      return end(call, now.denial(caller, purpose));
     }
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
   }

@@ -71,7 +71,7 @@ public final class HttpCallers {
       Caller caller = caller(authorization, origin, now);
       return now.mayMonitor(caller)
           ? Optional.empty()
-          : Optional.of(String.valueOf(now.refusal(caller, "see metrics").getMessage()));
+          : Optional.of(String.valueOf(now.denial(caller, "see metrics").getMessage()));
     } catch (DEngineException refused) {
       return Optional.of(String.valueOf(refused.getMessage()));
     }

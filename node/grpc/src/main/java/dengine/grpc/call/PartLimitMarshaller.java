@@ -73,19 +73,18 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
   @Override
   public T parse(InputStream stream) {
     try {
-      if (stream instanceof KnownLength && stream.available() <= MIN_PART_BYTES * FREE_PARTS) {
-        return delegate.parse(stream);
-      }
       // The length was checked against the server's maximum before.
       byte[] message = Calls.readAll(stream);
-      requireFewParts(message, type);
+      if (message.length > MIN_PART_BYTES * FREE_PARTS) {
+        requireFewParts(message, type);
+      }
       return parseInPlace(message);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /// Keys and values point into the array, which gRPC's parser would copy twice.
+  /// Keys and values point into the array. gRPC's parser would copy them once more.
   private T parseInPlace(byte[] message) {
     if (delegate instanceof PrototypeMarshaller<T> parser
         && parser.getMessagePrototype() instanceof Message prototype) {

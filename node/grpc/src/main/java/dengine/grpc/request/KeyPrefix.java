@@ -1,6 +1,7 @@
 package dengine.grpc.request;
 
 import dengine.api.Bytes;
+import dengine.kv.request.Request;
 import java.util.Arrays;
 
 /// The part of a request's first key that the server log may show. The last segment is left out,
@@ -23,11 +24,12 @@ final class KeyPrefix {
 
   private static Bytes firstKey(Request<?> request) {
     return switch (request) {
-      case Request.Put put -> put.key();
+      case Request.ValueWrite<?> write -> write.key();
       case Request.Delete delete -> delete.key();
-      case Request.CompareAndSwap swap -> swap.key();
       case Request.Commit(var transaction) ->
           RequestAudit.keys(transaction).findFirst().orElse(Bytes.EMPTY);
+      case Request.ReadOnly read ->
+          RequestAudit.keys(read.transaction()).findFirst().orElse(Bytes.EMPTY);
       case Request.Get get -> get.key();
       case Request.GetMany get -> get.keys().stream().findFirst().orElse(Bytes.EMPTY);
       case Request.ScanPage(var scan) -> scan.prefix();

@@ -1,6 +1,7 @@
 package dengine.grpc.request;
 
 import dengine.api.LeaseRequest;
+import dengine.kv.request.Request;
 
 /// How a request appears in the node's metrics.
 public enum Metering {
@@ -15,18 +16,11 @@ public enum Metering {
 
   static Metering of(Request<?> request) {
     return switch (request) {
-      case Request.Put unused -> WRITE;
-      case Request.Delete unused -> WRITE;
-      case Request.CompareAndSwap unused -> WRITE;
-      case Request.Commit unused -> WRITE;
-      case Request.Compact unused -> WRITE;
-      case Request.Get unused -> REQUEST;
-      case Request.GetMany unused -> REQUEST;
-      case Request.ScanPage unused -> REQUEST;
-      case Request.Query unused -> REQUEST;
+      case Request.Lease(LeaseRequest.ListAll unused) -> REQUEST;
+      case Request.Write<?> unused -> WRITE;
+      case Request.Read<?> unused -> REQUEST;
+      case Request.ReadOnly unused -> REQUEST;
       case Request.TimeLeft unused -> REQUEST;
-      case Request.Lease(LeaseRequest operation) ->
-          operation instanceof LeaseRequest.ListAll ? REQUEST : WRITE;
       case Request.WatchKey unused -> NONE;
       case Request.WatchPrefix unused -> NONE;
       case Request.WatchRange unused -> NONE;

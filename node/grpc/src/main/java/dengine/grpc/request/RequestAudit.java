@@ -10,6 +10,7 @@ import dengine.api.Transaction;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.Caller;
+import dengine.kv.request.Request;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,8 +59,8 @@ record RequestAudit(Caller caller, String origin) {
       case Request.Put put -> new Line("put", text(put.key()));
       case Request.Delete(var key) -> new Line("delete", text(key));
       case Request.CompareAndSwap swap -> new Line("cas", text(swap.key()));
-      case Request.Commit(var transaction) ->
-          new Line("transaction", text(keys(transaction).distinct().toList()));
+      case Request.Commit commit -> describe(commit.transaction());
+      case Request.ReadOnly read -> describe(read.transaction());
       case Request.Compact(long revision) -> new Line("compact", quoted("revision " + revision));
       case Request.Lease(var operation) -> new Line("lease", quoted(text(operation)));
       case Request.Get(var key, var unusedPolicy) -> new Line("get", text(key));
@@ -75,6 +76,10 @@ record RequestAudit(Caller caller, String origin) {
       case Request.ListMembers unused -> null;
       case Request.FindLeader unused -> null;
     };
+  }
+
+  private static Line describe(Transaction transaction) {
+    return new Line("transaction", text(keys(transaction).distinct().toList()));
   }
 
   static Stream<Bytes> keys(Transaction transaction) {

@@ -5,6 +5,7 @@ import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.TimedRequest;
 import dengine.grpc.call.TimedRequest.Protocol;
 import dengine.kv.access.Caller;
+import dengine.kv.request.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;

@@ -1,14 +1,12 @@
 package dengine.grpc.request;
 
-import dengine.api.AsyncClient;
-import dengine.api.Bytes;
-import dengine.api.Swap;
-import dengine.api.TimeToLive;
 import dengine.api.WriteNumber;
-import dengine.api.expiry.Expiry;
 import dengine.grpc.request.RequestMeter.Measurement;
 import dengine.kv.access.Caller;
-import java.util.Optional;
+import dengine.kv.request.Request;
+import dengine.kv.request.RequestContext;
+import dengine.kv.request.RequestService;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///    is applied and for a read at the revision read: an earlier check could use outdated rules.
 /// 3. **Audit.** [RequestAudit] logs the request with its outcome, even if the engine denies it.
 /// 4. **Count.** [RequestMeter] counts and times it, as its [Metering] says.
-/// 5. **Execute.** The engine runs it with the caller's permissions and the call's deadline.
+/// 5. **Execute.** The [RequestService] runs it as that caller, within the call's deadline.
 ///
 /// Some of etcd's requests are not a single call to the engine, so their service executes them and
 /// uses [#track] for the other stages: watches, calls that wait for a lock or an election, and
@@ -36,26 +34,24 @@ import org.jspecify.annotations.Nullable;
 /// Immutable and thread-safe. Never blocks.
 public final class RequestPipeline {
 
-  private final AsyncClient engine;
+  private final RequestService service;
+  private final RequestContext context;
   private final @Nullable RequestAudit audit;
   private final @Nullable RequestMeter meter;
 
   /// The client request whose steps this pipeline runs, if any.
   private final @Nullable Measurement enclosing;
 
-  /// @param engine has the caller's permissions
   /// @param audit null while the audit log is off
   /// @param meter null if these requests are not counted
-  RequestPipeline(AsyncClient engine, @Nullable RequestAudit audit, @Nullable RequestMeter meter) {
-    this(engine, audit, meter, null);
-  }
-
-  private RequestPipeline(
-      AsyncClient engine,
+  RequestPipeline(
+      RequestService service,
+      RequestContext context,
       @Nullable RequestAudit audit,
       @Nullable RequestMeter meter,
       @Nullable Measurement enclosing) {
-    this.engine = engine;
+    this.service = service;
+    this.context = context;
     this.audit = audit;
     this.meter = meter;
     this.enclosing = enclosing;
@@ -63,25 +59,27 @@ public final class RequestPipeline {
 
   /// A pipeline whose requests are audited but not counted.
   ///
-  /// @param engine has the caller's permissions
   /// @param origin the caller's host
-  public static RequestPipeline uncounted(AsyncClient engine, Caller caller, String origin) {
-    return new RequestPipeline(engine, RequestAudit.ifEnabled(caller, origin), null);
+  public static RequestPipeline uncounted(
+      RequestService service, Caller caller, String origin, Duration deadline) {
+    RequestContext context = RequestContext.ofRemote(caller, deadline);
+    return new RequestPipeline(
+        service, context, RequestAudit.ifEnabled(caller, origin), null, null);
   }
 
-  /// See [AsyncClient#atLeast].
+  /// See [RequestContext#minRevision].
   public RequestPipeline atLeast(long revision) {
-    return new RequestPipeline(engine.atLeast(revision), audit, meter, enclosing);
+    return new RequestPipeline(service, context.atLeast(revision), audit, meter, enclosing);
   }
 
-  /// See [AsyncClient#viaLeader].
+  /// See [RequestContext#viaLeader].
   public RequestPipeline viaLeader() {
-    return new RequestPipeline(engine.viaLeader(), audit, meter, enclosing);
+    return new RequestPipeline(service, context.withForwarding(), audit, meter, enclosing);
   }
 
-  /// See [AsyncClient#numbered].
+  /// See [RequestContext#number].
   public RequestPipeline deduplicated(WriteNumber number) {
-    return new RequestPipeline(engine.numbered(number), audit, meter, enclosing);
+    return new RequestPipeline(service, context.deduplicated(number), audit, meter, enclosing);
   }
 
   /// Audits, counts and executes a request.
@@ -93,7 +91,7 @@ public final class RequestPipeline {
     if (current != null) {
       current.step(request);
     }
-    CompletableFuture<T> result = execute(request);
+    CompletableFuture<T> result = service.submit(request, context);
     if (own != null) {
       own.endWith(result);
     }
@@ -113,7 +111,8 @@ public final class RequestPipeline {
       return steps.apply(this);
     }
     Measurement whole = start(metering, "-");
-    CompletableFuture<T> result = steps.apply(new RequestPipeline(engine, audit, null, whole));
+    CompletableFuture<T> result =
+        steps.apply(new RequestPipeline(service, context, audit, null, whole));
     if (whole != null) {
       whole.endWith(result);
     }
@@ -147,49 +146,5 @@ public final class RequestPipeline {
 
   private @Nullable Measurement start(Metering metering, String call) {
     return meter == null ? null : meter.start(metering, call);
-  }
-
-  @SuppressWarnings("unchecked") // each request declares the result type of its method
-  private <T> CompletableFuture<T> execute(Request<T> request) {
-    CompletableFuture<?> result =
-        switch (request) {
-          case Request.Put(var key, var value, var expiry) -> put(key, value, expiry);
-          case Request.Get(var key, var policy) -> engine.get(key, policy);
-          case Request.GetMany(var keys, var policy) -> engine.getMany(keys, policy);
-          case Request.Query(var query) -> engine.query(query);
-          case Request.Delete(var key) -> engine.delete(key);
-          case Request.CompareAndSwap(var key, var expected, var value, var expiry) ->
-              compareAndSwap(key, expected, value, expiry);
-          case Request.Commit(var transaction) -> engine.commit(transaction);
-          case Request.Compact(long revision) -> engine.compact(revision);
-          case Request.Lease(var operation) -> engine.lease(operation);
-          case Request.ScanPage(var scan) -> engine.scan(scan);
-          case Request.TimeLeft(var key) -> engine.timeLeft(key);
-          case Request.WatchKey(var key, var options) -> engine.watch(key, options);
-          case Request.WatchPrefix(var prefix, var options) -> engine.watchPrefix(prefix, options);
-          case Request.WatchRange(var keys, var options) -> engine.watchRange(keys, options);
-          case Request.ListMembers() -> engine.members();
-          case Request.FindLeader() -> engine.leader();
-        };
-    return (CompletableFuture<T>) result;
-  }
-
-  private CompletableFuture<Long> put(Bytes key, Bytes value, Expiry expiry) {
-    if (engine instanceof ExpiringWrites writes) {
-      return writes.put(key, value, expiry);
-    }
-    return expiry instanceof Expiry.Never
-        ? engine.put(key, value)
-        : engine.put(key, value, TimeToLive.ofMillis(expiry.encode()));
-  }
-
-  private CompletableFuture<Swap> compareAndSwap(
-      Bytes key, Optional<Bytes> expected, Bytes value, Expiry expiry) {
-    if (engine instanceof ExpiringWrites writes) {
-      return writes.compareAndSwap(key, expected, value, expiry);
-    }
-    return expiry instanceof Expiry.Never
-        ? engine.compareAndSwap(key, expected, value)
-        : engine.compareAndSwap(key, expected, value, TimeToLive.ofMillis(expiry.encode()));
   }
 }

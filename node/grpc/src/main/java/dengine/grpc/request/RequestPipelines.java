@@ -1,6 +1,5 @@
 package dengine.grpc.request;
 
-import dengine.api.Client;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
@@ -9,7 +8,8 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.TimedRequest.Protocol;
 import dengine.grpc.direct.DirectCall;
 import dengine.kv.access.Caller;
-import dengine.kv.access.CallerAware;
+import dengine.kv.request.RequestContext;
+import dengine.kv.request.RequestService;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
@@ -19,14 +19,14 @@ import java.util.concurrent.TimeUnit;
 /// the server's maximum. Thread-safe.
 public final class RequestPipelines {
 
-  private final Client engine;
+  private final RequestService service;
   private final Caller caller;
 
   /// The caller's host, for the audit log.
   private final String origin;
 
-  /// The engine's client with the caller's permissions.
-  private final Client client;
+  /// Has the caller and the default deadline.
+  private final RequestContext context;
 
   private final ServiceOptions options;
   private final RequestMeter meter;
@@ -36,26 +36,28 @@ public final class RequestPipelines {
   /// Pipelines for the native protocol.
   ///
   /// @param counter shared by all protocols on the port
-  public RequestPipelines(Client client, ServiceOptions options, RequestCounter counter) {
-    this(client, options, new RequestMeter(counter, Protocol.NATIVE, Caller.NOBODY), "");
+  public RequestPipelines(RequestService service, ServiceOptions options, RequestCounter counter) {
+    this(service, options, new RequestMeter(counter, Protocol.NATIVE, Caller.NOBODY), "");
   }
 
-  /// Pipelines whose requests are counted as those of etcd's protocol.
+  /// Pipelines for etcd's protocol, which every node serves, and whose responses may be larger.
   public static RequestPipelines forEtcd(
-      Client client, ServiceOptions options, RequestCounter counter) {
+      RequestService service, ServiceOptions options, RequestCounter counter) {
     return new RequestPipelines(
-        client, options, new RequestMeter(counter, Protocol.ETCD, Caller.NOBODY), "");
+        service, options, new RequestMeter(counter, Protocol.ETCD, Caller.NOBODY), "");
   }
 
   private RequestPipelines(
-      Client engine, ServiceOptions options, RequestMeter meter, String origin) {
-    this.engine = engine;
+      RequestService service, ServiceOptions options, RequestMeter meter, String origin) {
+    this.service = service;
     this.caller = meter.caller();
     this.origin = origin;
-    this.client = engine instanceof CallerAware aware ? aware.serving(caller) : engine;
+    RequestContext remote = RequestContext.ofRemote(caller, options.defaultDeadline());
+    this.context =
+        meter.protocol() == Protocol.ETCD ? remote.withForwarding().withLargeQueries() : remote;
     this.options = options;
     this.meter = meter;
-    this.withDefault = pipeline(options.defaultDeadline());
+    this.withDefault = pipeline(context);
     this.recent = new Recent(0, withDefault);
   }
 
@@ -70,7 +72,7 @@ public final class RequestPipelines {
     return calling.equals(caller) && !AuditLog.isOn()
         ? this
         : new RequestPipelines(
-            engine,
+            service,
             options,
             new RequestMeter(meter.counter(), meter.protocol(), calling),
             RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall()));
@@ -109,11 +111,11 @@ public final class RequestPipelines {
   private record Recent(long millis, RequestPipeline pipeline) {}
 
   private RequestPipeline within(Duration asked) {
-    return pipeline(options.capped(asked));
+    return pipeline(context.withDeadline(options.capped(asked)));
   }
 
-  private RequestPipeline pipeline(Duration deadline) {
+  private RequestPipeline pipeline(RequestContext ofCall) {
     return new RequestPipeline(
-        client.withDeadline(deadline).async(), RequestAudit.ifEnabled(caller, origin), meter);
+        service, ofCall, RequestAudit.ifEnabled(caller, origin), meter, null);
   }
 }

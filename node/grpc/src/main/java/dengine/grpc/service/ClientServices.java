@@ -2,10 +2,6 @@ package dengine.grpc.service;
 
 import static io.grpc.ServerInterceptors.intercept;
 
-import dengine.api.Admin;
-import dengine.api.Client;
-import dengine.api.Lifecycle;
-import dengine.engine.NodeStatus;
 import dengine.engine.ReplicaStatus;
 import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.call.EarlyHeadersInterceptor;
@@ -17,19 +13,20 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.request.RequestPipelines;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
+import dengine.kv.request.RequestService;
 import dengine.proto.client.RaftClientServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// All gRPC services of a server except the peer protocol: the [MemberServices], and on top of one
-/// [Client] the client service of the original d-engine, sessions and watches. [#on] registers them
+/// [RequestService] the client service of the original d-engine, sessions and watches. [#on]
+// registers them
 /// with a transport.
 ///
 /// Handlers run on the threads of the network and never block. [#close] lets calls under way finish
-/// and refuses new ones. The client stays open: its owner closes it.
+/// and refuses new ones.
 public final class ClientServices implements AutoCloseable {
 
   private final MemberServices members;
@@ -39,12 +36,10 @@ public final class ClientServices implements AutoCloseable {
   private final List<ServerServiceDefinition> forClients;
 
   /// Creates the services without registering them.
-  ///
-  /// @param client the engine's; its asynchronous form must not block
-  public ClientServices(MemberServices members, Client client, ServiceOptions options) {
+  public ClientServices(MemberServices members, RequestService requests, ServiceOptions options) {
     this.members = members;
     MemberServices.Port port = members.port;
-    RequestPipelines pipelines = new RequestPipelines(client, options, port.requests());
+    RequestPipelines pipelines = new RequestPipelines(requests, options, port.requests());
     UnaryResponder responder = new UnaryResponder(port.network(), port.memory());
     this.watches =
         new KeyWatches(
@@ -55,9 +50,11 @@ public final class ClientServices implements AutoCloseable {
             () -> isRepairing(members));
     port.requests().includeWatches(watches::count);
     this.sessions = new SessionService(pipelines, options, port);
-    this.httpCallers = new HttpCallers(() -> rulesOf(client), port.passwords());
-    if (client instanceof CallerAware engine) {
-      engine.whenRulesChange(() -> sessions.rulesChanged(engine::rules));
+    CallerAware users = members.member.users();
+    this.httpCallers =
+        new HttpCallers(() -> users == null ? AccessRules.NONE : users.rules(), port.passwords());
+    if (users != null) {
+      users.whenRulesChange(() -> sessions.rulesChanged(users::rules));
     }
     var original = new RaftClientService(pipelines, options, responder, members.calls, watches);
     this.forClients =
@@ -74,16 +71,11 @@ public final class ClientServices implements AutoCloseable {
   /// Creates all services and registers them with a transport.
   public static ClientServices on(
       GrpcTransport transport,
-      Client client,
-      Admin admin,
-      Lifecycle lifecycle,
-      Supplier<NodeStatus> status,
-      Supplier<ReplicaStatus> replicas,
+      RequestService requests,
+      MemberServices.Member member,
       ServiceOptions options) {
-    CallerAware users = client instanceof CallerAware engine ? engine : null;
-    var member = new MemberServices.Member(admin, lifecycle, status, replicas, users);
     var services =
-        new ClientServices(MemberServices.on(transport, member, options), client, options);
+        new ClientServices(MemberServices.on(transport, member, options), requests, options);
     services.forClients.forEach(transport.server()::registerDirect);
     return services;
   }
@@ -120,9 +112,5 @@ public final class ClientServices implements AutoCloseable {
         .member(members.port.identity().nodeId())
         .filter(self -> self.state() == ReplicaStatus.State.REPAIRING)
         .isPresent();
-  }
-
-  private static AccessRules rulesOf(Client client) {
-    return client instanceof CallerAware engine ? engine.rules() : AccessRules.NONE;
   }
 }

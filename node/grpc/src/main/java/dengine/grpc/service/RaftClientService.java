@@ -21,9 +21,9 @@ import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.call.WireError;
-import dengine.grpc.request.Request;
 import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.request.RequestPipelines;
+import dengine.kv.request.Request;
 import dengine.proto.client.ClientReadRequest;
 import dengine.proto.client.ClientResponse;
 import dengine.proto.client.ClientResult;
@@ -84,7 +84,7 @@ record RaftClientService(
             new Request.CompareAndSwap(
                 ProtoValues.bytes(swap.getKey()),
                 expected,
-                ProtoValues.bytes(swap.getNewValue()),
+                swap.getNewValue().asReadOnlyByteBuffer(),
                 Expiry.KEEP));
       }
       case OPERATION_NOT_SET ->
@@ -96,7 +96,7 @@ record RaftClientService(
   private static Request.Put insert(WriteCommand.Insert insert) {
     Expiry expiry = ProtoValues.expiryInSeconds(insert.getTtlSecs());
     return new Request.Put(
-        ProtoValues.bytes(insert.getKey()), ProtoValues.bytes(insert.getValue()), expiry);
+        ProtoValues.bytes(insert.getKey()), insert.getValue().asReadOnlyByteBuffer(), expiry);
   }
 
   private static CompletableFuture<Swap> always(CompletableFuture<Long> write) {

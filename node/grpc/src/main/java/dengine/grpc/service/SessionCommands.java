@@ -11,8 +11,8 @@ import dengine.api.Values;
 import dengine.api.WriteNumber;
 import dengine.grpc.call.ProtoValues;
 import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.request.Request;
 import dengine.grpc.request.RequestPipeline;
+import dengine.kv.request.Request;
 import dengine.proto.common.NodeRole;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.CompareAndSwap;
@@ -58,7 +58,7 @@ record SessionCommands(ServiceOptions options) {
       case TRANSACTION ->
           submit(
               pipeline,
-              new Request.Commit(TransactionMessages.read(command.getTransaction())),
+              Request.of(TransactionMessages.read(command.getTransaction())),
               TransactionMessages::write);
       case GET -> submit(pipeline, get(command.getGet()), Replies::get);
       case GET_MANY -> submit(pipeline, getMany(command.getGetMany()), Replies::getMany);
@@ -116,7 +116,7 @@ record SessionCommands(ServiceOptions options) {
   private static Request.Put put(Put put) {
     return new Request.Put(
         ProtoValues.bytes(put.getKey()),
-        ProtoValues.bytes(put.getValue()),
+        put.getValue().asReadOnlyByteBuffer(),
         ProtoValues.expiry(put.getTtlMs()));
   }
 
@@ -124,7 +124,7 @@ record SessionCommands(ServiceOptions options) {
     return new Request.CompareAndSwap(
         ProtoValues.bytes(swap.getKey()),
         swap.hasExpected() ? Optional.of(ProtoValues.bytes(swap.getExpected())) : Optional.empty(),
-        ProtoValues.bytes(swap.getValue()),
+        swap.getValue().asReadOnlyByteBuffer(),
         ProtoValues.expiry(swap.getTtlMs()));
   }
 

@@ -10,6 +10,7 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.raft.Position;
@@ -56,11 +57,9 @@ public final class FakeNode implements AutoCloseable {
     services =
         ClientServices.on(
             transport,
-            store.client(),
-            admin,
-            lifecycle,
-            () -> status(clusterId, known, removed),
-            () -> replicas,
+            new FakeService(store),
+            new MemberServices.Member(
+                admin, lifecycle, () -> status(clusterId, known, removed), () -> replicas, null),
             options);
     channel =
         NettyChannelBuilder.forTarget(transport.address()).directExecutor().usePlaintext().build();

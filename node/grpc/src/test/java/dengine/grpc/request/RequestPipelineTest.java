@@ -1,8 +1,8 @@
 package dengine.grpc.request;
 
+import dengine.kv.request.Delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.KeyRange;
@@ -20,7 +20,10 @@ import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.TimedRequest.Protocol;
 import dengine.kv.access.Caller;
-import java.lang.reflect.Proxy;
+import dengine.kv.request.Request;
+import dengine.kv.request.RequestContext;
+import dengine.kv.request.RequestService;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,27 +44,33 @@ final class RequestPipelineTest {
   private static final KeyRange RANGE = KeyRange.prefix(KEY);
   private static final Request<Long> PUT = new Request.Put(KEY, Bytes.of("secret"), Expiry.NEVER);
   private static final Request<?> GET = new Request.Get(KEY, ReadPolicy.EVENTUAL);
+  private static final RequestContext CONTEXT =
+      RequestContext.ofRemote(new Caller("ada", 1), Duration.ofSeconds(1));
 
   private final List<String> lines = new ArrayList<>();
-  private final List<String> calls = new ArrayList<>();
+  private final List<Request<?>> executed = new ArrayList<>();
+  private final List<RequestContext> contexts = new ArrayList<>();
   private final RequestCounter counter = new RequestCounter();
   private CompletableFuture<Long> result = CompletableFuture.completedFuture(7L);
 
-  private final AsyncClient engine =
-      (AsyncClient)
-          Proxy.newProxyInstance(
-              getClass().getClassLoader(),
-              new Class<?>[] {AsyncClient.class},
-              (proxy, method, unused) -> {
-                calls.add(method.getName());
-                return method.getReturnType() == AsyncClient.class ? proxy : result;
-              });
+  private final RequestService service =
+      new RequestService() {
+        @Override
+        @SuppressWarnings("unchecked") // no test looks at the value
+        public <T> CompletableFuture<T> submit(Request<T> request, RequestContext context) {
+          executed.add(request);
+          contexts.add(context);
+          return (CompletableFuture<T>) result;
+        }
+      };
 
   private final RequestPipeline pipeline =
       new RequestPipeline(
-          engine,
+          service,
+          CONTEXT,
           new RequestAudit(new Caller("ada", 1), "10.0.0.1"),
-          new RequestMeter(counter, Protocol.NATIVE, new Caller("ada", 1)));
+          new RequestMeter(counter, Protocol.NATIVE, new Caller("ada", 1)),
+          null);
 
   @BeforeEach
   void captureAuditLog() {
@@ -75,9 +84,8 @@ final class RequestPipelineTest {
     AUDIT.setLevel(null);
   }
 
-  /// @param method of the engine's client
   /// @param audited call and subject in the audit log; empty for no line
-  record Case(Request<?> request, String method, String audited, int requests, int writes) {}
+  record Case(Request<?> request, String audited, int requests, int writes) {}
 
   static Stream<Case> cases() {
     Transaction nested =
@@ -90,25 +98,25 @@ final class RequestPipelineTest {
     WatchOptions options = WatchOptions.DEFAULT;
     String range = " what=\"" + RANGE.toString().replace("\"", "\\\"") + '"';
     return Stream.of(
-        new Case(PUT, "put", "put what=\"k\"", 1, 1),
-        new Case(new Request.Put(KEY, KEY, new Expiry.After(1)), "put", "put what=\"k\"", 1, 1),
-        new Case(new Request.Delete(KEY), "delete", "delete what=\"k\"", 1, 1),
-        new Case(swap, "compareAndSwap", "cas what=\"k\"", 1, 1),
-        new Case(new Request.Commit(nested), "commit", "transaction what=\"a\",\"b\"", 1, 1),
-        new Case(new Request.Compact(3), "compact", "compact what=\"revision 3\"", 1, 1),
-        new Case(revoke, "lease", "lease what=\"revoke ff\"", 1, 1),
-        new Case(list, "lease", "lease what=\"list\"", 1, 0),
-        new Case(GET, "get", "get what=\"k\"", 1, 0),
-        new Case(getMany, "getMany", "get what=\"k\",\"k\"", 1, 0),
-        new Case(new Request.ScanPage(Scan.prefix(KEY)), "scan", "scan what=\"k\"", 1, 0),
-        new Case(new Request.Query(RangeQuery.of(RANGE)), "query", "scan" + range, 1, 0),
-        new Case(new Request.TimeLeft(KEY), "timeLeft", "ttl what=\"k\"", 1, 0),
-        new Case(new Request.WatchKey(KEY, options), "watch", "watch what=\"k\"", 0, 0),
-        new Case(
-            new Request.WatchPrefix(KEY, options), "watchPrefix", "watch-prefix what=\"k\"", 0, 0),
-        new Case(new Request.WatchRange(RANGE, options), "watchRange", "watch-range" + range, 0, 0),
-        new Case(new Request.ListMembers(), "members", "", 0, 0),
-        new Case(new Request.FindLeader(), "leader", "", 0, 0));
+        new Case(PUT, "put what=\"k\"", 1, 1),
+        new Case(new Request.Put(KEY, KEY, new Expiry.After(1)), "put what=\"k\"", 1, 1),
+        new Case(new Request.Delete(KEY), "delete what=\"k\"", 1, 1),
+        new Case(swap, "cas what=\"k\"", 1, 1),
+        new Case(new Request.Commit(nested), "transaction what=\"a\",\"b\"", 1, 1),
+        new Case(Request.of(Transaction.of(Operation.get(KEY))), "transaction what=\"k\"", 1, 0),
+        new Case(new Request.Compact(3), "compact what=\"revision 3\"", 1, 1),
+        new Case(revoke, "lease what=\"revoke ff\"", 1, 1),
+        new Case(list, "lease what=\"list\"", 1, 0),
+        new Case(GET, "get what=\"k\"", 1, 0),
+        new Case(getMany, "get what=\"k\",\"k\"", 1, 0),
+        new Case(new Request.ScanPage(Scan.prefix(KEY)), "scan what=\"k\"", 1, 0),
+        new Case(new Request.Query(RangeQuery.of(RANGE)), "scan" + range, 1, 0),
+        new Case(new Request.TimeLeft(KEY), "ttl what=\"k\"", 1, 0),
+        new Case(new Request.WatchKey(KEY, options), "watch what=\"k\"", 0, 0),
+        new Case(new Request.WatchPrefix(KEY, options), "watch-prefix what=\"k\"", 0, 0),
+        new Case(new Request.WatchRange(RANGE, options), "watch-range" + range, 0, 0),
+        new Case(new Request.ListMembers(), "", 0, 0),
+        new Case(new Request.FindLeader(), "", 0, 0));
   }
 
   @ParameterizedTest
@@ -116,7 +124,7 @@ final class RequestPipelineTest {
   void aRequestIsAuditedWithoutValuesCountedAndExecuted(Case expected) {
     assertThat(pipeline.submit(expected.request())).isSameAs(result);
 
-    assertThat(calls).containsExactly(expected.method());
+    assertThat(executed).containsExactly(expected.request());
     assertThat(lines)
         .isEqualTo(
             expected.audited().isEmpty()
@@ -154,7 +162,8 @@ final class RequestPipelineTest {
   @Test
   void theCasesCoverEveryRequest() {
     assertThat(cases().<Class<?>>map(one -> one.request().getClass()))
-        .contains(Request.class.getPermittedSubclasses());
+        .containsAll(
+            Stream.of(Request.class.getDeclaredClasses()).filter(Class::isRecord).toList());
   }
 
   @Test
@@ -195,7 +204,7 @@ final class RequestPipelineTest {
   void aDerivedPipelineKeepsEveryStage() {
     var unused = pipeline.atLeast(1).viaLeader().deduplicated(new WriteNumber(1, 1, 0)).submit(PUT);
 
-    assertThat(calls).containsExactly("atLeast", "viaLeader", "numbered", "put");
+    assertThat(contexts).containsExactly(new RequestContext(CONTEXT.caller(), CONTEXT.deadline(), true, 1, new WriteNumber(1, 1, 0), Delivery.DIRECT, false));
     assertThat(lines).hasSize(1);
     assertThat(counter.activity().requests()).isEqualTo(1);
   }

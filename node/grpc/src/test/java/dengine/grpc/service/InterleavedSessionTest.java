@@ -7,6 +7,7 @@ import dengine.fixtures.interleaving.ModelThreads;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.fake.FakeService;
 import dengine.grpc.request.RequestPipelines;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.FindLeader;
@@ -119,7 +120,7 @@ public class InterleavedSessionTest {
   private static SessionStream session(ModelCall call, FakeStore store, Executor network) {
     return new SessionStream(
         call,
-        new RequestPipelines(store.client(), ServiceOptions.DEFAULT, new RequestCounter()),
+        new RequestPipelines(new FakeService(store), ServiceOptions.DEFAULT, new RequestCounter()),
         ServiceOptions.DEFAULT,
         network,
         new RequestMemory(),

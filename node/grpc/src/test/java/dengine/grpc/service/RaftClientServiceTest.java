@@ -247,8 +247,6 @@ final class RaftClientServiceTest {
     stub.withDeadlineAfter(50, TimeUnit.SECONDS).handleClientRead(read("a"));
     stub.withDeadlineAfter(1, TimeUnit.HOURS).handleClientRead(read("a"));
 
-    // The services create a client with the default first.
-    assertThat(node.store.deadlines.poll()).isEqualTo(Duration.ofSeconds(5));
     assertThat(node.store.deadlines.poll())
         .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(50));
     assertThat(node.store.deadlines.poll()).isEqualTo(ServiceOptions.DEFAULT.maxDeadline());

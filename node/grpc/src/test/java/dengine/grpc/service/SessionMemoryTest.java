@@ -8,6 +8,7 @@ import dengine.fixtures.fake.FakeStore;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.fake.FakeService;
 import dengine.grpc.request.RequestPipelines;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Get;
@@ -29,7 +30,8 @@ final class SessionMemoryTest {
   private final SessionStream session =
       new SessionStream(
           call,
-          new RequestPipelines(store.client(), ServiceOptions.DEFAULT, new RequestCounter()),
+          new RequestPipelines(
+              new FakeService(store), ServiceOptions.DEFAULT, new RequestCounter()),
           ServiceOptions.DEFAULT,
           Runnable::run,
           memory,

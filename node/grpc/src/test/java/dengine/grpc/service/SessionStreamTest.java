@@ -160,7 +160,7 @@ final class SessionStreamTest {
     talk.replies(2);
 
     assertThat(node.store.policies).containsExactly(ReadPolicy.LINEARIZABLE, ReadPolicy.LEASE);
-    assertThat(node.store.deadlines).containsExactly(Duration.ofMillis(250));
+    assertThat(node.store.deadlines).containsExactly(Duration.ofMillis(250), ServiceOptions.DEFAULT.defaultDeadline());
   }
 
   @Test

@@ -7,6 +7,7 @@ import dengine.fixtures.fake.FakeLifecycle;
 import dengine.fixtures.fake.FakeStore;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeNode;
+import dengine.grpc.fake.FakeService;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.proto.v1.AdminGrpc;
@@ -60,11 +61,13 @@ final class StartingNodeTest {
     try (ClientServices services =
         ClientServices.on(
             transport,
-            store.client(),
-            new FakeAdmin(),
-            new FakeLifecycle(1),
-            FakeNode::status,
-            () -> FakeNode.replicas(ClusterVersion.OLDEST),
+            new FakeService(store),
+            new MemberServices.Member(
+                new FakeAdmin(),
+                new FakeLifecycle(1),
+                FakeNode::status,
+                () -> FakeNode.replicas(ClusterVersion.OLDEST),
+                null),
             ServiceOptions.DEFAULT)) {
       transport.server().expectServices(false);
       assertThat(server.listMembers(ListMembersRequest.getDefaultInstance()).getLeaderId())

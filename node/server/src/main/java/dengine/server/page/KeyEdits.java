@@ -8,7 +8,7 @@ import dengine.api.PermissionDeniedException;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
-import dengine.grpc.request.Request;
+import dengine.kv.request.Request;
 import dengine.server.http.HttpPost;
 import java.util.Optional;
 

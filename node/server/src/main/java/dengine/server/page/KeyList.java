@@ -6,7 +6,7 @@ import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
-import dengine.grpc.request.Request;
+import dengine.kv.request.Request;
 import dengine.server.http.HttpQuery;
 
 /// Lists the first keys and values under a prefix, for the released route `/ui/keys`. The console

@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.NotFoundException;
-import dengine.grpc.request.Request;
+import dengine.kv.request.Request;
 import dengine.server.http.HttpQuery;
 import java.util.List;
 

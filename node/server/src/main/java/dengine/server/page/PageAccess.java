@@ -57,6 +57,6 @@ record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificat
 
   /// Not counted, so that looking at a node does not change its request rate.
   private RequestPipeline pipeline(Caller caller, String origin) {
-    return RequestPipeline.uncounted(engine.client().serving(caller).async(), caller, origin);
+    return RequestPipeline.uncounted(engine.requests(), caller, origin, engine.config().deadline());
   }
 }

@@ -2,7 +2,6 @@ package dengine.grpc.service;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dengine.api.AsyncClient;
 import dengine.api.DEngineException;
 import dengine.fuzz.Meter;
 import dengine.fuzz.Target;
@@ -10,6 +9,9 @@ import dengine.grpc.call.PartLimitMarshaller;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.RequestPipeline;
 import dengine.kv.access.Caller;
+import dengine.kv.request.Request;
+import dengine.kv.request.RequestContext;
+import dengine.kv.request.RequestService;
 import dengine.proto.client.ReadConsistencyPolicy;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.CompareAndSwap;
@@ -22,7 +24,7 @@ import dengine.proto.v1.Put;
 import dengine.proto.v1.ScanKeys;
 import dengine.proto.v1.SessionRequest;
 import io.grpc.StatusRuntimeException;
-import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -31,17 +33,16 @@ import java.util.concurrent.CompletableFuture;
 /// Fuzzes a session message by parsing it and starting its commands.
 public final class SessionTarget implements Target {
 
-  static final AsyncClient CLIENT =
-      (AsyncClient)
-          Proxy.newProxyInstance(
-              SessionTarget.class.getClassLoader(),
-              new Class<?>[] {AsyncClient.class},
-              (self, method, _) ->
-                  method.getReturnType().equals(AsyncClient.class)
-                      ? self
-                      : CompletableFuture.completedFuture(null));
+  private static final RequestService SERVICE =
+      new RequestService() {
+        @Override
+        public <T> CompletableFuture<T> submit(Request<T> request, RequestContext context) {
+          return CompletableFuture.completedFuture(null);
+        }
+      };
 
-  private final RequestPipeline pipeline = RequestPipeline.uncounted(CLIENT, Caller.NOBODY, "");
+  private final RequestPipeline pipeline =
+      RequestPipeline.uncounted(SERVICE, Caller.NOBODY, "", Duration.ofSeconds(1));
   private final SessionCommands commands = new SessionCommands(ServiceOptions.DEFAULT);
 
   @Override

@@ -9,7 +9,7 @@ import dengine.fuzz.Target;
 import java.util.List;
 import java.util.Optional;
 
-/// Decodes access rules, and commands that carry a caller.
+/// Decodes access rules.
 public final class RulesTarget implements Target {
 
   /// Java's `readUTF` makes room for a text of the promised length, at most 64 KiB, six times.
@@ -37,8 +37,7 @@ public final class RulesTarget implements Target {
         RulesCodec.encode(rules),
         RulesCodec.encode(
             rules.withRole(
-                new Role("some", List.of(new Permission(Access.WRITE, KeyRange.of("a", "m")))))),
-        new CallerCommand(new Caller("ada", 1), new byte[] {1, 2, 0, 1, 'k'}).encode());
+                new Role("some", List.of(new Permission(Access.WRITE, KeyRange.of("a", "m")))))));
   }
 
   @Override
@@ -47,12 +46,6 @@ public final class RulesTarget implements Target {
         input.length,
         CONSTANT_BYTES,
         () -> {
-          if (CallerCommand.is(input)) {
-            byte[] inner = CallerCommand.decode(input).command();
-            if (inner.length >= input.length) {
-              throw new IllegalStateException("larger than what it came from");
-            }
-          }
           try {
             AccessRules rules = RulesCodec.decode(input);
             AccessRules again = RulesCodec.decode(RulesCodec.encode(rules));

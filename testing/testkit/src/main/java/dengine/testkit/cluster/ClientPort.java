@@ -6,6 +6,7 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +37,13 @@ final class ClientPort implements AutoCloseable {
     services =
         ClientServices.on(
             transport,
-            engine.client(),
-            engine.admin(),
-            engine.lifecycle(),
-            engine::status,
-            engine.node()::replicas,
+            engine.requests(),
+            new MemberServices.Member(
+                engine.admin(),
+                engine.lifecycle(),
+                engine::status,
+                engine.node()::replicas,
+                engine.client()),
             ServiceOptions.DEFAULT);
     etcd = EtcdServices.on(transport, engine, ServiceOptions.DEFAULT);
     transport.server().expectServices(false);

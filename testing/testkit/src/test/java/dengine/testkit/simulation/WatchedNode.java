@@ -67,7 +67,8 @@ final class WatchedNode implements SystemUnderTest.RunningNode {
         new EtcdContext(
             engine.node(),
             engine.store(),
-            RequestPipelines.forEtcd(client, ServiceOptions.DEFAULT, new RequestCounter()),
+            RequestPipelines.forEtcd(
+                engine.requests(), ServiceOptions.DEFAULT, new RequestCounter()),
             new UnaryResponder(process::execute, memory),
             memory,
             new HistoryStart(engine.node(), store.history(), client.async()));

@@ -24,12 +24,13 @@ import dengine.kv.StateInput;
 import dengine.kv.StateOutput;
 import dengine.kv.TransactionCommand;
 import dengine.kv.VersionHistory;
+import dengine.kv.command.Action;
+import dengine.kv.command.CommandEncoder;
+import dengine.kv.command.LogCommand;
 import dengine.kv.history.History;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.MemoryChangeLog;
-import dengine.kv.lease.LeaseCommand;
 import dengine.kv.lease.LeaseTable;
-import dengine.kv.lease.NumberedCommand;
 import dengine.kv.watch.ChangeRecorder;
 import dengine.testkit.simulation.machine.ForwardingBatch;
 import dengine.testkit.simulation.machine.NodeProcess;
@@ -450,7 +451,7 @@ final class BuggyStore implements KeyValueStore {
     public byte[] command(int i) {
       byte[] command = super.command(i);
       if (bug == PlantedBug.NUMBERS_ARE_IGNORED) {
-        return NumberedCommand.plain(command);
+        return LogCommand.parse(command).body();
       }
       if (bug == PlantedBug.COMPACTION_IS_IGNORED && CompactCommand.is(command)) {
         return new CompactCommand(0).encode();
@@ -466,10 +467,10 @@ final class BuggyStore implements KeyValueStore {
         var writes = TransactionCommand.decode(command).transaction().operations();
         return new TransactionCommand(new Transaction(List.of(), writes, List.of())).encode();
       }
+      LogCommand parsed = LogCommand.parse(command);
       if (bug == PlantedBug.LEASES_LEAVE_SOME_KEYS
-          && !NumberedCommand.is(command)
-          && !TransactionCommand.is(command)
-          && !LeaseCommand.is(command)
+          && parsed.writeId() == null
+          && parsed.action() instanceof Action.WriteKey
           && Command.decode(command) instanceof Command.Put put
           && put.endsWithLease()
           && index(i) % 2 == 0) {
@@ -477,9 +478,8 @@ final class BuggyStore implements KeyValueStore {
       }
       if ((bug == PlantedBug.LEASE_RENEWALS_ARE_FORGOTTEN
               || (bug == PlantedBug.LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE && !leads))
-          && LeaseCommand.is(command)
-          && LeaseCommand.decode(command).request() instanceof LeaseRequest.Renew renewal) {
-        return new LeaseCommand(new LeaseRequest.Inspect(renewal.ids().getFirst())).encode();
+          && parsed.action() instanceof Action.Lease(LeaseRequest.Renew renewal)) {
+        return CommandEncoder.PLAIN.lease(new LeaseRequest.Inspect(renewal.ids().getFirst()));
       }
       return command;
     }

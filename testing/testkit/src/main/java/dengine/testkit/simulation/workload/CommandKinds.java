@@ -10,11 +10,9 @@ import dengine.engine.replica.EntryBatch;
 import dengine.kv.Command;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
-import dengine.kv.TransactionCommand;
 import dengine.kv.access.GuardedStore;
-import dengine.kv.encoding.EncodedCommand;
-import dengine.kv.lease.LeaseCommand;
-import dengine.kv.lease.NumberedCommand;
+import dengine.kv.command.Action;
+import dengine.kv.command.LogCommand;
 import dengine.raft.Entry;
 import dengine.testkit.simulation.scenario.Coverage;
 import java.util.List;
@@ -54,15 +52,16 @@ public final class CommandKinds {
   /// Counts the kinds in an encoded command.
   static void count(byte[] command, Coverage coverage) {
     coverage.hit(kindByte(command[1] & 0xff));
-    byte[] plain = NumberedCommand.plain(command);
-    if (TransactionCommand.is(plain)) {
-      count(TransactionCommand.decode(plain).transaction(), coverage);
-    } else if (LeaseCommand.is(plain)) {
-      coverage.hit(name(LeaseCommand.decode(plain).request().getClass()));
-    } else if (EncodedCommand.isOfOneKey(plain[1])) {
-      coverage.hit(kindByte(plain[1] & 0xff));
+    LogCommand parsed = LogCommand.parse(command);
+    if (parsed.action() instanceof Action.Commit(Transaction transaction)) {
+      count(transaction, coverage);
+    } else if (parsed.action() instanceof Action.Lease(LeaseRequest request)) {
+      coverage.hit(name(request.getClass()));
+    } else if (parsed.action() instanceof Action.WriteKey) {
+      byte[] body = parsed.body();
+      coverage.hit(kindByte(body[1] & 0xff));
       coverage.hit(
-          switch (Command.decode(plain)) {
+          switch (Command.decode(body)) {
             case Command.Put put -> name(put, put.ttlMillis());
             case Command.CompareAndSwap swap -> name(swap, swap.ttlMillis());
             case Command other -> name(other.getClass());

@@ -94,7 +94,7 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             engine.node()::replicas,
             engine.client());
     var members = new MemberServices(port, member, bounds);
-    parts.process().offer(new ClientServices(members, engine.client(), bounds).services());
+    parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
   }
 
   private static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {

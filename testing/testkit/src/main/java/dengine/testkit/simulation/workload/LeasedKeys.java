@@ -11,7 +11,7 @@ import dengine.api.Transaction;
 import dengine.api.WatchEvent;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.Node;
-import dengine.kv.lease.LeaseCommand;
+import dengine.kv.command.CommandEncoder;
 import dengine.raft.Renewal;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
@@ -208,7 +208,7 @@ final class LeasedKeys implements Activity {
                 node.role().term(),
                 stored.deadline(),
                 List.of(stored.id()),
-                ids -> LeaseCommand.renewals(ids, node.maxCommandBytes())))
+                ids -> CommandEncoder.renewals(ids, node.maxCommandBytes())))
         .thenApply(accepted -> accepted ? renewed : List.of());
   }
 

@@ -1,7 +1,6 @@
 package dengine.testkit.simulation.workload;
 
 import dengine.api.AsyncClient;
-import dengine.api.Client;
 import dengine.api.scope.RecipeScope;
 import dengine.embedded.EmbeddedEngine;
 import dengine.etcd.call.EtcdContext;
@@ -68,9 +67,7 @@ public final class EtcdWorkload implements SystemUnderTest.Workload {
             engine.node(),
             engine.store(),
             RequestPipelines.forEtcd(
-                bug.inject(Client.class, client.withLargeQueries()),
-                ServiceOptions.DEFAULT,
-                new RequestCounter()),
+                bug.inject(engine.requests()), ServiceOptions.DEFAULT, new RequestCounter()),
             new UnaryResponder(parts.process()::execute, memory),
             memory,
             new HistoryStart(
@@ -83,7 +80,7 @@ public final class EtcdWorkload implements SystemUnderTest.Workload {
         .offer(
             List.of(
                 new LeaseService(context, callers),
-                () -> KVGrpc.bindService(new KvService(context, client::rules)),
+                () -> KVGrpc.bindService(new KvService(context)),
                 () -> LockGrpc.bindService(new LockService(context, calls, callers)),
                 () -> ElectionGrpc.bindService(new ElectionService(context, calls, callers))));
     return process;

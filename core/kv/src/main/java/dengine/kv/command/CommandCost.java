@@ -1,36 +1,27 @@
-package dengine.kv.access;
+package dengine.kv.command;
 
 import dengine.api.Condition;
 import dengine.api.KeyRange;
+import dengine.api.LeaseRequest;
 import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.Transaction;
-import dengine.kv.CompactCommand;
-import dengine.kv.MalformedCommandException;
-import dengine.kv.TransactionCommand;
-import dengine.kv.lease.LeaseCommand;
 import java.util.List;
 
 /// Recognizes the commands whose work depends on how much is stored, and not on their own size.
-final class CommandCost {
-
-  /// A longer transaction is not read twice only to find that out.
-  private static final int MAX_READ_BYTES = 2048;
+public final class CommandCost {
 
   private CommandCost() {}
 
-  /// Whether a command, without caller and number, may touch any number of keys.
-  static boolean mayTakeLong(byte[] command) {
-    if (!TransactionCommand.is(command)) {
-      return CompactCommand.is(command)
-          || (LeaseCommand.is(command) && LeaseCommand.endsOne(command));
-    }
-    try {
-      return command.length > MAX_READ_BYTES
-          || hasRange(TransactionCommand.decode(command).transaction());
-    } catch (MalformedCommandException malformed) {
-      return false;
-    }
+  /// Whether an action may touch any number of keys.
+  public static boolean dependsOnData(Action action) {
+    return switch (action) {
+      case Action.WriteKey unused -> false;
+      case Action.Commit(Transaction transaction) -> hasRange(transaction);
+      case Action.Lease(LeaseRequest request) -> request instanceof LeaseRequest.Revoke;
+      case Action.Compact unused -> true;
+      case Action.Malformed unused -> false;
+    };
   }
 
   private static boolean hasRange(Transaction transaction) {

@@ -1,7 +1,7 @@
-package dengine.embedded;
+package dengine.kv.request;
 
-/// Where the futures of an embedded client complete.
-enum Delivery {
+/// Where the future of a request completes.
+public enum Delivery {
   /// On the callback threads, which the application may block.
   CALLBACK,
 

@@ -1,4 +1,4 @@
-package dengine.kv.lease;
+package dengine.kv.dedup;
 
 import dengine.api.KeyValue;
 import dengine.api.RangeResult;
@@ -32,7 +32,7 @@ final class RecentReads {
   }
 
   /// The whole result if it is still here; otherwise what is known of it.
-  Object recall(ForgottenReads known) {
+  Object recall(EvictedResult known) {
     TransactionResult result = byRevision.get(known.revision());
     return result == null ? known : result;
   }

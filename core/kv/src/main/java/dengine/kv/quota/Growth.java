@@ -1,19 +1,19 @@
-package dengine.kv.lease;
+package dengine.kv.quota;
+
+import static dengine.kv.command.TransactionCodec.expiry;
 
 import dengine.api.Bytes;
+import dengine.api.LeaseRequest;
 import dengine.api.Operation;
-import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
-import dengine.kv.MalformedCommandException;
-import dengine.kv.TransactionCommand;
-import dengine.kv.encoding.CallerHeader;
+import dengine.kv.command.Action;
+import dengine.kv.command.LogCommand;
+import dengine.kv.command.WriteId;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredDeadline;
-import java.time.Duration;
-import java.util.Arrays;
+import dengine.kv.lease.LeaseTable;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Estimates, for the quota, how much a command adds to a store's records, leases and sessions.
@@ -68,60 +68,41 @@ public final class Growth {
   ///
   /// @param frees whether replaced records count as freed
   public long net(byte[] command, boolean frees) {
-    return of(command, frees ? Credit.RECORD : Credit.KEY);
+    return of(LogCommand.parse(command), frees ? Credit.RECORD : Credit.KEY);
   }
 
   /// See [dengine.engine.spi.StateMachine#bytesWritten].
   public long written(byte[] command) {
-    return of(command, Credit.NONE);
+    return of(LogCommand.parse(command), Credit.NONE);
   }
 
-  /// Reads the caller's header and the number in place, because this runs for every write.
-  private long of(byte[] encoded, Credit credit) {
-    int numberAt = CallerHeader.skip(encoded);
-    int at = NumberedCommand.skip(encoded, numberAt);
-    boolean numbered = at != numberAt;
-    long own = ofUnwrapped(encoded, at, numbered, credit);
-    if (!numbered) {
-      return own;
-    }
+  private long of(LogCommand command, Credit credit) {
+    long own = of(command.action(), credit);
+    WriteId id = command.writeId();
     long session =
-        records
-            .leases()
-            .growthOfSession(
-                NumberedCommand.sessionAt(encoded, numberAt),
-                NumberedCommand.unansweredAt(encoded, numberAt));
+        id == null
+            ? 0
+            : records.leases().growthOfSession(id.session(), id.number() - id.acknowledged());
     if (session == 0) {
       return own;
     }
-    long written = credit == Credit.NONE ? own : ofUnwrapped(encoded, at, true, Credit.NONE);
+    long written = credit == Credit.NONE ? own : of(command.action(), Credit.NONE);
     if (written == 0) {
       return own;
     }
     return (own < 0 && records.isLimitedByLeases() ? 0 : own) + session;
   }
 
-  /// @param numbered whether the command has a number, which the store rejects for leases and rules
-  private long ofUnwrapped(byte[] encoded, int at, boolean numbered, Credit credit) {
-    if (encoded.length - at > 1 && EncodedCommand.isOfOneKey(encoded[at + 1])) {
-      EncodedCommand put = new EncodedCommand();
-      if (put.parse(encoded, at) != null
-          || put.kind == EncodedCommand.DELETE
-          || (numbered && put.keyLength == 0)) {
-        return 0;
-      }
-      Existing old = credit == Credit.NONE ? null : records.find(put.key());
-      return ofPut(put.keyLength, put.valueLength, put.expiry, old, credit);
-    }
-    byte[] command = at == 0 ? encoded : Arrays.copyOfRange(encoded, at, encoded.length);
-    if (TransactionCommand.is(command)) {
-      try {
-        return of(TransactionCommand.decode(command).transaction(), credit);
-      } catch (MalformedCommandException malformed) {
-        return 0;
-      }
-    }
-    return !numbered && LeaseCommand.is(command) ? LeaseCommand.growth(command) : 0;
+  private long of(Action action, Credit credit) {
+    return switch (action) {
+      case Action.WriteKey(EncodedCommand write) ->
+          write.kind == EncodedCommand.DELETE ? 0 : ofPut(write, credit);
+      case Action.Commit(Transaction transaction) -> of(transaction, credit);
+      case Action.Lease(LeaseRequest request) ->
+          request instanceof LeaseRequest.Grant ? LeaseTable.LEASE_BYTES : 0;
+      case Action.Compact unused -> 0;
+      case Action.Malformed unused -> 0;
+    };
   }
 
   private long of(Transaction transaction, Credit credit) {
@@ -158,6 +139,11 @@ public final class Growth {
         : ofPut(touch.key().length(), old.valueLength(), expiry(touch.ttl()), old, credit);
   }
 
+  private long ofPut(EncodedCommand put, Credit credit) {
+    Existing old = credit == Credit.NONE ? null : records.find(put.key());
+    return ofPut(put.keyLength, put.valueLength, put.expiry, old, credit);
+  }
+
   private long ofPut(
       int keyLength, int valueLength, Expiry expiry, @Nullable Existing old, Credit credit) {
     long before = old == null ? StoredDeadline.NONE : old.deadline();
@@ -176,9 +162,5 @@ public final class Growth {
     return expiry instanceof Expiry.WithLease && !StoredDeadline.isLease(before)
         ? Math.max(0, growth) + LeaseTable.bytesOf(keyLength)
         : growth;
-  }
-
-  private static Expiry expiry(Optional<Duration> ttl) {
-    return ttl.isEmpty() ? Expiry.NEVER : Expiry.decode(TimeToLive.millis(ttl.get()));
   }
 }
