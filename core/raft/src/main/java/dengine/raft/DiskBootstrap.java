@@ -43,38 +43,39 @@ final class DiskBootstrap {
   private final RaftState state;
   private final String address;
 
-  /// The members that found the cluster, with this node; [Membership#NONE] if this node joins one.
-  private final Membership founders;
+  /// The members that bootstrap the cluster, including this node; [Membership#NONE] if this node
+  /// joins one.
+  private final Membership initialMembership;
 
-  /// Identifies the backup that this founder starts from; 0 if it starts empty.
+  /// Identifies the backup that this initial member starts from; 0 if it starts empty.
   private final long backup;
 
-  /// Incarnations that the founders reported of themselves, with that of this node.
+  /// The incarnations that the initial members reported for themselves, including this node's own.
   private final TreeMap<Integer, Long> heard = new TreeMap<>();
 
-  /// The list of incarnations that each founder reported.
+  /// The list of incarnations that each initial member reported.
   private final TreeMap<Integer, Map<Integer, Long>> reported = new TreeMap<>();
 
-  /// By founder, the list that it has persisted with an earlier disk of this node. Contains only
-  /// founders that have not seen an election.
+  /// For each initial member, the list that it has persisted with an earlier disk of this node.
+  /// Contains only members that have not seen an election.
   private final TreeMap<Integer, Map<Integer, Long>> persisted = new TreeMap<>();
 
   /// Whether the cluster exists and knows another disk of this node. The node then waits until a
   /// leader adds it.
   private boolean awaitsAddition;
 
-  /// Whether the founding configuration is decided, and the host is writing it down.
-  private boolean founding;
+  /// Whether the initial configuration is decided, and the host is persisting it.
+  private boolean bootstrapping;
 
   private long introductionDue;
 
   DiskBootstrap(RaftState state, Raft.Start start) {
     this.state = state;
     this.address = start.address();
-    this.founders =
+    this.initialMembership =
         start.bootstrap() == Raft.Bootstrap.FOUND ? start.membership() : Membership.NONE;
     this.backup = start.bootstrap() == Raft.Bootstrap.FOUND ? fingerprint(start.log()) : 0;
-    if (founders.isMember(state.id())) {
+    if (initialMembership.isMember(state.id())) {
       heard.put(state.id(), state.incarnation());
     }
     this.introductionDue = state.now();
@@ -109,17 +110,17 @@ final class DiskBootstrap {
 
   /// When [#onTick] is due.
   long nextDeadline() {
-    return founders.voters().isEmpty() ? Long.MAX_VALUE : introductionDue;
+    return initialMembership.voters().isEmpty() ? Long.MAX_VALUE : introductionDue;
   }
 
   void onTick() {
     if (state.now() >= introductionDue) {
-      introduceToFounders();
+      introduceToInitialMembers();
     }
   }
 
   /// Handles every message while this node is not recognised. It only introduces itself: if it
-  /// answered a leader, the answer would count as one of the lost disk.
+  /// responded to a leader, the response would count as coming from the lost disk.
   void onMessage(int from, Message message) {
     switch (message) {
       case Message.Introduce introduce -> onIntroduce(from, introduce);
@@ -129,11 +130,11 @@ final class DiskBootstrap {
   }
 
   private void onIntroduce(int from, Message.Introduce message) {
-    if (awaitsAddition || !founders.isMember(from) || message.heard().isEmpty()) {
+    if (awaitsAddition || !initialMembership.isMember(from) || message.heard().isEmpty()) {
       return; // neither node knows anything that would help the other
     }
-    if (founding) {
-      return; // an answer could confirm another list than the one that is being written down
+    if (bootstrapping) {
+      return; // a response could confirm a list other than the one that is being persisted
     }
     boolean knowsThisDisk = containsThisDisk(message.heard());
     if (!message.founded()) {
@@ -142,9 +143,9 @@ final class DiskBootstrap {
         introduceTo(from);
       }
       reported.put(from, message.heard());
-      foundIfAllAgree();
+      bootstrapIfAllAgree();
     } else if (knowsThisDisk) {
-      foundWith(message.heard());
+      bootstrapWith(message.heard());
     } else if (message.term() != 0 && message.term() == startingPoint()) {
       onInterruptedBootstrap(from, message);
     } else {
@@ -152,9 +153,10 @@ final class DiskBootstrap {
     }
   }
 
-  /// Records a founder's disk. Returns whether it is new, in which case all founders are told.
-  private boolean noteDisk(int founder, long incarnation) {
-    Long before = heard.put(founder, incarnation);
+  /// Records an initial member's disk. Returns whether it is new, in which case all initial members
+  /// are notified.
+  private boolean noteDisk(int member, long incarnation) {
+    Long before = heard.put(member, incarnation);
     if (before != null && before == incarnation) {
       return false;
     }
@@ -162,7 +164,7 @@ final class DiskBootstrap {
       reported.clear(); // those lists may contain the disk that is gone
       persisted.clear();
     }
-    introduceToFounders();
+    introduceToInitialMembers();
     return true;
   }
 
@@ -173,30 +175,30 @@ final class DiskBootstrap {
     reported.remove(from);
     if (message.incarnation() == fingerprint(heard)) { // otherwise the response is outdated
       reported.put(from, new TreeMap<>(heard));
-      foundIfAllAgree();
+      bootstrapIfAllAgree();
     }
   }
 
-  private void foundIfAllAgree() {
-    boolean complete = heard.size() == founders.members().size();
-    if (!complete || !founders.members().stream().allMatch(this::agrees)) {
+  private void bootstrapIfAllAgree() {
+    boolean complete = heard.size() == initialMembership.members().size();
+    if (!complete || !initialMembership.members().stream().allMatch(this::agrees)) {
       return;
     }
     if (persisted.isEmpty()) {
-      foundWith(heard);
+      bootstrapWith(heard);
     } else if (!canElect(persisted.firstEntry().getValue())) {
-      foundWith(persisted.firstEntry().getValue());
+      bootstrapWith(persisted.firstEntry().getValue());
     }
   }
 
   /// Whether enough disks of a list are left to elect a leader, which then adds this one.
   private boolean canElect(Map<Integer, Long> list) {
     return Quorum.won(
-        founders,
+        initialMembership,
         id ->
             Objects.equals(list.get(id), heard.get(id))
-                ? Quorum.Answer.GRANTED
-                : Quorum.Answer.DENIED);
+                ? Quorum.Response.GRANTED
+                : Quorum.Response.DENIED);
   }
 
   private void requireSameBackup(int other, long its) {
@@ -216,8 +218,8 @@ final class DiskBootstrap {
             .formatted(state.id(), own, other, others));
   }
 
-  private boolean agrees(int founder) {
-    return founder == state.id() || heard.equals(reported.get(founder));
+  private boolean agrees(int member) {
+    return member == state.id() || heard.equals(reported.get(member));
   }
 
   private boolean containsThisDisk(Map<Integer, Long> incarnations) {
@@ -226,7 +228,7 @@ final class DiskBootstrap {
   }
 
   private void onRecognize(int from, Message.Recognize message) {
-    if (message.incarnation() != state.incarnation() || founding) {
+    if (message.incarnation() != state.incarnation() || bootstrapping) {
       return; // about an earlier disk of this node
     }
     if (!message.member()) {
@@ -253,70 +255,70 @@ final class DiskBootstrap {
   }
 
   private void takePart() {
-    if (founders.voters().isEmpty()) {
+    if (initialMembership.voters().isEmpty()) {
       state.recognise();
     } else {
-      // The cluster has changed since it was founded. The log will say what role this node has now;
-      // the configured role may be that of the lost disk.
-      found(Membership.NONE);
+      // The cluster has changed since it was bootstrapped. The log will say what role this node has
+      // now; the configured role may be that of the lost disk.
+      bootstrap(Membership.NONE);
     }
   }
 
   /// The cluster does not know this disk. From now on this node introduces itself as one that
   /// joins.
   private void awaitAddition() {
-    if (!awaitsAddition && !founding) {
+    if (!awaitsAddition && !bootstrapping) {
       awaitsAddition = true;
       heard.clear();
       reported.clear();
-      introduceToFounders();
+      introduceToInitialMembers();
     }
   }
 
-  private void foundWith(Map<Integer, Long> incarnations) {
-    if (!incarnations.keySet().equals(new TreeSet<>(founders.members()))) {
-      return; // the other node is configured with other founders: it belongs to another cluster
+  private void bootstrapWith(Map<Integer, Long> incarnations) {
+    if (!incarnations.keySet().equals(new TreeSet<>(initialMembership.members()))) {
+      return; // the other node has different initial members: it belongs to another cluster
     }
     TreeMap<Integer, Membership.Member> details = new TreeMap<>();
     incarnations.forEach(
         (id, incarnation) -> {
-          Membership.Member known = founders.member(id);
+          Membership.Member known = initialMembership.member(id);
           details.put(
               id,
               new Membership.Member(
                   known.address(), incarnation, known.readOnly(), known.replaces()));
         });
-    found(founders.withDetails(details));
+    bootstrap(initialMembership.withDetails(details));
   }
 
-  private void found(Membership membership) {
-    if (!founding) {
-      founding = true;
+  private void bootstrap(Membership membership) {
+    if (!bootstrapping) {
+      bootstrapping = true;
       state.membershipState().reset(0, membership);
       state.emit(new Effect.Found(membership));
     }
   }
 
-  /// The founding configuration is durable.
-  void onFounded() {
+  /// The initial configuration is durable.
+  void onBootstrapped() {
     if (state.membership().isMember(state.id())) {
       state.setIncarnation(state.membership().member(state.id()).incarnation());
     }
     state.emit(new Effect.Configured(0, state.membership(), true));
     state.recognise();
-    // The other founders may be waiting for this message only.
-    for (int other : founders.members()) {
+    // The other initial members may be waiting for this message only.
+    for (int other : initialMembership.members()) {
       if (other != state.id()) {
-        state.send(other, foundedIntroduction(new TreeMap<>()));
+        state.send(other, bootstrappedIntroduction(new TreeMap<>()));
       }
     }
   }
 
-  /// As a member, answers the introduction of another node.
-  void answerIntroduction(int from, Message.Introduce message) {
+  /// As a member, responds to the introduction of another node.
+  void respondToIntroduction(int from, Message.Introduce message) {
     MembershipState known = state.membershipState();
     if (known.committedIndex() == 0 && !message.heard().isEmpty()) {
-      state.send(from, foundedIntroduction(message.heard()));
+      state.send(from, bootstrappedIntroduction(message.heard()));
       return;
     }
     Membership committed = known.committed();
@@ -326,16 +328,16 @@ final class DiskBootstrap {
   }
 
   /// If this node may not vote for the candidate yet, asks the candidate whether it knows this
-  /// node's disk. A founder that missed everything since the founding may be the one whose vote is
-  /// needed.
+  /// node's disk. An initial member that missed everything since the bootstrap may be the one whose
+  /// vote is needed.
   void onAskVote(int candidate) {
     if (!state.mayVoteFor(candidate)) {
-      heard.clear(); // otherwise the candidate would answer with the list of founders
+      heard.clear(); // otherwise the candidate would respond with the list of initial members
       introduceTo(candidate);
     }
   }
 
-  /// The answer to the introduction in [#onAskVote].
+  /// Handles the response to the introduction in [#onAskVote].
   void onRecognizedBy(int member, Message.Recognize message) {
     if (message.member() && message.incarnation() == state.incarnation()) {
       state.addVoucher(member);
@@ -343,7 +345,7 @@ final class DiskBootstrap {
   }
 
   /// A delayed message of a lost disk may have put that disk into the configuration again. This
-  /// node then introduces its present disk to the leader, as if it were new.
+  /// node then introduces its current disk to the leader, as if it were new.
   void correctRecordedDisk(int leader) {
     long known = state.membershipState().committed().member(state.id()).incarnation();
     if (known != 0
@@ -354,7 +356,7 @@ final class DiskBootstrap {
   }
 
   /// @param asked the list in the introduction that this one responds to
-  private Message foundedIntroduction(Map<Integer, Long> asked) {
+  private Message bootstrappedIntroduction(Map<Integer, Long> asked) {
     TreeMap<Integer, Long> incarnations = new TreeMap<>();
     state
         .membershipState()
@@ -364,9 +366,9 @@ final class DiskBootstrap {
     return new Message.Introduce(startingPoint(), fingerprint(asked), incarnations, true, address);
   }
 
-  private void introduceToFounders() {
+  private void introduceToInitialMembers() {
     introductionDue = state.now() + state.options().electionTimeout().toNanos() / 2;
-    for (int other : founders.members()) {
+    for (int other : initialMembership.members()) {
       if (other != state.id()) {
         introduceTo(other);
       }

@@ -52,12 +52,12 @@ final class Durability {
     this.durableIndex = durableIndex;
   }
 
-  /// The present log is durable up to this index.
+  /// The current log is durable up to this index.
   long durableIndex() {
     return durableIndex;
   }
 
-  /// For how long the oldest write has been under way, in nanoseconds; 0 if there is none.
+  /// How long the oldest write has been in flight, in nanoseconds; 0 if there is none.
   long oldestWriteAge() {
     return writes.isEmpty() ? 0 : state.now() - writes.peek().since;
   }
@@ -78,7 +78,7 @@ final class Durability {
 
   void persistEntries(long truncateFrom, List<Entry> entries) {
     if (truncateFrom > 0) {
-      // A write under way for the truncated indexes proves nothing about the entries that replace
+      // An in-flight write for the truncated indexes proves nothing about the entries that replace
       // them (rule L9).
       durableIndex = Math.min(durableIndex, truncateFrom - 1);
       for (Write write : writes) {
@@ -108,7 +108,7 @@ final class Durability {
     return end;
   }
 
-  /// The log continues after a snapshot. No write under way proves anything about the new log (rule
+  /// The log continues after a snapshot. No in-flight write proves anything about the new log (rule
   /// L9).
   void persistReset(SnapshotPoint point) {
     durableIndex = 0;
@@ -127,7 +127,8 @@ final class Durability {
   }
 
   /// Merges a message with one of the same kind to the same peer that waits for the same write. A
-  /// peer that repeats its request while the disk hangs then gets one answer, not one per request.
+  /// peer that repeats its request while the disk hangs then gets one response, not one per
+  /// request.
   private boolean mergeIntoHeld(int to, Message message) {
     Iterator<Held> latestFirst = held.descendingIterator();
     while (latestFirst.hasNext()) {
@@ -143,9 +144,9 @@ final class Durability {
     return false;
   }
 
-  /// A message that says as much as both. The later of two acknowledgements may answer a reordered
-  /// request and confirm less than the earlier one. Both are of one term and session: otherwise
-  /// there would be a write between them.
+  /// A message that says as much as both. The later of two acknowledgements may respond to a
+  /// reordered request and confirm less than the earlier one. Both are of one term and session:
+  /// otherwise there would be a write between them.
   private static Message merged(Message before, Message after) {
     return before instanceof Message.Replicated one && after instanceof Message.Replicated other
         ? new Message.Replicated(
@@ -178,7 +179,7 @@ final class Durability {
     }
   }
 
-  /// Answers to a leader or candidate of an earlier term are no longer needed. A node that is no
+  /// Responses to a leader or candidate of an earlier term are no longer needed. A node that is no
   /// longer a candidate must not ask for votes either, least of all with a log that it may no
   /// longer have.
   private boolean isStillRelevant(Message message) {

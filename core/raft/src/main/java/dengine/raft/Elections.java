@@ -7,13 +7,13 @@ import java.util.function.BooleanSupplier;
 /// Leader election: terms, pre-votes, votes and stepping down (§5.2, §5.4.1; thesis §9.6, §4.2.3).
 final class Elections {
 
-  /// The answers to one round of vote requests. The first answer of a voter counts.
+  /// The responses to one round of vote requests. Only a voter's first response counts.
   static final class Votes {
 
-    private final Map<Integer, Quorum.Answer> answers = new TreeMap<>();
+    private final Map<Integer, Quorum.Response> responses = new TreeMap<>();
 
     void record(int voter, boolean granted) {
-      answers.putIfAbsent(voter, granted ? Quorum.Answer.GRANTED : Quorum.Answer.DENIED);
+      responses.putIfAbsent(voter, granted ? Quorum.Response.GRANTED : Quorum.Response.DENIED);
     }
 
     boolean wonBy(Membership membership) {
@@ -24,8 +24,8 @@ final class Elections {
       return Quorum.lost(membership, this::of);
     }
 
-    private Quorum.Answer of(int voter) {
-      return answers.getOrDefault(voter, Quorum.Answer.MISSING);
+    private Quorum.Response of(int voter) {
+      return responses.getOrDefault(voter, Quorum.Response.MISSING);
     }
   }
 
@@ -84,7 +84,7 @@ final class Elections {
   /// RequestVote.
   void onAskVote(int from, Message.AskVote ask) {
     if (ask.pre()) {
-      answerPreVote(from, ask);
+      respondToPreVote(from, ask);
       return;
     }
     if (ask.term() > state.term()) {
@@ -111,7 +111,7 @@ final class Elections {
     state.durability().sendWhenDurable(from, new Message.Vote(state.term(), granted, false));
   }
 
-  /// The answer to RequestVote.
+  /// Handles the response to RequestVote.
   void onVote(int from, Message.Vote vote) {
     switch (state.role()) {
       case Role.PreCandidate(Votes votes) -> {
@@ -217,10 +217,11 @@ final class Elections {
     state.durability().sendWhenDurable(state.id(), own);
   }
 
-  /// A pre-vote request changes neither term nor vote here, whatever the answer. A request for an
-  /// old term is also answered, with the current term: otherwise a node with a long log and an old
-  /// term and a node with a short log and a new term would refuse each other for ever (rule E5).
-  private void answerPreVote(int from, Message.AskVote ask) {
+  /// A pre-vote request changes neither term nor vote here, whatever the response. A request for an
+  /// old term also gets a response, with the current term: otherwise a node with a long log and an
+  /// old term and a node with a short log and a new term would reject each other's requests forever
+  /// (rule E5).
+  private void respondToPreVote(int from, Message.AskVote ask) {
     boolean granted =
         ask.term() > state.term()
             && state.mayVoteFor(from)

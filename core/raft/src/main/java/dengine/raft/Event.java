@@ -45,7 +45,7 @@ public sealed interface Event {
   /// The state machine has applied everything up to and including this index.
   record Applied(long index) implements Event {}
 
-  /// The connection to a peer broke: unanswered messages may be lost.
+  /// The connection to a peer broke: in-flight messages may be lost.
   record Unreachable(int peer) implements Event {}
 
   /// A request to transfer the leadership to another node. The response is [Effect.Accept] when

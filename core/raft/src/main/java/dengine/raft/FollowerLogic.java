@@ -31,8 +31,8 @@ final class FollowerLogic {
       return;
     }
     if (!message.entries().isEmpty() && isOverloaded()) {
-      // The entries are dropped without an answer. The leader notices the gap and sends them again,
-      // by then to a disk and a state machine that may have caught up.
+      // The entries are dropped without a response. The leader notices the gap and retries, by then
+      // to a disk and a state machine that may have caught up.
       recordMatch(previous.index());
       advanceCommit(message.commit());
       return;
@@ -47,9 +47,9 @@ final class FollowerLogic {
   }
 
   private void acknowledge(int from, Message.Replicate message, long matched) {
-    Message answer =
+    Message response =
         new Message.Replicated(message.term(), message.session(), matched, message.sentAt());
-    state.durability().sendWhenDurable(from, answer);
+    state.durability().sendWhenDurable(from, response);
   }
 
   /// The request begins with entries that this log has already compacted. They are committed, so
@@ -87,7 +87,7 @@ final class FollowerLogic {
 
   void onHeartbeat(int from, Message.Heartbeat message) {
     advanceCommit(message.commit());
-    // This answer promises nothing that must be on disk, so it does not wait for the disk (D7).
+    // This response promises nothing that must be on disk, so it does not wait for the disk (D7).
     state.send(
         from,
         new Message.HeartbeatAck(
@@ -103,7 +103,7 @@ final class FollowerLogic {
   /// Appends the entries that the log does not hold yet. Truncates only from the first entry that
   /// really conflicts: a duplicated or reordered message must not shorten the log (rule L4).
   ///
-  /// @return false if the log may not be truncated at present
+  /// @return false if the log may not be truncated right now
   private boolean appendEntries(List<Entry> entries) {
     RaftLog log = state.log();
     int known = 0;
@@ -134,8 +134,8 @@ final class FollowerLogic {
     }
     if (state.isReadingForPeers()) {
       // This node led until a moment ago, and its disk may still be reading these very entries for
-      // a peer. If they vanished now, the log would look damaged (rule L10). The leader sends its
-      // request again when it gets no answer.
+      // a peer. If they vanished now, the log would look corrupt (rule L10). The leader retries its
+      // request when it gets no response.
       return false;
     }
     state.append(start, fresh);

@@ -12,26 +12,26 @@ import java.util.TreeSet;
 /// are alive for the change.
 final class JointConsensus {
 
-  /// The configuration to append for a change, or why the change is refused.
+  /// The configuration to append for a change, or why the change is rejected.
   ///
-  /// @param membership joint if the set of voters changes; meaningless with a refusal
-  record Next(Membership membership, Optional<Refusal> refusal) {}
+  /// @param membership joint if the set of voters changes; meaningless if the change is rejected
+  record Next(Membership membership, Optional<Refusal> rejection) {}
 
-  private final Membership present;
+  private final Membership current;
   private final TreeSet<Integer> voters;
   private final TreeSet<Integer> learners;
   private final TreeMap<Integer, Membership.Member> details;
 
-  private JointConsensus(Membership present) {
-    this.present = present;
-    this.voters = new TreeSet<>(present.voters());
-    this.learners = new TreeSet<>(present.learners());
-    this.details = new TreeMap<>(present.details());
+  private JointConsensus(Membership current) {
+    this.current = current;
+    this.voters = new TreeSet<>(current.voters());
+    this.learners = new TreeSet<>(current.learners());
+    this.details = new TreeMap<>(current.details());
   }
 
   /// Applies a change to a configuration that is not joint.
-  static Next after(Membership present, MembershipChange change) {
-    return new JointConsensus(present).apply(change);
+  static Next after(Membership current, MembershipChange change) {
+    return new JointConsensus(current).apply(change);
   }
 
   /// The configuration that follows a joint one: its incoming voters, with the demoted ones as
@@ -59,12 +59,12 @@ final class JointConsensus {
     if (id < 1) {
       return invalid("node id " + id + ", permitted: 1 or more");
     }
-    Optional<Refusal> tooLong = refusalOfLongAddress(id, member.address());
+    Optional<Refusal> tooLong = checkAddressLength(id, member.address());
     if (tooLong.isPresent()) {
-      return refused(tooLong.get());
+      return rejected(tooLong.get());
     }
     if (member.replaces() != 0
-        && (member.replaces() == id || !present.isMember(member.replaces()))) {
+        && (member.replaces() == id || !current.isMember(member.replaces()))) {
       return invalid(
           "node "
               + id
@@ -76,9 +76,9 @@ final class JointConsensus {
     if (other.isPresent()) {
       return invalid(member.address() + " is the address of node " + other.get());
     }
-    Membership.Member known = present.member(id);
+    Membership.Member known = current.member(id);
     boolean sameDisk = member.incarnation() == 0 || member.incarnation() == known.incarnation();
-    if (!present.isMember(id)) {
+    if (!current.isMember(id)) {
       learners.add(id);
       details.put(id, member);
     } else if (sameDisk && voters.contains(id)) {
@@ -112,7 +112,7 @@ final class JointConsensus {
       if (!learners.contains(id)) {
         return invalid("node " + id + " is not a member");
       }
-      Membership.Member member = present.member(id);
+      Membership.Member member = current.member(id);
       learners.remove(id);
       voters.add(id);
       if (member.replaces() != 0) {
@@ -134,7 +134,7 @@ final class JointConsensus {
     }
     learners.add(id);
     // Read-only, or the leader would promote it again at once.
-    Membership.Member known = present.member(id);
+    Membership.Member known = current.member(id);
     details.put(id, new Membership.Member(known.address(), known.incarnation(), true, 0));
     return result();
   }
@@ -149,25 +149,25 @@ final class JointConsensus {
   }
 
   private Next readdress(int id, String address) {
-    if (!present.isMember(id)) {
+    if (!current.isMember(id)) {
       return invalid("node " + id + " is not a member");
     }
-    Optional<Refusal> tooLong = refusalOfLongAddress(id, address);
+    Optional<Refusal> tooLong = checkAddressLength(id, address);
     if (tooLong.isPresent()) {
-      return refused(tooLong.get());
+      return rejected(tooLong.get());
     }
     Optional<Integer> other = holderOf(address, id);
     if (other.isPresent()) {
       return invalid(address + " is the address of node " + other.get());
     }
-    Membership.Member known = present.member(id);
+    Membership.Member known = current.member(id);
     details.put(
         id,
         new Membership.Member(address, known.incarnation(), known.readOnly(), known.replaces()));
     return result();
   }
 
-  private static Optional<Refusal> refusalOfLongAddress(int id, String address) {
+  private static Optional<Refusal> checkAddressLength(int id, String address) {
     int bytes = address.getBytes(StandardCharsets.UTF_8).length;
     return bytes <= Membership.MAX_ADDRESS_BYTES
         ? Optional.empty()
@@ -180,14 +180,14 @@ final class JointConsensus {
   private Optional<Integer> holderOf(String address, int except) {
     return address.isEmpty()
         ? Optional.empty()
-        : present.members().stream()
-            .filter(id -> id != except && present.member(id).address().equals(address))
+        : current.members().stream()
+            .filter(id -> id != except && current.member(id).address().equals(address))
             .findFirst();
   }
 
   private Next result() {
     if (voters.isEmpty()) {
-      return refused(new Refusal.WouldLoseQuorum("no voter would be left"));
+      return rejected(new Refusal.WouldLoseQuorum("no voter would be left"));
     }
     int members = voters.size() + learners.size();
     if (members > Membership.MAX_MEMBERS) {
@@ -200,7 +200,7 @@ final class JointConsensus {
                 ? member
                 : new Membership.Member(
                     member.address(), member.incarnation(), member.readOnly(), 0));
-    List<Integer> before = present.voters();
+    List<Integer> before = current.voters();
     if (List.copyOf(voters).equals(before)) {
       details.keySet().removeIf(id -> !stays(id));
       return done(new Membership(before, List.of(), List.copyOf(learners), List.of(), details));
@@ -218,14 +218,14 @@ final class JointConsensus {
   }
 
   private Next done(Membership membership) {
-    return new Next(membership.withVersion(present.version()), Optional.empty());
+    return new Next(membership.withVersion(current.version()), Optional.empty());
   }
 
-  private static Next refused(Refusal why) {
+  private static Next rejected(Refusal why) {
     return new Next(Membership.NONE, Optional.of(why));
   }
 
   private static Next invalid(String why) {
-    return refused(new Refusal.Invalid(why));
+    return rejected(new Refusal.Invalid(why));
   }
 }

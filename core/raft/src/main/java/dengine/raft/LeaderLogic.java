@@ -100,15 +100,15 @@ final class LeaderLogic {
 
   void onProposed(List<Event.Proposal> proposals) {
     if (!(state.role() instanceof Role.Leader leader)) {
-      refuse(proposals, new Refusal.NotLeader(state.role().leader()));
+      reject(proposals, new Refusal.NotLeader(state.role().leader()));
       return;
     }
     if (leader.transfer.isPresent()) {
-      refuse(proposals, new Refusal.Transferring(leader.transfer.get().to()));
+      reject(proposals, new Refusal.Transferring(leader.transfer.get().to()));
       return;
     }
     boolean renewed = leader.renewals.appendTo(state); // a command may look at a lease
-    long room = state.options().maxUnappliedBytes() - state.unappliedBytes();
+    long capacity = state.options().maxUnappliedBytes() - state.unappliedBytes();
     long time = leader.clusterTime(state.now());
     List<Entry> entries = new ArrayList<>(proposals.size());
     long index = state.log().lastIndex();
@@ -120,14 +120,14 @@ final class LeaderLogic {
         state.emit(new Effect.Refuse(proposal.ticket(), tooLarge));
         continue;
       }
-      if (room <= 0) {
+      if (capacity <= 0) {
         Refusal overloaded = new Refusal.Overloaded("maxUnappliedBytes");
         state.emit(new Effect.Refuse(proposal.ticket(), overloaded));
         continue;
       }
       index++;
       Entry entry = new Entry(index, state.term(), time, Entry.Kind.COMMAND, proposal.payload());
-      room -= entry.size();
+      capacity -= entry.size();
       entries.add(entry);
       state.emit(new Effect.Accept(proposal.ticket(), entry.position()));
     }
@@ -208,8 +208,8 @@ final class LeaderLogic {
     return state.now() - heard >= state.options().patience().toNanos();
   }
 
-  /// Rule S7: a leader whose disk does not answer cannot commit its own entries, yet its heartbeats
-  /// keep the followers from electing another leader.
+  /// Rule S7: a leader whose disk does not respond cannot commit its own entries, yet its
+  /// heartbeats keep the followers from electing another leader.
   boolean hasStalledDisk(Role.Leader leader) {
     long limit = MAX_DISK_STALL_TIMEOUTS * state.options().electionTimeout().toNanos();
     return state.durability().oldestWriteAge() >= limit && mostCaughtUp(leader) != 0;
@@ -233,19 +233,19 @@ final class LeaderLogic {
       int running = leader.transfer.get().to();
       state.emit(new Effect.Refuse(ticket, new Refusal.Transferring(running)));
     } else if (target == state.id() || !state.membership().voters().contains(target)) {
-      state.emit(new Effect.Refuse(ticket, new Refusal.Invalid(explainRefusedTransfer(target))));
+      state.emit(new Effect.Refuse(ticket, new Refusal.Invalid(explainRejectedTransfer(target))));
     } else {
       appendRenewals(leader); // the log must not grow during the transfer
       // From here on this node serves no reads, by lease or otherwise: the target may become leader
       // before this node learns of it (R5).
       long deadline = state.now() + state.options().electionTimeout().toNanos();
       leader.transfer = Optional.of(new Role.Leader.Transfer(ticket, target, deadline, false));
-      readIndex.refuseAll(leader, new Refusal.Transferring(target));
+      readIndex.rejectAll(leader, new Refusal.Transferring(target));
       continueTransfer(leader);
     }
   }
 
-  private String explainRefusedTransfer(int target) {
+  private String explainRejectedTransfer(int target) {
     if (target == state.id()) {
       return "node " + target + " is already the leader";
     }
@@ -289,8 +289,8 @@ final class LeaderLogic {
     if (state.takeMembershipChanged()) {
       advanceCommit(leader);
     }
-    // With fewer voters fewer answers confirm a round of reads; a leader that is now the only voter
-    // would get no answer at all.
+    // With fewer voters, a round of reads needs fewer responses. A leader that is now the only
+    // voter would get no response at all.
     readIndex.concludeRound(leader);
   }
 
@@ -313,9 +313,9 @@ final class LeaderLogic {
     stepDown(leader, state.term(), 0);
   }
 
-  /// Answers the requests that wait for this leader. The caller changes the role.
+  /// Responds to the requests that are waiting for this leader. The caller changes the role.
   void stepDown(Role.Leader leader, long newTerm, int newLeader) {
-    readIndex.refuseAll(leader, new Refusal.NotLeader(newLeader));
+    readIndex.rejectAll(leader, new Refusal.NotLeader(newLeader));
     boolean handedOver = newTerm > state.term();
     endTransfer(
         leader,
@@ -336,7 +336,7 @@ final class LeaderLogic {
     }
   }
 
-  /// The other voter with the longest matching log, among those that answered within the last
+  /// The other voter with the longest matching log, among those that responded within the last
   /// election timeout if there are any; 0 if there is no other voter.
   private int mostCaughtUp(Role.Leader leader) {
     long recently = state.now() - state.options().electionTimeout().toNanos();
@@ -350,9 +350,9 @@ final class LeaderLogic {
         .orElse(0);
   }
 
-  private void refuse(List<Event.Proposal> proposals, Refusal refusal) {
+  private void reject(List<Event.Proposal> proposals, Refusal reason) {
     for (Event.Proposal proposal : proposals) {
-      state.emit(new Effect.Refuse(proposal.ticket(), refusal));
+      state.emit(new Effect.Refuse(proposal.ticket(), reason));
     }
   }
 }

@@ -72,7 +72,7 @@ final class LogCompaction {
 
   /// Entries stay while the disk reads them for a peer, and while a peer is being sent a snapshot:
   /// the entries after the snapshot must stay until the peer has them, or it would need the
-  /// next snapshot, and so on (rule C7). But they do not stay for ever.
+  /// next snapshot, and so on (rule C7). But they do not stay indefinitely.
   private void compact() {
     long upTo = Math.min(compactableTo, state.firstReadForPeers() - 1);
     if (upTo <= state.log().base().index()) {
@@ -169,10 +169,10 @@ final class LogCompaction {
       installing = index;
       state.emit(new Effect.Install(point));
     }
-    answerOffer(point);
+    respondToOffer(point);
   }
 
-  private void answerOffer(SnapshotPoint point) {
+  private void respondToOffer(SnapshotPoint point) {
     if (offer.isEmpty()) {
       return;
     }

@@ -2,14 +2,14 @@ package dengine.raft;
 
 import java.util.ArrayDeque;
 
-/// A leader's view of the log of one peer, and the window of unanswered requests to it.
+/// A leader's view of the log of one peer, and the window of in-flight requests to it.
 ///
 /// Invariant: `match < next`; the entries between them are in flight.
 final class Progress {
 
   /// How the leader sends to the peer; the names are those of etcd-raft.
   private enum State {
-    /// The leader does not know yet where the two logs agree: one unanswered request at a time.
+    /// The leader does not know yet where the two logs agree: one request in flight at a time.
     PROBE,
     /// The leader sends ahead, as if everything arrived, within a window of messages and bytes.
     REPLICATE,
@@ -36,7 +36,7 @@ final class Progress {
   private long inflightBytes;
   private long match;
   private long next;
-  private boolean probeUnanswered;
+  private boolean awaitingProbeResponse;
   private long readingFrom;
   private long lastSentAt;
   private long lastContact;
@@ -113,11 +113,11 @@ final class Progress {
   }
 
   /// Rule C8: the transfer has ended, and whether or not the peer has the snapshot now, a probe
-  /// finds out what it needs. The probe waits for a sign of life: a peer that is gone would
-  /// otherwise be sent one snapshot after the other.
+  /// finds out what it needs. The probe waits until the leader hears from the peer: a peer that is
+  /// gone would otherwise be sent one snapshot after the other.
   void snapshotSent() {
     probeFrom(match + 1);
-    probeUnanswered = true;
+    awaitingProbeResponse = true;
     failedSnapshots++;
   }
 
@@ -146,7 +146,7 @@ final class Progress {
     }
   }
 
-  /// Whether the last catch-up round was quick, and the peer still answers.
+  /// Whether the last catch-up round was quick, and the peer still responds.
   boolean isKeepingUp(long now, long electionTimeout) {
     return caughtUpQuickly && isReplicating() && now - lastContact < electionTimeout;
   }
@@ -168,12 +168,12 @@ final class Progress {
     readingFrom = 0;
   }
 
-  /// Time of the peer's last answer; for check-quorum.
+  /// Time of the peer's last response; for check-quorum.
   long lastContact() {
     return lastContact;
   }
 
-  /// The latest send time of a request that the peer answered; for the lease.
+  /// The latest send time of a request that the peer responded to; for the lease.
   long leaseFrom() {
     return leaseFrom;
   }
@@ -192,16 +192,16 @@ final class Progress {
     return lastSentAt;
   }
 
-  boolean hasUnanswered() {
+  boolean isAwaitingResponse() {
     return switch (state) {
-      case PROBE -> probeUnanswered;
+      case PROBE -> awaitingProbeResponse;
       case REPLICATE -> !inflight.isEmpty();
       case SNAPSHOT -> false;
     };
   }
 
   boolean mayProbe() {
-    return state == State.PROBE && !probeUnanswered;
+    return state == State.PROBE && !awaitingProbeResponse;
   }
 
   boolean windowIsFull(RaftOptions options) {
@@ -227,12 +227,12 @@ final class Progress {
   }
 
   void probeSent() {
-    probeUnanswered = true;
+    awaitingProbeResponse = true;
   }
 
-  /// The answer to the probe may be lost: another one may be sent.
+  /// The response to the probe may be lost: another one may be sent.
   void allowProbe() {
-    probeUnanswered = false;
+    awaitingProbeResponse = false;
   }
 
   void entriesSent(long lastIndex, int bytes) {
@@ -248,7 +248,7 @@ final class Progress {
     }
     match = Math.max(match, matched);
     next = Math.max(next, match + 1);
-    probeUnanswered = false;
+    awaitingProbeResponse = false;
     failedSnapshots = 0;
     state = State.REPLICATE;
     while (!inflight.isEmpty() && inflight.peek().lastIndex <= match) {
@@ -256,7 +256,7 @@ final class Progress {
     }
   }
 
-  /// Whether a conflict at `previous` is out of date (rule L7): it answers a request that newer
+  /// Whether a conflict at `previous` is out of date (rule L7): it responds to a request that newer
   /// ones have overtaken. Followed, it would move `next` below what is known to match.
   boolean isStaleConflict(long previous) {
     return previous <= match
@@ -277,17 +277,18 @@ final class Progress {
 
   /// The connection broke, so what was in flight is lost. A probe keeps its position: it is still
   /// the best guess of where the logs agree, while starting at `match` could send everything again.
-  /// The next one waits for a sign of life, or each write would read the log for a dead peer.
+  /// The next one waits until the leader hears from the peer, or each write would read the log for
+  /// a dead peer.
   void disconnected() {
     if (isReplicating()) {
       probeFrom(match + 1);
     }
   }
 
-  /// Searches anew for the point where the logs agree, beginning at `from`.
+  /// Searches again for the point where the logs agree, beginning at `from`.
   void probeFrom(long from) {
     state = State.PROBE;
-    probeUnanswered = false;
+    awaitingProbeResponse = false;
     inflight.clear();
     inflightBytes = 0;
     next = Math.max(from, match + 1);

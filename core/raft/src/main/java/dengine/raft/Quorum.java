@@ -9,8 +9,8 @@ import java.util.function.IntToLongFunction;
 /// a majority of both halves, for every purpose alike (rule M5).
 final class Quorum {
 
-  /// What a voter has answered to a vote request so far.
-  enum Answer {
+  /// A voter's response to a vote request so far.
+  enum Response {
     GRANTED,
     DENIED,
     MISSING
@@ -30,15 +30,15 @@ final class Quorum {
   }
 
   /// Whether a majority granted its vote.
-  static boolean won(Membership membership, IntFunction<Answer> answerOf) {
-    return won(membership.voters(), answerOf)
-        && (!membership.isJoint() || won(membership.outgoing(), answerOf));
+  static boolean won(Membership membership, IntFunction<Response> responseOf) {
+    return won(membership.voters(), responseOf)
+        && (!membership.isJoint() || won(membership.outgoing(), responseOf));
   }
 
   /// Whether a majority has become impossible.
-  static boolean lost(Membership membership, IntFunction<Answer> answerOf) {
-    return lost(membership.voters(), answerOf)
-        || (membership.isJoint() && lost(membership.outgoing(), answerOf));
+  static boolean lost(Membership membership, IntFunction<Response> responseOf) {
+    return lost(membership.voters(), responseOf)
+        || (membership.isJoint() && lost(membership.outgoing(), responseOf));
   }
 
   private static long reached(List<Integer> voters, IntToLongFunction valueOf) {
@@ -50,19 +50,19 @@ final class Quorum {
     return values[values.length - majority(values.length)];
   }
 
-  private static boolean won(List<Integer> voters, IntFunction<Answer> answerOf) {
-    return count(voters, answerOf, Answer.GRANTED) >= majority(voters.size());
+  private static boolean won(List<Integer> voters, IntFunction<Response> responseOf) {
+    return count(voters, responseOf, Response.GRANTED) >= majority(voters.size());
   }
 
-  private static boolean lost(List<Integer> voters, IntFunction<Answer> answerOf) {
-    int possible = voters.size() - count(voters, answerOf, Answer.DENIED);
+  private static boolean lost(List<Integer> voters, IntFunction<Response> responseOf) {
+    int possible = voters.size() - count(voters, responseOf, Response.DENIED);
     return possible < majority(voters.size());
   }
 
-  private static int count(List<Integer> voters, IntFunction<Answer> answerOf, Answer wanted) {
+  private static int count(List<Integer> voters, IntFunction<Response> responseOf, Response wanted) {
     int count = 0;
     for (int voter : voters) {
-      if (answerOf.apply(voter) == wanted) {
+      if (responseOf.apply(voter) == wanted) {
         count++;
       }
     }

@@ -120,7 +120,7 @@ public final class Raft {
   /// @param effects receives the effects for the host to carry out, before this call returns
   public void on(long now, Event event, Consumer<Effect> effects) {
     if (stopped) {
-      refuseStopped(event, effects);
+      rejectAfterStop(event, effects);
       return;
     }
     state.beginEvent(now, effects);
@@ -297,7 +297,7 @@ public final class Raft {
   /// A leader's view of one peer.
   ///
   /// @param match the match index: the peer durably holds the leader's log up to here
-  /// @param lastContact time of the peer's last answer, by the clock of [#on]
+  /// @param lastContact time of the peer's last response, by the clock of [#on]
   public record PeerProgress(int id, long match, long lastContact) {}
 
   /// The replication progress of each other member, ordered by id. Empty unless this is the leader.
@@ -367,7 +367,7 @@ public final class Raft {
       case Event.FetchFailed(Position position) -> logCompaction.onFetchFailed(position);
       case Event.SnapshotSent(int peer, long session) -> onSnapshotSent(peer, session);
       case Event.Installed(long index) -> logCompaction.onInstalled(index);
-      case Event.Founded() -> diskBootstrap.onFounded();
+      case Event.Founded() -> diskBootstrap.onBootstrapped();
       case Event.Due due -> state.onDue(due);
       case Event.StorageFailed(Throwable cause) -> stop(cause);
     }
@@ -495,10 +495,10 @@ public final class Raft {
       case Message.NotMember notMember -> elections.onNotMember(notMember);
       case Message.Transfer unused -> throw notForTheCore(message);
       case Message.Forward unused -> throw notForTheCore(message);
-      case Message.Replicated unused -> receiveAnswer(from, message);
-      case Message.Conflict unused -> receiveAnswer(from, message);
-      case Message.HeartbeatAck unused -> receiveAnswer(from, message);
-      case Message.Outdated unused -> receiveAnswer(from, message);
+      case Message.Replicated unused -> receiveResponse(from, message);
+      case Message.Conflict unused -> receiveResponse(from, message);
+      case Message.HeartbeatAck unused -> receiveResponse(from, message);
+      case Message.Outdated unused -> receiveResponse(from, message);
     }
   }
 
@@ -508,17 +508,17 @@ public final class Raft {
 
   private void receiveIntroduction(int from, Message.Introduce introduce) {
     if (introduce.founded()) {
-      return; // meant for founders that still wait
+      return; // meant for initial members that are still waiting
     }
-    diskBootstrap.answerIntroduction(from, introduce);
+    diskBootstrap.respondToIntroduction(from, introduce);
     if (state.role() instanceof Role.Leader leader) {
       reconfiguration.onUnknownDisk(leader, from, introduce);
     }
   }
 
-  private void receiveAnswer(int from, Message answer) {
-    if (isCurrent(answer)) {
-      onAnswer(from, answer);
+  private void receiveResponse(int from, Message response) {
+    if (isCurrent(response)) {
+      onResponse(from, response);
     }
   }
 
@@ -535,7 +535,7 @@ public final class Raft {
   /// yet.
   private boolean isFromLeader(int from, Message message) {
     if (message.term() < state.term()) {
-      // Without this answer a leader that was partitioned would never learn of the new term
+      // Without this response a leader that was partitioned would never learn of the new term
       // (etcd-raft).
       state.send(from, new Message.Outdated(state.term()));
       return false;
@@ -553,24 +553,24 @@ public final class Raft {
   }
 
   /// A peer's response to a request of this leader.
-  private void onAnswer(int from, Message message) {
+  private void onResponse(int from, Message message) {
     if (!(state.role() instanceof Role.Leader leader) || !leader.peers.containsKey(from)) {
       return;
     }
     Progress peer = leader.peer(from);
     boolean moved = false;
     switch (message) {
-      case Message.Replicated answer when answer.session() == peer.session() -> {
+      case Message.Replicated response when response.session() == peer.session() -> {
         peer.responseReceived(state.now());
-        moved = replication.onReplicated(peer, answer);
+        moved = replication.onReplicated(peer, response);
       }
-      case Message.Conflict answer when answer.session() == peer.session() -> {
+      case Message.Conflict response when response.session() == peer.session() -> {
         peer.responseReceived(state.now());
-        replication.onConflict(peer, answer);
+        replication.onConflict(peer, response);
       }
-      case Message.HeartbeatAck answer when answer.session() == peer.session() -> {
+      case Message.HeartbeatAck response when response.session() == peer.session() -> {
         peer.responseReceived(state.now());
-        replication.onHeartbeatAck(peer, answer);
+        replication.onHeartbeatAck(peer, response);
         readIndex.concludeRound(leader);
       }
       default -> {} // of an earlier session, or an Outdated, which only carries its term (rule L8)
@@ -595,18 +595,18 @@ public final class Raft {
     state.emit(new Effect.Fatal(cause));
   }
 
-  /// After the node has stopped, requests are refused and all other events have no effect.
-  private static void refuseStopped(Event event, Consumer<Effect> effects) {
-    Refusal refusal = new Refusal.Stopped();
+  /// After the node has stopped, requests are rejected and all other events have no effect.
+  private static void rejectAfterStop(Event event, Consumer<Effect> effects) {
+    Refusal reason = new Refusal.Stopped();
     switch (event) {
       case Event.Proposed(List<Event.Proposal> proposals) ->
-          proposals.forEach(p -> effects.accept(new Effect.Refuse(p.ticket(), refusal)));
+          proposals.forEach(p -> effects.accept(new Effect.Refuse(p.ticket(), reason)));
       case Event.ReadAsked(List<Ticket> tickets) ->
-          tickets.forEach(t -> effects.accept(new Effect.Refuse(t, refusal)));
+          tickets.forEach(t -> effects.accept(new Effect.Refuse(t, reason)));
       case Event.TransferAsked(Ticket ticket, int unusedTo) ->
-          effects.accept(new Effect.Refuse(ticket, refusal));
+          effects.accept(new Effect.Refuse(ticket, reason));
       case Event.MembershipAsked(Ticket ticket, MembershipChange unusedChange) ->
-          effects.accept(new Effect.Refuse(ticket, refusal));
+          effects.accept(new Effect.Refuse(ticket, reason));
       case Event.Tick() -> {}
       case Event.Received unused -> {}
       case Event.Persisted unused -> {}

@@ -70,7 +70,7 @@ final class RaftLog {
   void append(List<Entry> entries) {
     for (Entry entry : entries) {
       termIndex.append(entry.index(), entry.term());
-      ensureRoom();
+      ensureCapacity();
       ring[slot(entry.index())] = entry;
       tailBytes += entry.size();
       lastTime = entry.time();
@@ -211,7 +211,7 @@ final class RaftLog {
     return (int) (index & (ring.length - 1));
   }
 
-  private void ensureRoom() {
+  private void ensureCapacity() {
     long count = lastIndex() - first + 1;
     if (count <= ring.length) {
       return;
@@ -317,7 +317,7 @@ final class RaftLog {
 
     /// The last position at or before `index` whose term is at most `term`, as in etcd-raft. A log
     /// that has `term` at `index` cannot agree with this one after that position, because terms
-    /// only grow along a log. So the answer of a follower rules out whole terms at once, instead of
+    /// only grow along a log. So a follower's response rules out whole terms at once, instead of
     /// one index per round trip.
     Position findConflictByTerm(long index, long term) {
       long candidate = Math.min(index, last);

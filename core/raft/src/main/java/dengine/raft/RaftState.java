@@ -38,7 +38,7 @@ final class RaftState {
   private long applied;
   private long unappliedBytes;
 
-  /// First indexes of the disk reads for peers that are under way.
+  /// First indexes of the in-flight disk reads for peers.
   private final List<Long> peerReads = new ArrayList<>();
 
   /// Members that confirmed that their committed configuration contains this disk. Needed only
@@ -355,9 +355,9 @@ final class RaftState {
         index > commit, "snapshot %d would replace a log that is committed to %d", index, commit);
     unappliedBytes -= log.reset(point, handedOut);
     lastTimeAt = now;
-    // The backup from which a cluster was restored names no disks, and the founders' agreement
-    // about them is in no entry. A node that missed that agreement learns the disks from the next
-    // configuration in the log, and keeps what it has until then.
+    // The backup from which a cluster was restored names no disks, and the initial members'
+    // agreement about them is not in any entry. A node that missed that agreement learns the disks
+    // from the next configuration in the log, and keeps what it has until then.
     boolean namesNoDisk = point.membershipIndex() == 0 && point.membership().namesNoDisk();
     Membership known = membershipState.committed().withVersion(point.membership().version());
     membershipState.reset(point.membershipIndex(), namesNoDisk ? known : point.membership());

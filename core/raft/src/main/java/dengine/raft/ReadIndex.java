@@ -9,7 +9,7 @@ import java.util.List;
 /// during a round wait for the next one, which starts as soon as this one is confirmed. A round
 /// number is never used twice, and a response counts only for its own term (rule R2).
 ///
-/// Rounds in quick succession ask only the majority that answered first. That halves the messages,
+/// Rounds in quick succession ask only the majority that responded first. That halves the messages,
 /// and changes nothing about what confirms a round.
 final class ReadIndex {
 
@@ -26,20 +26,20 @@ final class ReadIndex {
 
   void onReadAsked(List<Ticket> tickets) {
     if (!(state.role() instanceof Role.Leader leader)) {
-      refuse(tickets, new Refusal.NotLeader(state.role().leader()));
+      reject(tickets, new Refusal.NotLeader(state.role().leader()));
     } else if (leader.transfer.isPresent()) {
-      refuse(tickets, new Refusal.Transferring(leader.transfer.get().to()));
+      reject(tickets, new Refusal.Transferring(leader.transfer.get().to()));
     } else {
       int pending = leader.readsWaiting.size() + leader.readsInRound.size();
-      int room = state.options().maxPendingReads() - pending;
-      int taken = Math.clamp(room, 0, tickets.size());
+      int capacity = state.options().maxPendingReads() - pending;
+      int taken = Math.clamp(capacity, 0, tickets.size());
       leader.readsWaiting.addAll(tickets.subList(0, taken));
-      refuse(tickets.subList(taken, tickets.size()), new Refusal.Overloaded("maxPendingReads"));
+      reject(tickets.subList(taken, tickets.size()), new Refusal.Overloaded("maxPendingReads"));
       startRound(leader);
     }
   }
 
-  /// Starts the next round if reads wait and no round is under way. Not before an entry of the
+  /// Starts the next round if reads wait and no round is in flight. Not before an entry of the
   /// current term is committed: until then this leader may not know the latest commit index (rule
   /// R1).
   void startRound(Role.Leader leader) {
@@ -57,7 +57,7 @@ final class ReadIndex {
       leader.askAllFrom = state.now() + state.options().heartbeatInterval().toNanos();
     }
     for (Progress peer : leader.peers.values()) {
-      // A follower that answers one of these reads waits for the commit index.
+      // A follower that serves one of these reads waits for the commit index.
       boolean needed = all || leader.quickest.contains(peer) || peer.sentCommit() < state.commit();
       if (needed && state.membership().isVoter(peer.peer())) {
         replication.heartbeat(leader, peer);
@@ -98,7 +98,7 @@ final class ReadIndex {
   }
 
   /// The end of the lease, by the clock of [Raft#on]: it counts from the **send** time of the
-  /// latest request that a quorum answered (rule R4). [Long#MIN_VALUE] for no lease.
+  /// latest request that a quorum responded to (rule R4). [Long#MIN_VALUE] for no lease.
   long leaseUntil(long applied) {
     if (!(state.role() instanceof Role.Leader leader)
         || leader.leaseBarred
@@ -115,9 +115,9 @@ final class ReadIndex {
         : from + state.options().leaseDuration().toNanos();
   }
 
-  void refuseAll(Role.Leader leader, Refusal refusal) {
-    refuse(leader.readsInRound, refusal);
-    refuse(leader.readsWaiting, refusal);
+  void rejectAll(Role.Leader leader, Refusal reason) {
+    reject(leader.readsInRound, reason);
+    reject(leader.readsWaiting, reason);
     leader.readsInRound.clear();
     leader.readsWaiting.clear();
   }
@@ -128,9 +128,9 @@ final class ReadIndex {
         voter -> voter == state.id() ? leader.round : leader.peer(voter).round());
   }
 
-  private void refuse(List<Ticket> tickets, Refusal refusal) {
+  private void reject(List<Ticket> tickets, Refusal reason) {
     for (Ticket ticket : tickets) {
-      state.emit(new Effect.Refuse(ticket, refusal));
+      state.emit(new Effect.Refuse(ticket, reason));
     }
   }
 }

@@ -32,22 +32,22 @@ final class Reconfiguration {
       state.emit(new Effect.Refuse(ticket, new Refusal.NotLeader(state.role().leader())));
       return;
     }
-    Optional<Refusal> refusal = refusalNow(leader);
-    if (refusal.isPresent()) {
-      state.emit(new Effect.Refuse(ticket, refusal.get()));
+    Optional<Refusal> rejection = checkChangeCanBegin(leader);
+    if (rejection.isPresent()) {
+      state.emit(new Effect.Refuse(ticket, rejection.get()));
       return;
     }
-    Membership present = state.membership();
-    JointConsensus.Next next = JointConsensus.after(present, change);
-    refusal =
-        next.refusal()
+    Membership current = state.membership();
+    JointConsensus.Next next = JointConsensus.after(current, change);
+    rejection =
+        next.rejection()
             .or(
                 () ->
-                    refusalOf(leader, present, next.membership(), change)
+                    checkChange(leader, current, next.membership(), change)
                         .map(found -> unlessTooEarly(leader, found)));
-    if (refusal.isPresent()) {
-      state.emit(new Effect.Refuse(ticket, refusal.get()));
-    } else if (next.membership().equals(present)) {
+    if (rejection.isPresent()) {
+      state.emit(new Effect.Refuse(ticket, rejection.get()));
+    } else if (next.membership().equals(current)) {
       long index = state.membershipState().effectiveIndex();
       long term = Math.max(0, state.log().termAt(index));
       state.emit(new Effect.Accept(ticket, new Position(index, term)));
@@ -61,26 +61,26 @@ final class Reconfiguration {
   /// is a member, the configuration gets the new disk, and a vote that the node had is lost with
   /// the old one.
   void onUnknownDisk(Role.Leader leader, int id, Message.Introduce message) {
-    Membership present = state.membership();
-    Membership.Member known = present.member(id);
-    if (!present.isMember(id)
+    Membership current = state.membership();
+    Membership.Member known = current.member(id);
+    if (!current.isMember(id)
         || known.incarnation() == message.incarnation()
         || (isAtAnotherAddress(known, message.address()) && isResponsive(leader, id))
-        || refusalNow(leader).isPresent()) {
+        || checkChangeCanBegin(leader).isPresent()) {
       return;
     }
     String address = known.address().isEmpty() ? message.address() : known.address();
     Membership.Member fresh =
         new Membership.Member(address, message.incarnation(), known.readOnly(), known.replaces());
     MembershipChange change = new MembershipChange.Add(id, fresh);
-    JointConsensus.Next next = JointConsensus.after(present, change);
-    if (next.refusal().or(() -> refusalOf(leader, present, next.membership(), change)).isEmpty()) {
+    JointConsensus.Next next = JointConsensus.after(current, change);
+    if (next.rejection().or(() -> checkChange(leader, current, next.membership(), change)).isEmpty()) {
       append(leader, next.membership());
     }
   }
 
-  /// Why no change at all can begin at present; empty if one can.
-  private Optional<Refusal> refusalNow(Role.Leader leader) {
+  /// Why no change at all can begin right now; empty if one can.
+  private Optional<Refusal> checkChangeCanBegin(Role.Leader leader) {
     if (leader.transfer.isPresent()) {
       return Optional.of(new Refusal.Transferring(leader.transfer.get().to()));
     }
@@ -102,10 +102,10 @@ final class Reconfiguration {
   }
 
   /// Protects the id of a member: otherwise a mistyped id would expel a healthy node. A new disk at
-  /// another address gets the id only if the present member does not answer, and only
+  /// another address gets the id only if the current member does not respond, and only
   /// [MembershipChange.Readdress] moves a member to another address. A new disk at the same address
   /// belongs to the same node.
-  private Optional<Refusal> refusalOfTakenId(Role.Leader leader, int id, Membership.Member wanted) {
+  private Optional<Refusal> checkIdNotTaken(Role.Leader leader, int id, Membership.Member wanted) {
     Membership.Member known = state.membership().member(id);
     if (!state.membership().isMember(id)) {
       return Optional.empty();
@@ -131,7 +131,7 @@ final class Reconfiguration {
     return !known.address().isEmpty() && !address.isEmpty() && !known.address().equals(address);
   }
 
-  /// Whether a member answered recently, whatever the state of its log.
+  /// Whether a member responded recently, whatever the state of its log.
   private boolean isResponsive(Role.Leader leader, int id) {
     Progress peer = leader.peers.get(id);
     return id == state.id()
@@ -139,24 +139,24 @@ final class Reconfiguration {
             && state.now() - peer.lastContact() < 2 * state.options().electionTimeout().toNanos());
   }
 
-  /// Why this change is refused; empty if it is not. After the change a majority of the voters must
-  /// answer and hold the log (rules M7, M8).
-  private Optional<Refusal> refusalOf(
-      Role.Leader leader, Membership present, Membership next, MembershipChange change) {
+  /// Why this change is rejected; empty if it is not. After the change a majority of the voters
+  /// must respond and hold the log (rules M7, M8).
+  private Optional<Refusal> checkChange(
+      Role.Leader leader, Membership current, Membership next, MembershipChange change) {
     if (change instanceof MembershipChange.Add(int id, Membership.Member wanted)) {
-      Optional<Refusal> taken = refusalOfTakenId(leader, id, wanted);
+      Optional<Refusal> taken = checkIdNotTaken(leader, id, wanted);
       if (taken.isPresent()) {
         return taken;
       }
     }
     if (change instanceof MembershipChange.Promote(List<Integer> ids)) {
       for (int id : ids) {
-        if (!present.voters().contains(id) && !mayBePromoted(leader, id)) {
+        if (!current.voters().contains(id) && !mayBePromoted(leader, id)) {
           return Optional.of(new Refusal.WouldLoseQuorum(explainLag(leader, id)));
         }
       }
     }
-    if (next.voters().equals(present.voters())) {
+    if (next.voters().equals(current.voters())) {
       return Optional.empty();
     }
     List<Integer> missing = new ArrayList<>();
@@ -167,15 +167,15 @@ final class Reconfiguration {
     }
     int there = next.voters().size() - missing.size();
     List<Integer> silent =
-        present.voters().stream()
+        current.voters().stream()
             .filter(id -> id != state.id() && !isHeardFrom(leader, id))
             .toList();
-    if (present.voters().size() - silent.size() < present.voters().size() / 2 + 1) {
+    if (current.voters().size() - silent.size() < current.voters().size() / 2 + 1) {
       // The joint configuration could not be committed, and so not be left, before they come back.
       return Optional.of(
           new Refusal.WouldLoseQuorum(
               "of the current voters %s, %s are not responding"
-                  .formatted(present.voters(), silent)));
+                  .formatted(current.voters(), silent)));
     }
     return there >= next.voters().size() / 2 + 1
         ? Optional.empty()
@@ -187,11 +187,11 @@ final class Reconfiguration {
 
   /// A new leader has not heard yet from the nodes that did not elect it. Their silence means
   /// nothing until it has sent them heartbeats for an election timeout.
-  private Refusal unlessTooEarly(Role.Leader leader, Refusal refusal) {
-    return refusal instanceof Refusal.WouldLoseQuorum(String why)
+  private Refusal unlessTooEarly(Role.Leader leader, Refusal rejection) {
+    return rejection instanceof Refusal.WouldLoseQuorum(String why)
             && state.now() - leader.since < state.options().electionTimeout().toNanos()
         ? new Refusal.ChangeInProgress("the leader has only just been elected: " + why)
-        : refusal;
+        : rejection;
   }
 
   private boolean isCaughtUp(Role.Leader leader, int id) {
@@ -237,30 +237,30 @@ final class Reconfiguration {
   /// heartbeat.
   void promoteCaughtUpLearners(Role.Leader leader) {
     long timeout = state.options().electionTimeout().toNanos();
-    Membership present = state.membership();
+    Membership current = state.membership();
     List<Integer> ready = new ArrayList<>();
-    for (int id : present.learners()) {
+    for (int id : current.learners()) {
       if (id == state.id()) {
         continue; // this leader gave up its own vote, and steps down soon
       }
       Progress peer = leader.peer(id);
       peer.measureCatchUp(state.log().lastIndex(), state.now(), timeout);
-      if (!present.member(id).readOnly()
+      if (!current.member(id).readOnly()
           && peer.isKeepingUp(state.now(), timeout)
           && mayBePromoted(leader, id)) {
         ready.add(id);
       }
     }
-    if (ready.isEmpty() || refusalNow(leader).isPresent()) {
+    if (ready.isEmpty() || checkChangeCanBegin(leader).isPresent()) {
       return;
     }
-    List<Integer> chosen = chooseForPromotion(present, ready);
+    List<Integer> chosen = chooseForPromotion(current, ready);
     if (chosen.isEmpty()) {
       return;
     }
-    JointConsensus.Next next = JointConsensus.after(present, new MembershipChange.Promote(chosen));
-    if (next.refusal().isEmpty()
-        && refusalOf(leader, present, next.membership(), new MembershipChange.Promote(chosen))
+    JointConsensus.Next next = JointConsensus.after(current, new MembershipChange.Promote(chosen));
+    if (next.rejection().isEmpty()
+        && checkChange(leader, current, next.membership(), new MembershipChange.Promote(chosen))
             .isEmpty()) {
       append(leader, next.membership());
     }
@@ -269,14 +269,14 @@ final class Reconfiguration {
   /// A learner that replaces a voter comes first, since the number of voters stays the same.
   /// Otherwise as many learners as keep the number of voters odd: an even number tolerates no more
   /// failures than one voter less.
-  private List<Integer> chooseForPromotion(Membership present, List<Integer> ready) {
+  private List<Integer> chooseForPromotion(Membership current, List<Integer> ready) {
     for (int id : ready) {
-      if (present.voters().contains(present.member(id).replaces())) {
+      if (current.voters().contains(current.member(id).replaces())) {
         return List.of(id);
       }
     }
     int count = ready.size();
-    if (state.options().oddVoters() && (present.voters().size() + count) % 2 == 0) {
+    if (state.options().oddVoters() && (current.voters().size() + count) % 2 == 0) {
       count--;
     }
     return ready.subList(0, count);
@@ -285,13 +285,13 @@ final class Reconfiguration {
   /// Leaves a joint configuration once it is committed, whichever leader appended it (rules M2,
   /// M3).
   void leaveJointIfCommitted(Role.Leader leader) {
-    Membership present = state.membership();
-    if (!present.isJoint()
+    Membership current = state.membership();
+    if (!current.isJoint()
         || state.membershipState().effectiveIndex() > state.commit()
         || state.commit() < leader.firstOfTerm) {
       return;
     }
-    append(leader, JointConsensus.leave(present));
+    append(leader, JointConsensus.leave(current));
   }
 
   void permitVersion(ClusterVersion supported, boolean held) {
@@ -314,7 +314,7 @@ final class Reconfiguration {
 
   /// Raises the version of a running cluster as soon as that is permitted.
   void raiseVersion(Role.Leader leader) {
-    if (isUpgradePermitted() && !upgradeHeld && refusalNow(leader).isEmpty() && !mustStepDown()) {
+    if (isUpgradePermitted() && !upgradeHeld && checkChangeCanBegin(leader).isEmpty() && !mustStepDown()) {
       appendVersion(leader);
     }
   }
@@ -324,8 +324,8 @@ final class Reconfiguration {
   }
 
   private void appendVersion(Role.Leader leader) {
-    Membership present = state.membership();
-    append(leader, present.withVersion(present.version().max(permitted)));
+    Membership current = state.membership();
+    append(leader, current.withVersion(current.version().max(permitted)));
   }
 
   /// Whether a committed configuration has taken away this leader's vote (rule M7).

@@ -47,7 +47,7 @@ final class Replication {
             state.term(), peer.session(), state.commit(), leader.round, state.now()));
   }
 
-  /// The answer to AppendEntries.
+  /// Handles the response to AppendEntries.
   ///
   /// @return whether the peer's match index advanced
   boolean onReplicated(Progress peer, Message.Replicated message) {
@@ -79,14 +79,14 @@ final class Replication {
     fillWindow(peer);
   }
 
-  /// The peer answers heartbeats, so a request that stays unanswered for long was lost (rule L13).
-  /// A probe is then repeated. If a window is unanswered, an empty request follows: the answer
-  /// either acknowledges the window or shows the gap.
+  /// The peer responds to heartbeats, so a request that has had no response for a long time was
+  /// lost (rule L13). A probe is then repeated. If a window has had no response, an empty request
+  /// follows: the response either acknowledges the window or shows the gap.
   void onHeartbeatAck(Progress peer, Message.HeartbeatAck message) {
     peer.renewLease(message.sentAt());
     peer.confirmRound(message.round());
     long patience = state.options().heartbeatInterval().toNanos();
-    if (peer.hasUnanswered() && state.now() - peer.lastSentAt() >= patience) {
+    if (peer.isAwaitingResponse() && state.now() - peer.lastSentAt() >= patience) {
       if (peer.isReplicating()) {
         if (!needsSnapshot(peer)) {
           send(peer, List.of());

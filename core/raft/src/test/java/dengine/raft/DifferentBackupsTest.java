@@ -34,7 +34,7 @@ final class DifferentBackupsTest {
     return effects;
   }
 
-  /// What founder 1 does when founder 2 introduces itself.
+  /// What initial member 1 does when initial member 2 introduces itself.
   private static List<Effect> introduce(RecoveredLog first, RecoveredLog second) {
     Effect.Send introduction =
         (Effect.Send) on(start(2, Raft.Bootstrap.FOUND, second), new Event.Tick()).getLast();

@@ -11,7 +11,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// Nodes with new disks: founding a cluster, and rejoining after the loss of a disk (rule L16).
+/// Nodes with new disks: bootstrapping a cluster, and rejoining after the loss of a disk (rule
+/// L16).
 final class DiskBootstrapTest {
 
   private static final Duration TIMEOUT = RaftOptions.DEFAULT.electionTimeout();
@@ -25,7 +26,7 @@ final class DiskBootstrapTest {
   }
 
   private static Scenario ledByNode1() {
-    return Scenario.founded(3).elects(1).proposes(1, "a").deliversAll().beats(1);
+    return Scenario.bootstrapped(3).elects(1).proposes(1, "a").deliversAll().beats(1);
   }
 
   /// The leader sends heartbeats until all membership changes are complete.
@@ -42,10 +43,10 @@ final class DiskBootstrapTest {
 
   @Test
   void foundersTakePartWhenAllOfThemAreThere() {
-    Scenario s = newDisks().crashes(3).founds().passes(TIMEOUT).founds();
+    Scenario s = newDisks().crashes(3).bootstraps().passes(TIMEOUT).bootstraps();
     assertThat(recognised(s.starts(3))).containsOnly(false);
 
-    s.founds();
+    s.bootstraps();
 
     assertThat(recognised(s)).containsOnly(true);
     assertThat(s.raft(2).membership().member(3).incarnation()).isEqualTo(30);
@@ -95,7 +96,7 @@ final class DiskBootstrapTest {
     s.arrives(1, 3, introduce(10, all)).arrives(2, 3, introduce(20, all));
     assertThat(recognised(s)).containsExactly(false, false, true);
 
-    s.losesAll().wipes(3).passes(TIMEOUT).founds();
+    s.losesAll().wipes(3).passes(TIMEOUT).bootstraps();
 
     assertThat(recognised(s)).containsOnly(true);
     assertThat(s.raft(1).membership().member(3).incarnation()).isEqualTo(31);
@@ -134,12 +135,12 @@ final class DiskBootstrapTest {
 
   @Test
   void membersDoNotAnswerWhatFoundersTellEachOther() {
-    Scenario s = Scenario.founded(3).losesAll();
+    Scenario s = Scenario.bootstrapped(3).losesAll();
     Map<Integer, Long> all = Map.of(1, 10L, 2, 20L, 3, 30L);
 
     s.arrives(2, 1, new Message.Introduce(0, 20, new TreeMap<>(all), true, ""));
 
-    assertThat(s.inFlight(1, 2)).as("or it would go to and fro for ever").isEmpty();
+    assertThat(s.inFlight(1, 2)).as("or it would go back and forth forever").isEmpty();
   }
 
   @Test
@@ -198,7 +199,7 @@ final class DiskBootstrapTest {
   @DisplayName("L16: a wiped node elects no candidate that knows less than the lost disk")
   void aWipedNodeDoesNotVoteBeforeItHoldsTheConfigurationThatHasIt() {
     // n4 takes n2's place while n3 is cut off: n3 still goes by the voters 1, 2 and 3.
-    Scenario s = Scenario.founded(3, 4).elects(1).isolates(3);
+    Scenario s = Scenario.bootstrapped(3, 4).elects(1).isolates(3);
     s.asksFor(1, new MembershipChange.Add(4, new Membership.Member("n4", 40, false, 2)));
     settles(s);
     assertThat(s.raft(1).membership().voters()).containsExactly(1, 3, 4);
@@ -224,7 +225,7 @@ final class DiskBootstrapTest {
   @Test
   void aLateFounderVotesForACandidateThatKnowsItsDisk() {
     // n3 missed all but its own introduction; the cluster moves on, and n2 is lost.
-    Scenario s = newDisks().founds().crashes(3);
+    Scenario s = newDisks().bootstraps().crashes(3);
     s.node(3).wipe(30);
     s.elects(1).asksFor(1, new MembershipChange.Readdress(2, "elsewhere")).deliversAll().beats(1);
     s.starts(3).cuts(1, 3).looksAtClock(3).delivers(3, 2).delivers(2, 3).losesAll();
@@ -239,7 +240,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  @DisplayName("L16: a late message of a lost disk does not cost the new one its vote for ever")
+  @DisplayName("L16: a late message of a lost disk does not cost the new one its vote permanently")
   void aLateIntroductionOfALostDiskIsCorrected() {
     Scenario s = settles(ledByNode1().wipes(3));
 
@@ -263,7 +264,7 @@ final class DiskBootstrapTest {
 
   @Test
   void aJoiningNodeWaitsUntilItIsAdded() {
-    Scenario s = Scenario.founded(3, 4).elects(1);
+    Scenario s = Scenario.bootstrapped(3, 4).elects(1);
     assertThat(s.raft(4).nextDeadline()).isEqualTo(Long.MAX_VALUE);
     assertThat(s.raft(4).isRecognised()).isFalse();
 
@@ -276,7 +277,7 @@ final class DiskBootstrapTest {
 
   @Test
   void aNodeAddedWithoutAnIncarnationReportsItsOwn() {
-    Scenario s = Scenario.founded(3, 4).elects(1);
+    Scenario s = Scenario.bootstrapped(3, 4).elects(1);
 
     s.asksFor(1, new MembershipChange.Add(4, new Membership.Member("n4", 0, true, 0)));
     settles(s.deliversAll());

@@ -97,7 +97,7 @@ final class DurabilityTest {
   }
 
   @Test
-  @DisplayName("D7: a heartbeat is answered while the disk is busy, and acknowledges no data")
+  @DisplayName("D7: a heartbeat gets a response while the disk is busy, and acknowledges no data")
   void aHeartbeatIsAnsweredWhileTheDiskIsBusy() {
     Scenario s = Scenario.of(3).elects(1).beats(1).cuts(1, 3);
     s.holdsDisk(2).proposes(1, "a").delivers(1, 2).beats(1);
@@ -148,7 +148,7 @@ final class DurabilityTest {
   }
 
   @Test
-  @DisplayName("D13: the commit index is not stored but learnt anew")
+  @DisplayName("D13: the commit index is not stored but learnt again")
   void theCommitIndexIsLearntAnewAfterARestart() {
     Scenario s = Scenario.of(3).elects(1).proposes(1, "a").deliversAll().beats(1);
     s.crashes(2).starts(2);
@@ -180,7 +180,7 @@ final class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S1: a log that failed once is not used again, and every request is refused")
+  @DisplayName("S1: a log that failed once is not used again, and every request is rejected")
   void aFailedLogIsFinal() {
     Scenario s = Scenario.of(1).elects(1);
     s.node(1).expectToFail();

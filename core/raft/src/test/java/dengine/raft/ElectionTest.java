@@ -50,7 +50,7 @@ final class ElectionTest {
   }
 
   @Test
-  @DisplayName("E4: a higher term in any message ends leadership, requests and answers alike")
+  @DisplayName("E4: a higher term in any message ends leadership, requests and responses alike")
   void aHigherTermInAnyMessageEndsLeadership() {
     Position end = new Position(1, 1);
     for (Message message :
@@ -85,7 +85,7 @@ final class ElectionTest {
   }
 
   @Test
-  @DisplayName("E5: a pre-vote for an old term is answered, with the new one")
+  @DisplayName("E5: a pre-vote for an old term gets a response with the new term")
   void aPreVoteForAnOldTermIsAnsweredWithTheNewOne() {
     Scenario s = Scenario.of(3).passes(TIMEOUT).arrives(3, 2, askVote(8, 0, 0)).losesAll();
 
@@ -114,7 +114,7 @@ final class ElectionTest {
   }
 
   @Test
-  @DisplayName("E6: a pre-candidate forgets its leader, and answers to an earlier question")
+  @DisplayName("E6: a pre-candidate forgets its leader, and the responses to an earlier request")
   void aPreCandidateForgetsItsLeader() {
     Scenario s = Scenario.of(5).elects(1).isolates(2).passes(TIMEOUT).heals().timesOut(2);
     assertThat(s.raft(2).roleChange().leader()).isZero();
@@ -123,12 +123,12 @@ final class ElectionTest {
     s.arrives(4, 2, new Message.Vote(2, true, true));
 
     assertThat(role(s, 2))
-        .as("n3's answer was to the first question")
+        .as("n3's response was to the first request")
         .isEqualTo(RoleChange.Kind.PRE_CANDIDATE);
   }
 
   @Test
-  @DisplayName("E7: a leader whose messages arrive but which gets no answers steps down")
+  @DisplayName("E7: a leader whose messages arrive but which gets no responses steps down")
   void aLeaderWithoutAnswersStepsDown() {
     Scenario s = Scenario.of(3).elects(1).beats(1).cuts(2, 1).cuts(3, 1);
     for (int i = 0; i < 5; i++) {
@@ -167,7 +167,7 @@ final class ElectionTest {
     assertThat(role(s, 3)).isEqualTo(RoleChange.Kind.LEARNER);
   }
 
-  /// Found by the simulator (seed 1003419): a removed node named the last leader for ever.
+  /// Found by the simulator (seed 1003419): a removed node named the last leader forever.
   @Test
   void aLearnerThatHearsNoLeaderKnowsNone() {
     Membership membership =
@@ -254,7 +254,7 @@ final class ElectionTest {
   }
 
   @Test
-  @DisplayName("M9: a new leader is not deposed before a peer could answer")
+  @DisplayName("M9: a new leader is not deposed before a peer could respond")
   void aNewLeaderIsNotDeposedBeforePeersCouldAnswer() {
     Scenario s = Scenario.of(3).elects(1).losesAll();
 
@@ -332,7 +332,7 @@ final class ElectionTest {
   @Test
   @DisplayName("R4: a promise to protect the leader holds against a candidate of the own term too")
   void aVoterThatLearntOfAHigherTermStillProtectsTheLeaderItHeard() {
-    // n2 has just promised n1, in term 1, to elect no other leader. Then an answer, long under way,
+    // n2 has just promised n1, in term 1, to elect no other leader. Then a long-delayed response
     // takes it to term 2 without a vote. If it now voted, n3 could lead while n1 still trusts its
     // lease.
     Scenario s = Scenario.of(3).elects(1).beats(1);
@@ -349,7 +349,7 @@ final class ElectionTest {
   }
 
   @Test
-  @DisplayName("S7: a leader whose disk does not answer hands over")
+  @DisplayName("S7: a leader whose disk does not respond hands over")
   void aLeaderWhoseDiskDoesNotAnswerHandsOver() {
     Scenario s = Scenario.of(3).elects(1).holdsDisk(1).proposes(1, "a").deliversAll();
     for (int i = 0; i < 50 && s.raft(1).roleChange().role() == RoleChange.Kind.LEADER; i++) {

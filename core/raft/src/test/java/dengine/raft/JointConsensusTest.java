@@ -11,13 +11,13 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// Which configuration each change leads to, and which changes are refused.
+/// Which configuration each change leads to, and which changes are rejected.
 final class JointConsensusTest {
 
   private static final Membership.Member OWN = new Membership.Member("n4", 40, false, 0);
 
   /// Voters 1, 2, 3; learner 4 with everything known about it, read-only learner 5.
-  private static Membership present() {
+  private static Membership current() {
     return new Membership(List.of(1, 2, 3), List.of(), List.of(4, 5))
         .withDetails(
             Map.of(
@@ -28,8 +28,8 @@ final class JointConsensusTest {
   }
 
   private static Membership after(MembershipChange change) {
-    JointConsensus.Next next = JointConsensus.after(present(), change);
-    assertThat(next.refusal()).isEmpty();
+    JointConsensus.Next next = JointConsensus.after(current(), change);
+    assertThat(next.rejection()).isEmpty();
     return next.membership();
   }
 
@@ -38,8 +38,8 @@ final class JointConsensusTest {
         id, new Membership.Member(address, incarnation, false, replaces));
   }
 
-  private static void refused(MembershipChange change, String why) {
-    assertThat(JointConsensus.after(present(), change).refusal())
+  private static void assertRejected(MembershipChange change, String why) {
+    assertThat(JointConsensus.after(current(), change).rejection())
         .contains(new Refusal.Invalid(why));
   }
 
@@ -55,13 +55,13 @@ final class JointConsensusTest {
 
   @Test
   void aMemberThatIsAddedAgainWithTheSameDiskStaysWhatItIs() {
-    assertThat(after(add(3, "", 30, 0))).isEqualTo(present());
-    assertThat(after(add(4, "", 0, 0))).isEqualTo(present());
+    assertThat(after(add(3, "", 30, 0))).isEqualTo(current());
+    assertThat(after(add(4, "", 0, 0))).isEqualTo(current());
     assertThat(after(add(3, "elsewhere", 0, 0)).member(3))
         .isEqualTo(new Membership.Member("elsewhere", 30, false, 0));
     assertThat(after(add(4, "", 0, 2)).member(4))
         .isEqualTo(new Membership.Member("n4", 40, false, 2));
-    refused(add(3, "", 0, 2), "node 3 is a voter");
+    assertRejected(add(3, "", 0, 2), "node 3 is a voter");
   }
 
   @Test
@@ -90,15 +90,15 @@ final class JointConsensusTest {
 
   @Test
   void anAdditionThatMakesNoSenseIsRefused() {
-    refused(add(0, "", 0, 0), "node id 0, permitted: 1 or more");
-    refused(
+    assertRejected(add(0, "", 0, 0), "node id 0, permitted: 1 or more");
+    assertRejected(
         add(6, "", 0, 6),
         "node 6 cannot replace node 6, which is not another member of the cluster");
-    refused(
+    assertRejected(
         add(6, "", 0, 9),
         "node 6 cannot replace node 9, which is not another member of the cluster");
-    refused(add(6, "n3", 0, 0), "n3 is the address of node 3");
-    refused(
+    assertRejected(add(6, "n3", 0, 0), "n3 is the address of node 3");
+    assertRejected(
         add(6, "x".repeat(1025), 0, 0), "the address of node 6 has 1025 bytes, permitted: 1024");
   }
 
@@ -108,7 +108,7 @@ final class JointConsensusTest {
     Membership full = new Membership(List.of(1), List.of(), learners);
     assertThat(Membership.decode(full.encode())).isEqualTo(full);
 
-    assertThat(JointConsensus.after(full, add(2000, "", 0, 0)).refusal())
+    assertThat(JointConsensus.after(full, add(2000, "", 0, 0)).rejection())
         .contains(new Refusal.Invalid("1025 members, permitted: 1024"));
   }
 
@@ -146,8 +146,8 @@ final class JointConsensusTest {
 
   @Test
   void aVoterThatIsPromotedStaysOne() {
-    assertThat(after(new MembershipChange.Promote(List.of(1, 2)))).isEqualTo(present());
-    refused(new MembershipChange.Promote(List.of(7)), "node 7 is not a member");
+    assertThat(after(new MembershipChange.Promote(List.of(1, 2)))).isEqualTo(current());
+    assertRejected(new MembershipChange.Promote(List.of(7)), "node 7 is not a member");
   }
 
   @Test
@@ -158,8 +158,8 @@ final class JointConsensusTest {
     assertThat(next.demoted()).containsExactly(3);
     assertThat(JointConsensus.leave(next).learners()).containsExactly(3, 4, 5);
     assertThat(next.member(3)).isEqualTo(new Membership.Member("n3", 30, true, 0));
-    assertThat(after(new MembershipChange.Demote(4))).isEqualTo(present());
-    refused(new MembershipChange.Demote(7), "node 7 is not a member");
+    assertThat(after(new MembershipChange.Demote(4))).isEqualTo(current());
+    assertRejected(new MembershipChange.Demote(7), "node 7 is not a member");
   }
 
   @Test
@@ -172,7 +172,7 @@ final class JointConsensusTest {
     assertThat(next.member(3).incarnation()).as("its disk still counts").isEqualTo(30);
     assertThat(JointConsensus.leave(next).details()).containsOnlyKeys(1, 4);
     assertThat(after(new MembershipChange.Remove(List.of(4))).isJoint()).isFalse();
-    refused(new MembershipChange.Remove(List.of(3, 7)), "node 7 is not a member");
+    assertRejected(new MembershipChange.Remove(List.of(3, 7)), "node 7 is not a member");
   }
 
   @Test
@@ -184,7 +184,7 @@ final class JointConsensusTest {
             new MembershipChange.Remove(List.of(1, 2)),
             new MembershipChange.Demote(1),
             add(1, "", 11, 0))) {
-      assertThat(JointConsensus.after(alone.withDetails(Map.of(1, OWN)), change).refusal())
+      assertThat(JointConsensus.after(alone.withDetails(Map.of(1, OWN)), change).rejection())
           .as("%s", change)
           .contains(new Refusal.WouldLoseQuorum("no voter would be left"));
     }
@@ -195,11 +195,11 @@ final class JointConsensusTest {
     Membership next = after(new MembershipChange.Readdress(3, "elsewhere"));
     assertThat(next.member(3)).isEqualTo(new Membership.Member("elsewhere", 30, false, 0));
     assertThat(next.isJoint()).isFalse();
-    assertThat(after(new MembershipChange.Readdress(3, "n3"))).isEqualTo(present());
+    assertThat(after(new MembershipChange.Readdress(3, "n3"))).isEqualTo(current());
 
-    refused(new MembershipChange.Readdress(3, "n1"), "n1 is the address of node 1");
-    refused(new MembershipChange.Readdress(7, "n7"), "node 7 is not a member");
-    refused(
+    assertRejected(new MembershipChange.Readdress(3, "n1"), "n1 is the address of node 1");
+    assertRejected(new MembershipChange.Readdress(7, "n7"), "node 7 is not a member");
+    assertRejected(
         new MembershipChange.Readdress(3, "ä".repeat(513)),
         "the address of node 3 has 1026 bytes, permitted: 1024");
   }
@@ -208,25 +208,25 @@ final class JointConsensusTest {
   void noChangeLosesAMemberOrSkipsJointConsensus() {
     long seed = TestSeed.get();
     Random random = new Random(seed);
-    Membership present = present();
+    Membership current = current();
     for (int step = 0; step < 5000; step++) {
       MembershipChange change = randomChange(random);
-      JointConsensus.Next next = JointConsensus.after(present, change);
-      if (next.refusal().isEmpty()) {
-        String what = "seed " + seed + ": " + change + " after " + present;
+      JointConsensus.Next next = JointConsensus.after(current, change);
+      if (next.rejection().isEmpty()) {
+        String what = "seed " + seed + ": " + change + " after " + current;
         Membership joint = next.membership();
-        boolean votesChange = !joint.voters().equals(present.voters());
+        boolean votesChange = !joint.voters().equals(current.voters());
         assertThat(joint.isJoint()).as(what).isEqualTo(votesChange);
-        assertThat(joint.outgoing()).as(what).isEqualTo(votesChange ? present.voters() : List.of());
+        assertThat(joint.outgoing()).as(what).isEqualTo(votesChange ? current.voters() : List.of());
         assertThat(Membership.decode(joint.encode())).as(what).isEqualTo(joint);
         TreeSet<Integer> known = new TreeSet<>(joint.members());
         assertThat(known).as(what).containsAll(joint.details().keySet());
-        present = votesChange ? JointConsensus.leave(joint) : joint;
-        assertThat(present.voters()).as(what).isEqualTo(joint.voters());
-        assertThat(known).as(what).containsAll(present.members());
-        assertThat(present.members()).as(what).containsAll(joint.voters());
-        assertThat(present.members()).as(what).containsAll(joint.learners());
-        assertThat(present.members()).as(what).containsAll(joint.demoted());
+        current = votesChange ? JointConsensus.leave(joint) : joint;
+        assertThat(current.voters()).as(what).isEqualTo(joint.voters());
+        assertThat(known).as(what).containsAll(current.members());
+        assertThat(current.members()).as(what).containsAll(joint.voters());
+        assertThat(current.members()).as(what).containsAll(joint.learners());
+        assertThat(current.members()).as(what).containsAll(joint.demoted());
       }
     }
   }

@@ -50,7 +50,7 @@ final class LimitsTest {
     // when
     s.syncsOne(2);
 
-    // then: the answer confirms the last request
+    // then: the response confirms the last request
     assertThat(s.inFlight(2, 1))
         .singleElement()
         .isInstanceOfSatisfying(
@@ -266,7 +266,7 @@ final class LimitsTest {
 
   private static final long UNAPPLIED_BYTES = 200;
 
-  private static List<Refusal> refusals(Scenario s) {
+  private static List<Refusal> rejections(Scenario s) {
     return s.effects().stream()
         .filter(effect -> effect instanceof Effect.Refuse)
         .map(effect -> ((Effect.Refuse) effect).refusal())
@@ -278,11 +278,11 @@ final class LimitsTest {
   void aLeaderWhoseOwnDiskIsStuckTakesNoChangesWithoutBound() {
     Scenario s =
         Scenario.ofNewDisks(Scenario.votersUpTo(3), SmallLimits.unappliedBytes(UNAPPLIED_BYTES));
-    s.founds().elects(1).beats(1).holdsDisk(1);
+    s.bootstraps().elects(1).beats(1).holdsDisk(1);
     s.effects();
 
     int taken = 0;
-    for (; refusals(s).isEmpty(); taken++) {
+    for (; rejections(s).isEmpty(); taken++) {
       assertThat(taken).as("changes").isLessThan(100);
       s.beats(1).effects();
       s.asksFor(1, new MembershipChange.Readdress(2, "h:" + taken));
@@ -291,9 +291,9 @@ final class LimitsTest {
     assertThat(taken).isGreaterThan(1);
     assertThat(s.raft(1).load().unappliedBytes()).isBetween(2 * UNAPPLIED_BYTES, 700L);
     s.asksFor(1, new MembershipChange.Readdress(2, "h:again"));
-    assertThat(refusals(s)).containsExactly(new Refusal.Overloaded("maxUnappliedBytes"));
+    assertThat(rejections(s)).containsExactly(new Refusal.Overloaded("maxUnappliedBytes"));
     s.releasesDisk(1).beats(1).effects();
     s.asksFor(1, new MembershipChange.Readdress(2, "h:again"));
-    assertThat(refusals(s)).isEmpty();
+    assertThat(rejections(s)).isEmpty();
   }
 }

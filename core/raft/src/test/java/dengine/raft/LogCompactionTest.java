@@ -16,7 +16,7 @@ final class LogCompactionTest {
 
   /// n1 leads, n3 is cut off, and the log does not reach back to it.
   private static Scenario withoutNode3() {
-    Scenario s = Scenario.founded(3, 4).elects(1).beats(1).isolates(3);
+    Scenario s = Scenario.bootstrapped(3, 4).elects(1).beats(1).isolates(3);
     s.proposes(1, "a", "b").deliversAll().takesSnapshot(1);
     assertThat(s.raft(1).base()).isEqualTo(new Position(3, 1));
     s.effects();
@@ -58,7 +58,7 @@ final class LogCompactionTest {
   @Test
   @DisplayName("C1: a log that conflicts with the snapshot is gone when that is installed")
   void aConflictingLogIsGivenUp() {
-    Scenario s = Scenario.founded(3).elects(3).isolates(3).proposes(3, "x", "y", "z", "w", "v");
+    Scenario s = Scenario.bootstrapped(3).elects(3).isolates(3).proposes(3, "x", "y", "z", "w", "v");
     s.losesAll().passes(TIMEOUT).elects(1).proposes(1, "a").deliversAll().takesSnapshot(1);
     assertThat(s.raft(3).last().index()).isGreaterThan(s.raft(1).last().index());
 
@@ -71,7 +71,7 @@ final class LogCompactionTest {
   @Test
   @DisplayName("C2: the snapshot's configuration replaces whatever the log said")
   void theSnapshotsConfigurationReplacesTheLogs() {
-    Scenario s = Scenario.founded(3, 4, 5).elects(3).isolates(3);
+    Scenario s = Scenario.bootstrapped(3, 4, 5).elects(3).isolates(3);
     s.asksFor(3, new MembershipChange.Add(4, new Membership.Member("n4", 40, true, 0)));
     s.losesAll().passes(TIMEOUT).elects(1).cuts(1, 5);
     s.asksFor(1, new MembershipChange.Add(5, new Membership.Member("n5", 50, true, 0)));
@@ -106,7 +106,7 @@ final class LogCompactionTest {
   @Test
   @DisplayName("C4: what was handed out before the snapshot does not disturb it, or come after it")
   void entriesBeingAppliedDoNotDisturbTheSnapshot() {
-    Scenario s = Scenario.founded(3).elects(1).beats(1).holdsApplying(3);
+    Scenario s = Scenario.bootstrapped(3).elects(1).beats(1).holdsApplying(3);
     s.proposes(1, "a", "b").deliversAll().beats(1).isolates(3);
     s.proposes(1, "c", "d").deliversAll().takesSnapshot(1).effects();
 
@@ -120,7 +120,7 @@ final class LogCompactionTest {
   @Test
   @DisplayName("C5, D12: only what a durable snapshot covers, and the state machine has, goes")
   void onlyWhatASnapshotCoversGoes() {
-    Scenario s = Scenario.founded(3).elects(1).holdsApplying(1).proposes(1, "a", "b", "c");
+    Scenario s = Scenario.bootstrapped(3).elects(1).holdsApplying(1).proposes(1, "a", "b", "c");
     s.deliversAll();
     SnapshotPoint point = new SnapshotPoint(new Position(3, 1), 0, s.raft(1).membership(), 0);
     s.node(1).disk().save(point);
@@ -140,7 +140,7 @@ final class LogCompactionTest {
 
   @Test
   void theLogKeepsWhatTheHostWantsKept() {
-    Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b", "c").deliversAll();
+    Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll();
     SnapshotPoint point = s.node(1).point().orElseThrow();
     s.node(1).disk().save(point);
 
@@ -168,7 +168,7 @@ final class LogCompactionTest {
   }
 
   @Test
-  @DisplayName("C7: what comes after a snapshot stays in the log while it is under way")
+  @DisplayName("C7: what comes after a snapshot stays in the log while it is in flight")
   void theLogWaitsForASnapshotThatIsUnderWay() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
     s.proposes(1, "c", "d").deliversAll().takesSnapshot(1);
@@ -198,7 +198,7 @@ final class LogCompactionTest {
   }
 
   @Test
-  @DisplayName("C7: but not for a peer that is gone, or takes none: the log would grow for ever")
+  @DisplayName("C7: but not for a peer that is gone, or takes none: the log would grow forever")
   void theLogDoesNotWaitForAPeerThatIsGone() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3)).isolates(3);
     for (int i = 0; i < 60; i++) {
@@ -305,7 +305,7 @@ final class LogCompactionTest {
   @Test
   @DisplayName("L14: a new leader whose connection breaks does not begin with what it has not got")
   void aBrokenConnectionIsNoReasonForASnapshot() {
-    Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+    Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
     s.takesSnapshot(2).crashes(1).elects(2).effects();
 
     s.losesAll().tellsUnreachable(2, 1).starts(1).beats(2).beats(2);
@@ -317,7 +317,7 @@ final class LogCompactionTest {
   @Test
   @DisplayName("L5: a leader that contradicts what a snapshot covers stops the node")
   void aContradictionOfWhatASnapshotCoversStopsTheNode() {
-    Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+    Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
     s.takesSnapshot(2);
     Position base = s.raft(2).base();
     s.node(2).expectToFail();
@@ -344,7 +344,7 @@ final class LogCompactionTest {
   @DisplayName("L5: a snapshot that contradicts a committed entry is not acknowledged")
   void aSnapshotThatContradictsACommittedEntryStopsTheNode() {
     for (boolean compacted : List.of(false, true)) {
-      Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+      Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
       if (compacted) {
         s.takesSnapshot(2);
       }
@@ -360,7 +360,7 @@ final class LogCompactionTest {
   }
 
   @Test
-  @DisplayName("C8: a snapshot that got lost is sent again when the peer is heard from")
+  @DisplayName("C8: a snapshot that got lost is retried when the peer is heard from")
   void aSnapshotThatGotLostIsSentAgain() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
     assertThat(all(s, Effect.SendSnapshot.class)).hasSize(1);
@@ -414,9 +414,9 @@ final class LogCompactionTest {
   }
 
   @Test
-  @DisplayName("L6: a previous entry that was compacted is no conflict")
+  @DisplayName("L6: a previous entry that was compacted is not a conflict")
   void aCompactedPreviousEntryIsNoConflict() {
-    Scenario s = Scenario.founded(3).elects(1).proposes(1, "a", "b").deliversAll().beats(1);
+    Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b").deliversAll().beats(1);
     s.takesSnapshot(3).losesAll();
     List<Entry> entries = s.node(1).disk().durable().entries();
     Position previous = entries.get(0).position();

@@ -74,14 +74,14 @@ final class MembershipTest {
       byte[] longer = Arrays.copyOf(whole, whole.length + 1);
       assertThatThrownBy(() -> Membership.decode(longer))
           .isInstanceOf(IllegalArgumentException.class);
-      for (int damage = 0; damage < 200; damage++) {
-        byte[] damaged = whole.clone();
-        damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+      for (int attempt = 0; attempt < 200; attempt++) {
+        byte[] corrupt = whole.clone();
+        corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt();
         try {
-          Membership other = Membership.decode(damaged);
+          Membership other = Membership.decode(corrupt);
           assertThat(Membership.decode(other.encode())).isEqualTo(other);
-        } catch (IllegalArgumentException refused) {
-          assertThat(refused.getMessage()).isNotEmpty();
+        } catch (IllegalArgumentException rejected) {
+          assertThat(rejected.getMessage()).isNotEmpty();
         }
       }
     }
@@ -89,20 +89,20 @@ final class MembershipTest {
 
   @Test
   void anInconsistentMembershipIsRefused() {
-    refused("at least one voter", List.of(), List.of(1), List.of(), List.of());
-    refused("both voter and learner", List.of(1), List.of(), List.of(1), List.of());
-    refused("both voter and learner", List.of(1), List.of(2), List.of(2), List.of());
-    refused("demoted", List.of(1), List.of(1, 2), List.of(), List.of(1));
-    refused("demoted", List.of(1), List.of(1, 2), List.of(), List.of(3));
-    refused("duplicate", List.of(1, 1), List.of(), List.of(), List.of());
-    refused("start at 1", List.of(0), List.of(), List.of(), List.of());
+    assertRejected("at least one voter", List.of(), List.of(1), List.of(), List.of());
+    assertRejected("both voter and learner", List.of(1), List.of(), List.of(1), List.of());
+    assertRejected("both voter and learner", List.of(1), List.of(2), List.of(2), List.of());
+    assertRejected("demoted", List.of(1), List.of(1, 2), List.of(), List.of(1));
+    assertRejected("demoted", List.of(1), List.of(1, 2), List.of(), List.of(3));
+    assertRejected("duplicate", List.of(1, 1), List.of(), List.of(), List.of());
+    assertRejected("start at 1", List.of(0), List.of(), List.of(), List.of());
     assertThatThrownBy(
             () -> Membership.of(1).withDetails(Map.of(2, new Membership.Member("a", 1, false, 0))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("details of [2]");
   }
 
-  private static void refused(
+  private static void assertRejected(
       String why,
       List<Integer> voters,
       List<Integer> outgoing,

@@ -15,7 +15,7 @@ final class ProgressTest {
 
   @Test
   @DisplayName(
-      "L7: a conflict at what the peer acknowledged is not answered at once, again and again")
+      "L7: a conflict at what the peer acknowledged does not cause endless immediate retries")
   void aPeerThatDeniesWhatItAcknowledgedIsNotAskedInALoop() {
     Scenario s = Scenario.of(3).elects(1).proposes(1, "a").deliversAll();
     Message.Replicate last = replicateTo2(s);
@@ -68,7 +68,7 @@ final class ProgressTest {
         inflight.removeIf(last -> last <= acknowledged);
         assertThat(peer.match()).as("seed %d", seed).isEqualTo(match);
         assertThat(peer.next()).as("seed %d", seed).isEqualTo(next);
-        assertThat(peer.hasUnanswered()).as("seed %d", seed).isEqualTo(!inflight.isEmpty());
+        assertThat(peer.isAwaitingResponse()).as("seed %d", seed).isEqualTo(!inflight.isEmpty());
         assertThat(peer.windowIsFull(options))
             .as("seed %d", seed)
             .isEqualTo(inflight.size() >= messages);

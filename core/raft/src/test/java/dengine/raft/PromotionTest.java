@@ -24,7 +24,7 @@ final class PromotionTest {
 
   private static Scenario ledByNode1(RaftOptions options, int voters, Integer... spares) {
     return Scenario.ofNewDisks(Scenario.votersUpTo(voters), options, spares)
-        .founds()
+        .bootstraps()
         .elects(1)
         .beats(1);
   }
@@ -40,7 +40,7 @@ final class PromotionTest {
     return s.raft(1).membership().voters();
   }
 
-  private static Optional<Refusal> refusal(Scenario s) {
+  private static Optional<Refusal> rejection(Scenario s) {
     return s.effects().stream()
         .filter(e -> e instanceof Effect.Refuse)
         .map(e -> ((Effect.Refuse) e).refusal())
@@ -64,20 +64,20 @@ final class PromotionTest {
   void aLearnerThatIsSilentOrBehindIsNotPromotedByHand() {
     Scenario s = ledByNode1(AT_ONCE, 3, 4).isolates(4).asksFor(1, add(4, true, 0)).deliversAll();
     for (int i = 0; i < 6; i++) {
-      s.beats(1).deliversAll(); // longer than an election timeout: the leader has heard who answers
+      s.beats(1).deliversAll(); // longer than an election timeout: the leader knows who responds
     }
     s.effects();
     s.asksFor(1, new MembershipChange.Promote(List.of(4)));
-    assertThat(refusal(s)).contains(new Refusal.WouldLoseQuorum("node 4 is not responding"));
+    assertThat(rejection(s)).contains(new Refusal.WouldLoseQuorum("node 4 is not responding"));
     settles(s.heals()).holdsDisk(4).proposes(1, "a", "b").deliversAll().effects();
 
     s.asksFor(1, new MembershipChange.Promote(List.of(4)));
 
-    assertThat(refusal(s))
+    assertThat(rejection(s))
         .contains(
             new Refusal.WouldLoseQuorum("node 4 is 2 entries behind, at most 0 are permitted"));
     s.releasesDisk(4).deliversAll().asksFor(1, new MembershipChange.Promote(List.of(4)));
-    assertThat(refusal(s)).isEmpty();
+    assertThat(rejection(s)).isEmpty();
     assertThat(voters(s)).containsExactly(1, 2, 3, 4);
   }
 
@@ -92,7 +92,7 @@ final class PromotionTest {
 
     s.asksFor(1, new MembershipChange.Promote(List.of(4)));
 
-    assertThat(refusal(s))
+    assertThat(rejection(s))
         .contains(
             new Refusal.WouldLoseQuorum("node 4 does not have the configuration at index 4 yet"));
     assertThat(voters(s)).containsExactly(1, 2, 3);
@@ -108,7 +108,7 @@ final class PromotionTest {
 
     s.asksFor(1, new MembershipChange.Promote(List.of(1, 2)));
 
-    assertThat(refusal(s)).isEmpty();
+    assertThat(rejection(s)).isEmpty();
     assertThat(s.raft(1).membershipIndex()).isZero();
   }
 

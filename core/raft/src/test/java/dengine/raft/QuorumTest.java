@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 final class QuorumTest {
 
   private static final int MEMBERS = 6;
-  private static final List<Quorum.Answer> ANSWERS = List.of(Quorum.Answer.values());
+  private static final List<Quorum.Response> RESPONSES = List.of(Quorum.Response.values());
 
   @Test
   @DisplayName("L11: what a majority reached, by trying every set of voters")
@@ -42,31 +42,31 @@ final class QuorumTest {
   }
 
   @Test
-  @DisplayName("L11: won and lost, by trying every way in which missing answers could still come")
+  @DisplayName("L11: won and lost, by trying every way in which missing responses could still come")
   void wonAndLostAreWhatTheMissingAnswersCannotChange() {
     long seed = seed();
     Random random = new Random(seed);
     for (int round = 0; round < 3000; round++) {
       Membership membership = membership(random);
-      Map<Integer, Quorum.Answer> answers = new HashMap<>();
+      Map<Integer, Quorum.Response> responses = new HashMap<>();
       List<Integer> granted = new ArrayList<>();
       List<Integer> possible = new ArrayList<>();
       for (int member : membership.members()) {
-        Quorum.Answer answer = ANSWERS.get(random.nextInt(ANSWERS.size()));
-        answers.put(member, answer);
-        if (answer == Quorum.Answer.GRANTED) {
+        Quorum.Response response = RESPONSES.get(random.nextInt(RESPONSES.size()));
+        responses.put(member, response);
+        if (response == Quorum.Response.GRANTED) {
           granted.add(member);
         }
-        if (answer != Quorum.Answer.DENIED) {
+        if (response != Quorum.Response.DENIED) {
           possible.add(member);
         }
       }
 
-      assertThat(Quorum.won(membership, answers::get))
-          .as("seed %d: %s %s", seed, membership, answers)
+      assertThat(Quorum.won(membership, responses::get))
+          .as("seed %d: %s %s", seed, membership, responses)
           .isEqualTo(isQuorum(membership, granted));
-      assertThat(Quorum.lost(membership, answers::get))
-          .as("seed %d: %s %s", seed, membership, answers)
+      assertThat(Quorum.lost(membership, responses::get))
+          .as("seed %d: %s %s", seed, membership, responses)
           .isEqualTo(!isQuorum(membership, possible));
     }
   }

@@ -21,7 +21,7 @@ final class ReadIndexTest {
 
   @Test
   @DisplayName(
-      "R1: no read before an entry of the own term is committed; it waits and is not refused")
+      "R1: no read before an entry of the own term is committed; it waits and is not rejected")
   void aReadWaitsForAnEntryOfTheOwnTerm() {
     Scenario s = Scenario.of(3).elects(1).proposes(1, "a").deliversAll();
     s.crashes(1).cuts(2, 3).passes(TIMEOUT).heals().timesOut(2);
@@ -48,7 +48,7 @@ final class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("R2: an answer to an earlier round confirms nothing")
+  @DisplayName("R2: a response to an earlier round confirms nothing")
   void anAnswerToAnEarlierRoundConfirmsNothing() {
     Scenario s = Scenario.of(3).elects(1).beats(1).reads(1, "r1").deliversAll().reads(1, "r2");
     s.losesAll().effects();
@@ -93,7 +93,7 @@ final class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("R2: a read of a leader that was deposed meanwhile is refused")
+  @DisplayName("R2: a read of a leader that was deposed meanwhile is rejected")
   void aReadOfADeposedLeaderIsRefused() {
     Scenario s = Scenario.of(3).elects(1).beats(1).isolates(1).reads(1, "r");
     s.passes(TIMEOUT).elects(2).heals().effects();
@@ -228,7 +228,7 @@ final class ReadIndexTest {
     }
   }
 
-  private static boolean isNamed(Effect.Refuse refuse, String name) {
-    return refuse.ticket().equals(new Scenario.Name(name));
+  private static boolean isNamed(Effect.Refuse rejection, String name) {
+    return rejection.ticket().equals(new Scenario.Name(name));
   }
 }

@@ -28,7 +28,7 @@ final class ReconfigurationTest {
   }
 
   /// Why the last thing that was asked for is not done; empty if it is.
-  private static Optional<Refusal> refusal(Scenario s) {
+  private static Optional<Refusal> rejection(Scenario s) {
     Optional<Refusal> last = Optional.empty();
     for (Effect effect : s.effects()) {
       if (effect instanceof Effect.Refuse(Ticket unusedTicket, Refusal why)) {
@@ -41,7 +41,7 @@ final class ReconfigurationTest {
   }
 
   private static Scenario ledByNode1(int voters, Integer... spares) {
-    return Scenario.founded(voters, spares).elects(1).beats(1);
+    return Scenario.bootstrapped(voters, spares).elects(1).beats(1);
   }
 
   private static void beatsForALongTime(Scenario s) {
@@ -54,30 +54,30 @@ final class ReconfigurationTest {
   @Test
   @DisplayName("M1: no change before an entry of the leader's own term is committed")
   void nothingChangesBeforeAnEntryOfTheOwnTermIsCommitted() {
-    Scenario s = Scenario.founded(3, 4).timesOut(1);
+    Scenario s = Scenario.bootstrapped(3, 4).timesOut(1);
     s.delivers(1, 2).delivers(2, 1).delivers(1, 2).delivers(2, 1);
     assertThat(role(s, 1)).isEqualTo(RoleChange.Kind.LEADER);
 
     s.asksFor(1, add(4));
 
-    assertThat(refusal(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
+    assertThat(rejection(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
     s.deliversAll().asksFor(1, add(4));
-    assertThat(refusal(s)).isEmpty();
+    assertThat(rejection(s)).isEmpty();
   }
 
   @Test
   @DisplayName("M7: a voter that did not elect the new leader does not count as silent at once")
   void aNewLeaderFirstHearsWhoAnswers() {
-    Scenario s = Scenario.founded(3).timesOut(1);
+    Scenario s = Scenario.bootstrapped(3).timesOut(1);
     while (s.raft(1).commit() == 0) {
       s.delivers(1, 2).delivers(2, 1);
     }
 
     s.asksFor(1, remove(2));
 
-    assertThat(refusal(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
+    assertThat(rejection(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
     s.deliversAll().asksFor(1, remove(2));
-    assertThat(refusal(s)).isEmpty();
+    assertThat(rejection(s)).isEmpty();
   }
 
   @Test
@@ -87,7 +87,7 @@ final class ReconfigurationTest {
 
     s.asksFor(1, add(5));
 
-    assertThat(refusal(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
+    assertThat(rejection(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
     assertThat(s.raft(1).membership().learners()).containsExactly(4);
     s.deliversAll().asksFor(1, add(5));
     assertThat(s.raft(1).membership().learners()).containsExactly(4, 5);
@@ -100,11 +100,11 @@ final class ReconfigurationTest {
     assertThat(s.raft(1).membership().isJoint()).isTrue();
     s.effects();
     s.asksFor(1, add(4));
-    assertThat(refusal(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
+    assertThat(rejection(s)).containsInstanceOf(Refusal.ChangeInProgress.class);
 
     s.deliversAll().isolates(2).proposes(1, "a").transfers(1, 2).asksFor(1, add(4));
 
-    assertThat(refusal(s)).contains(new Refusal.Transferring(2));
+    assertThat(rejection(s)).contains(new Refusal.Transferring(2));
   }
 
   @Test
@@ -113,17 +113,17 @@ final class ReconfigurationTest {
     s.effects();
 
     s.transfers(1, 1);
-    assertThat(refusal(s)).contains(new Refusal.Invalid("node 1 is already the leader"));
+    assertThat(rejection(s)).contains(new Refusal.Invalid("node 1 is already the leader"));
     s.transfers(1, 4);
-    assertThat(refusal(s))
+    assertThat(rejection(s))
         .contains(new Refusal.Invalid("node 4 is not a voter; the voters are 1, 2, 3"));
     s.transfers(1, 9);
-    assertThat(refusal(s))
+    assertThat(rejection(s))
         .contains(
             new Refusal.Invalid("node 9 is not a member of the cluster; the voters are 1, 2, 3"));
     Scenario alone = ledByNode1(1);
     alone.transfers(1, 0);
-    assertThat(refusal(alone))
+    assertThat(rejection(alone))
         .contains(new Refusal.Invalid("node 1 is the only voter, so no other node can lead"));
   }
 
@@ -131,7 +131,7 @@ final class ReconfigurationTest {
   void onlyALeaderChangesMembers() {
     Scenario s = ledByNode1(3, 4).asksFor(2, add(4));
 
-    assertThat(refusal(s)).contains(new Refusal.NotLeader(1));
+    assertThat(rejection(s)).contains(new Refusal.NotLeader(1));
   }
 
   @Test
@@ -222,7 +222,7 @@ final class ReconfigurationTest {
   }
 
   @Test
-  @DisplayName("M6: reads do not wait for the answer of a voter that has left")
+  @DisplayName("M6: reads do not wait for a response from a voter that has left")
   void aReadThatWaitedForAVoterThatLeftIsServed() {
     Scenario s = ledByNode1(2).reads(1, "r").loses(1, 2);
     s.asksFor(1, remove(2)).effects();
@@ -247,7 +247,7 @@ final class ReconfigurationTest {
   }
 
   @Test
-  @DisplayName("M7: of two voters one can go, and what it knew is not needed to go on")
+  @DisplayName("M7: of two voters one can go, and what it knew is not needed to continue")
   void ofTwoVotersOneCanGo() {
     Scenario s = ledByNode1(2).asksFor(1, remove(1)).deliversAll();
 
@@ -260,7 +260,7 @@ final class ReconfigurationTest {
   @DisplayName("M7: the last voter stays")
   void theLastVoterStays() {
     Scenario s = ledByNode1(1).asksFor(1, remove(1));
-    assertThat(refusal(s)).contains(new Refusal.WouldLoseQuorum("no voter would be left"));
+    assertThat(rejection(s)).contains(new Refusal.WouldLoseQuorum("no voter would be left"));
   }
 
   @Test
@@ -271,12 +271,12 @@ final class ReconfigurationTest {
 
     s.asksFor(1, remove(2));
 
-    assertThat(refusal(s))
+    assertThat(rejection(s))
         .contains(
             new Refusal.WouldLoseQuorum(
                 "of the new voters [1, 3], [3] are not responding or are far behind"));
     s.asksFor(1, remove(3));
-    assertThat(refusal(s)).as("the other two are enough").isEmpty();
+    assertThat(rejection(s)).as("the other two are enough").isEmpty();
   }
 
   @Test
@@ -395,11 +395,11 @@ final class ReconfigurationTest {
   void anotherNodeDoesNotGetTheIdOfAMemberThatAnswers() {
     Scenario s = addressed();
 
-    assertThat(refusal(s, add(2, "x:2", ANOTHER_DISK)))
+    assertThat(rejection(s, add(2, "x:2", ANOTHER_DISK)))
         .isInstanceOfSatisfying(
             Refusal.ChangeInProgress.class,
             why -> assertThat(why.what()).contains("node 2 at h:2", "is responding"));
-    assertThat(refusal(s, add(1, "x:1", ANOTHER_DISK)))
+    assertThat(rejection(s, add(1, "x:1", ANOTHER_DISK)))
         .isInstanceOf(Refusal.ChangeInProgress.class);
     introduces(s, 2, "x:2");
 
@@ -435,10 +435,10 @@ final class ReconfigurationTest {
   void addingAMemberAgainDoesNotMoveIt() {
     Scenario s = addressed();
 
-    assertThat(refusal(s, add(2, "x:2", 0)))
+    assertThat(rejection(s, add(2, "x:2", 0)))
         .isInstanceOfSatisfying(
             Refusal.Invalid.class, why -> assertThat(why.why()).contains("readdress"));
-    assertThat(refusal(s, add(1, "x:1", 0))).isInstanceOf(Refusal.Invalid.class);
+    assertThat(rejection(s, add(1, "x:1", 0))).isInstanceOf(Refusal.Invalid.class);
     assertThat(s.raft(1).membership().member(2).address()).isEqualTo("h:2");
   }
 
@@ -448,7 +448,7 @@ final class ReconfigurationTest {
 
   /// Three nodes with addresses, led by the first.
   private static Scenario addressed() {
-    Scenario s = Scenario.founded(3).elects(1).beats(1);
+    Scenario s = Scenario.bootstrapped(3).elects(1).beats(1);
     for (int id = 1; id <= 3; id++) {
       s.asksFor(1, new MembershipChange.Readdress(id, "h:" + id)).deliversAll().beats(1);
     }
@@ -460,7 +460,7 @@ final class ReconfigurationTest {
     return new MembershipChange.Add(id, new Membership.Member(address, incarnation, false, 0));
   }
 
-  private static Refusal refusal(Scenario s, MembershipChange change) {
+  private static Refusal rejection(Scenario s, MembershipChange change) {
     s.effects();
     s.asksFor(1, change);
     return s.effects().stream()

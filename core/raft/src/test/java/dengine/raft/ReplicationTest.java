@@ -140,7 +140,7 @@ final class ReplicationTest {
   }
 
   @Test
-  @DisplayName("L8: an answer to another session or an earlier term acknowledges nothing")
+  @DisplayName("L8: a response to another session or an earlier term acknowledges nothing")
   void anAnswerToAnotherSessionIsIgnored() {
     Scenario s = Scenario.of(3).elects(1).isolates(2).isolates(3).proposes(1, "a");
     long session = 1; // n2's: sessions count up from 1, in the order of the peers
@@ -152,7 +152,7 @@ final class ReplicationTest {
   }
 
   @Test
-  @DisplayName("L7: an answer that was overtaken does not move a peer back")
+  @DisplayName("L7: a response that was overtaken does not move a peer back")
   void anOvertakenConflictDoesNotMoveAPeerBack() {
     Scenario s = Scenario.of(3).elects(1).proposes(1, "a", "b").deliversAll();
     s.effects();
@@ -189,7 +189,7 @@ final class ReplicationTest {
   }
 
   @Test
-  @DisplayName("L14: answered heartbeats do not hide that entries get lost")
+  @DisplayName("L14: acknowledged heartbeats do not hide that entries get lost")
   void answeredHeartbeatsDoNotHideThatEntriesGetLost() {
     Scenario s = Scenario.of(3).elects(1).beats(1).proposes(1, "a").loses(1, 2).deliversAll();
 
@@ -199,7 +199,7 @@ final class ReplicationTest {
   }
 
   @Test
-  @DisplayName("L14: a broken connection is probed anew, and what was lost is sent again")
+  @DisplayName("L14: a broken connection is probed again, and what was lost is retried")
   void aBrokenConnectionIsProbedAnew() {
     Scenario s = Scenario.of(3).elects(1).beats(1).proposes(1, "a").loses(1, 2).deliversAll();
 
@@ -210,7 +210,7 @@ final class ReplicationTest {
 
   @Test
   @DisplayName(
-      "A1: a refused proposal is not in the log, an accepted one is where it was said to be")
+      "A1: a rejected proposal is not in the log, an accepted one is where it was said to be")
   void aProposalIsAcceptedOrRefused() {
     Scenario s = new Scenario(Scenario.votersUpTo(3), SmallLimits.unappliedBytes(200));
     s.elects(1).isolates(1).effects();
@@ -218,14 +218,14 @@ final class ReplicationTest {
     s.proposes(1, values(10));
 
     List<Effect> effects = s.effects();
-    long refused = effects.stream().filter(e -> e instanceof Effect.Refuse).count();
+    long rejected = effects.stream().filter(e -> e instanceof Effect.Refuse).count();
     List<Long> accepted =
         effects.stream()
             .filter(e -> e instanceof Effect.Accept)
             .map(e -> ((Effect.Accept) e).position().index())
             .toList();
-    assertThat(refused).isPositive();
-    assertThat(accepted.size() + refused).isEqualTo(10);
+    assertThat(rejected).isPositive();
+    assertThat(accepted.size() + rejected).isEqualTo(10);
     assertThat(s.raft(1).last().index()).isEqualTo(accepted.getLast());
   }
 

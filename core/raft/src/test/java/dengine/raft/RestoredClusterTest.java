@@ -22,7 +22,7 @@ final class RestoredClusterTest {
   private final SnapshotPoint backup = s.node(1).point().orElseThrow();
 
   private static Scenario original(int size) {
-    return Scenario.founded(size).elects(1).proposes(1, "a").deliversAll().beats(1);
+    return Scenario.bootstrapped(size).elects(1).proposes(1, "a").deliversAll().beats(1);
   }
 
   /// A new disk with the backup on it.
@@ -41,7 +41,7 @@ final class RestoredClusterTest {
 
   private void restoredAndLedByNode1() {
     restoresAll();
-    s.founds().elects(1).beats(1);
+    s.bootstraps().elects(1).beats(1);
   }
 
   private void settles() {
@@ -54,13 +54,13 @@ final class RestoredClusterTest {
   private void interruptsBootstrap(int size, int survivors) {
     s = original(size);
     IntStream.rangeClosed(1, size).forEach(this::restores);
-    s.losesAll().founds();
+    s.losesAll().bootstraps();
     IntStream.rangeClosed(survivors + 1, size).forEach(this::restores);
   }
 
   private void introduces() {
     for (int i = 0; i < 4; i++) {
-      s.passes(TIMEOUT.dividedBy(2)).founds();
+      s.passes(TIMEOUT.dividedBy(2)).bootstraps();
     }
   }
 
@@ -129,10 +129,10 @@ final class RestoredClusterTest {
   @Test
   void aRestoredClusterServesOnceAllItsMembersHaveAgreedOnTheirDisks() {
     restoresAll();
-    s.crashes(3).founds().passes(TIMEOUT).founds();
+    s.crashes(3).bootstraps().passes(TIMEOUT).bootstraps();
     assertThat(s.raft(1).isRecognised()).isFalse();
 
-    s.starts(3).passes(TIMEOUT).founds();
+    s.starts(3).passes(TIMEOUT).bootstraps();
     s.elects(1).proposes(1, "b").deliversAll();
 
     assertThat(s.raft(1).commit()).isEqualTo(4);

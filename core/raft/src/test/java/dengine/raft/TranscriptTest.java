@@ -39,7 +39,7 @@ final class TranscriptTest {
   }
 
   /// Figure 8 of the paper: an entry on a majority, but of an earlier term, may still be
-  /// overwritten, so it counts as committed only with an entry of the present term after it (rule
+  /// overwritten, so it counts as committed only with an entry of the current term after it (rule
   /// L1).
   @Test
   void figure8() {

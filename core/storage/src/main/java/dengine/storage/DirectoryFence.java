@@ -52,8 +52,8 @@ final class DirectoryFence {
     }
   }
 
-  /// Writes the note if possible. A directory on a full disk has no room for it, and must be fenced
-  /// all the same.
+  /// Writes the note if possible. A directory on a full disk has no space for it, and must be
+  /// fenced all the same.
   private static void note(Disk disk, Path directory, String into) {
     Path note = directory.resolve(NOTE);
     try {
@@ -73,10 +73,10 @@ final class DirectoryFence {
     }
   }
 
-  /// Refuses a fenced directory. Other directories without an identity pass.
+  /// Rejects a fenced directory. Other directories without an identity pass.
   ///
   /// @param found the files in it
-  static void refuse(Disk disk, Path directory, List<Path> found) {
+  static void rejectIfFenced(Disk disk, Path directory, List<Path> found) {
     if (found.contains(directory.resolve(IDENTITY))) {
       Path note = directory.resolve(NOTE);
       throw new StorageException.Fenced(directory, found.contains(note) ? read(disk, note) : "");

@@ -58,7 +58,7 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public Optional<Membership> founders() {
-    return stored.flatMap(IdentityFile::founders);
+    return stored.flatMap(IdentityFile::initialMembers);
   }
 
   @Override
@@ -93,7 +93,7 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public void reincarnate(long incarnation) {
-    IdentityFile before = present();
+    IdentityFile before = current();
     if (before.restored().isEmpty()) {
       throw new IllegalStateException(
           "the directory does not hold a restored backup that is waiting for cluster "
@@ -103,27 +103,27 @@ final class FileMetaStore implements MetaStore {
   }
 
   @Override
-  public void found(Membership founders) {
-    IdentityFile before = present();
-    if (before.founders().isPresent()) {
+  public void found(Membership initialMembers) {
+    IdentityFile before = current();
+    if (before.initialMembers().isPresent()) {
       throw new IllegalStateException(
-          "the cluster was already bootstrapped with " + before.founders().get());
+          "the cluster was already bootstrapped with " + before.initialMembers().get());
     }
     replace(
         new IdentityFile(
-            before.owner(), before.incarnation(), Optional.of(founders), Optional.empty()));
+            before.owner(), before.incarnation(), Optional.of(initialMembers), Optional.empty()));
   }
 
   @Override
   public void recordVersion(ClusterVersion version) {
     hasVersion |=
-        !version.equals(ClusterVersion.OLDEST) || present().withFormatOfMembers().versioned();
+        !version.equals(ClusterVersion.OLDEST) || current().withFormatOfMembers().versioned();
     setVersioned(hasVersion || quarantine().isPresent());
   }
 
   private void setVersioned(boolean versioned) {
-    if (versioned != present().versioned()) {
-      write(present().withVersioned(versioned));
+    if (versioned != current().versioned()) {
+      write(current().withVersioned(versioned));
     }
   }
 
@@ -185,12 +185,12 @@ final class FileMetaStore implements MetaStore {
         : Optional.empty();
   }
 
-  private IdentityFile present() {
+  private IdentityFile current() {
     return stored.orElseThrow(() -> new IllegalStateException("there is no identity yet"));
   }
 
   private void replace(IdentityFile changed) {
-    write(changed.withVersioned(changed.versioned() || present().versioned()));
+    write(changed.withVersioned(changed.versioned() || current().versioned()));
   }
 
   private void write(IdentityFile after) {

@@ -88,7 +88,7 @@ public final class FileStorageEngine implements StorageEngine {
   /// The same as [#open] without a log line about what recovery cut.
   static FileStorageEngine recover(Path directory, Identity expected, StorageOptions options) {
     Disk disk = options.disk();
-    refuseEtcd(disk, directory);
+    rejectEtcd(disk, directory);
     Closeable lock = lock(disk, directory);
     try {
       List<Path> found = disk.list(directory);
@@ -99,16 +99,16 @@ public final class FileStorageEngine implements StorageEngine {
               : Optional.empty();
       List<Path> logFiles = logFiles(found);
       if (identity.isEmpty()) {
-        DirectoryFence.refuse(disk, directory, found);
-        refuseForeign(found, logFiles);
-        refuseUsedLog(directory, expected, options, logFiles);
+        DirectoryFence.rejectIfFenced(disk, directory, found);
+        rejectForeign(found, logFiles);
+        rejectUsedLog(directory, expected, options, logFiles);
       }
       BackgroundDeletion deletion = new BackgroundDeletion(directory, options);
       FileSnapshotStore snapshots =
           new FileSnapshotStore(directory, expected, options, deletion, found);
       if (identity.isPresent()) {
         requireLog(directory, logFiles);
-        refuseDamaged(directory, expected, options, logFiles, snapshots);
+        rejectCorruptSnapshot(directory, expected, options, logFiles, snapshots);
       }
       deleteLeftovers(disk, found);
       requireWritable(disk, directory);
@@ -239,7 +239,7 @@ public final class FileStorageEngine implements StorageEngine {
     return identity;
   }
 
-  /// Refuses a directory that has an identity and no log: its files were lost.
+  /// Rejects a directory that has an identity and no log: its files were lost.
   static void requireLog(Path directory, List<Path> logFiles) {
     if (logFiles.isEmpty()) {
       Path first = directory.resolve(SegmentFiles.name(1));
@@ -247,9 +247,9 @@ public final class FileStorageEngine implements StorageEngine {
     }
   }
 
-  /// Refuses logs and snapshots without an identity: another program wrote them, or the identity
-  /// was lost.
-  private static void refuseForeign(List<Path> found, List<Path> logFiles) {
+  /// Rejects logs and snapshots without an identity: another application wrote them, or the
+  /// identity was lost.
+  private static void rejectForeign(List<Path> found, List<Path> logFiles) {
     for (Path file : found) {
       String name = String.valueOf(file.getFileName());
       boolean isData =
@@ -267,9 +267,9 @@ public final class FileStorageEngine implements StorageEngine {
     }
   }
 
-  /// Refuses to bootstrap in etcd's data directory, where an empty store would look like data loss.
+  /// Rejects etcd's data directory, where bootstrapping an empty store would look like data loss.
   /// Runs before the lock file is created, so that the directory stays as it is.
-  private static void refuseEtcd(Disk disk, Path directory) {
+  private static void rejectEtcd(Disk disk, Path directory) {
     if (contains(disk, directory, IdentityFile.NAME)) {
       return;
     }
@@ -296,9 +296,9 @@ public final class FileStorageEngine implements StorageEngine {
     }
   }
 
-  /// Refuses a log file with changes in it but no identity beside it. An unused one is what a crash
-  /// leaves while a directory is set up.
-  private static void refuseUsedLog(
+  /// Rejects a log file with changes in it but no identity file next to it. An unused one is what a
+  /// crash leaves while a directory is set up.
+  private static void rejectUsedLog(
       Path directory, Identity expected, StorageOptions options, List<Path> logFiles) {
     if (logFiles.isEmpty()) {
       return;
@@ -314,27 +314,27 @@ public final class FileStorageEngine implements StorageEngine {
         "only its own format");
   }
 
-  /// A node does not start beside a damaged newest snapshot: the disk lost bytes that were synced,
-  /// and the operator should know. Where nothing is lost by it, the error says how to go on.
-  private static void refuseDamaged(
+  /// A node does not start if its newest snapshot is corrupt: the disk lost bytes that were synced,
+  /// and the operator should know. If no data is lost, the error explains how to recover.
+  private static void rejectCorruptSnapshot(
       Path directory,
       Identity expected,
       StorageOptions options,
       List<Path> logFiles,
       FileSnapshotStore snapshots) {
     Optional<DamagedSnapshot> newest =
-        snapshots.damaged().stream()
+        snapshots.corruptSnapshots().stream()
             .filter(it -> SnapshotCoverage.isNewest(it, snapshots.list()))
             .findFirst();
     if (newest.isEmpty()) {
-      snapshots.damaged().forEach(FileStorageEngine::warn);
+      snapshots.corruptSnapshots().forEach(FileStorageEngine::warn);
       return;
     }
     RecoveredLog found;
     try (ReadOnlyLog log = new ReadOnlyLog(options.disk(), directory, expected, logFiles)) {
       found = log.recovered().log();
     }
-    throw SnapshotCoverage.refusal(newest.get(), found, snapshots.list());
+    throw SnapshotCoverage.startupError(newest.get(), found, snapshots.list());
   }
 
   private static void warn(DamagedSnapshot older) {

@@ -22,22 +22,22 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param owner the node that the directory belongs to
 /// @param incarnation the random number the directory was set up with, not 0
-/// @param founders the members the cluster was bootstrapped with
+/// @param initialMembers the members the cluster was bootstrapped with
 /// @param restored the members for which a backup was restored, until they have bootstrapped their
 ///     cluster
 /// @param versioned whether the directory may hold a cluster version or a quarantine
 record IdentityFile(
     Identity owner,
     long incarnation,
-    Optional<Membership> founders,
+    Optional<Membership> initialMembers,
     Optional<Membership> restored,
     boolean versioned) {
 
   static final String NAME = "IDENTITY";
   static final String TEMPORARY = "IDENTITY.tmp";
 
-  /// The format of a versioned directory. The file looks the same, but releases up to 0.2.0 refuse
-  /// the number before they read anything else.
+  /// The format of a versioned directory. The file looks the same, but releases up to 0.2.0 reject
+  /// the format number before they read anything else.
   private static final int VERSIONED_FORMAT = 3;
 
   /// Enough for some thousand members with their addresses.
@@ -57,7 +57,7 @@ record IdentityFile(
     if (incarnation == 0) {
       throw new IllegalArgumentException("the incarnation must not be 0");
     }
-    if (founders.isPresent() && restored.isPresent()) {
+    if (initialMembers.isPresent() && restored.isPresent()) {
       throw new IllegalArgumentException(
           "an identity cannot have both initial members and restored members");
     }
@@ -67,25 +67,25 @@ record IdentityFile(
   IdentityFile(
       Identity owner,
       long incarnation,
-      Optional<Membership> founders,
+      Optional<Membership> initialMembers,
       Optional<Membership> restored) {
     this(
         owner,
         incarnation,
-        founders,
+        initialMembers,
         restored,
-        founders
+        initialMembers
             .or(() -> restored)
             .filter(members -> !members.version().equals(ClusterVersion.OLDEST))
             .isPresent());
   }
 
   IdentityFile withFormatOfMembers() {
-    return new IdentityFile(owner, incarnation, founders, restored);
+    return new IdentityFile(owner, incarnation, initialMembers, restored);
   }
 
   IdentityFile withVersioned(boolean now) {
-    return new IdentityFile(owner, incarnation, founders, restored, now);
+    return new IdentityFile(owner, incarnation, initialMembers, restored, now);
   }
 
   /// Reads the identity of a directory; the file must exist.
@@ -117,7 +117,7 @@ record IdentityFile(
             owner.clusterId(),
             owner.nodeId(),
             incarnation);
-    text += line("founders", founders) + line("restored", restored);
+    text += line("founders", initialMembers) + line("restored", restored);
     return text + String.format(Locale.ROOT, "checksum %08x\n", checksum(text));
   }
 

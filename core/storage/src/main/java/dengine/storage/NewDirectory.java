@@ -134,7 +134,7 @@ public final class NewDirectory {
   /// system. The state must be the same for all members.
   ///
   /// @param index the index that the state has reached, at least 1
-  /// @param time its cluster time in milliseconds. Members refuse to form a cluster if their
+  /// @param time its cluster time in milliseconds. Members do not form a cluster if their
   ///     indexes or times differ
   public static void create(
       StorageOptions options,

@@ -68,7 +68,7 @@ public final class OfflineDirectory implements AutoCloseable {
     this.directory = directory;
     this.lock = lock;
     if (!found.contains(directory.resolve(IdentityFile.NAME))) {
-      DirectoryFence.refuse(disk, directory, found);
+      DirectoryFence.rejectIfFenced(disk, directory, found);
     }
     identity = IdentityFile.read(disk, directory);
     StorageOptions options = StorageOptions.DEFAULT.withDisk(disk);
@@ -79,9 +79,9 @@ public final class OfflineDirectory implements AutoCloseable {
     log = new ReadOnlyLog(disk, directory, identity.owner(), files);
     try {
       RecoveredLog recovered = log.recovered().log();
-      if (!snapshots.damaged().isEmpty()
+      if (!snapshots.corruptSnapshots().isEmpty()
           && !SnapshotCoverage.isCovered(recovered, snapshots.list())) {
-        throw snapshots.damaged().getFirst().damage();
+        throw snapshots.corruptSnapshots().getFirst().damage();
       }
       SnapshotCoverage.require(directory, recovered, snapshots.list());
     } catch (StorageException e) {
@@ -138,12 +138,12 @@ public final class OfflineDirectory implements AutoCloseable {
     return new Inspection(
         identity.owner(),
         identity.incarnation(),
-        identity.founders(),
+        identity.initialMembers(),
         log.recovered(),
         List.copyOf(files),
         log.cut(),
         snapshots.list(),
-        snapshots.damaged());
+        snapshots.corruptSnapshots());
   }
 
   /// Reads entries from the log, see [dengine.engine.spi.LogStore#read].
@@ -202,7 +202,7 @@ public final class OfflineDirectory implements AutoCloseable {
   public Optional<SnapshotFile> newestIntact() {
     RecoveredLog found = log.recovered().log();
     List<Snapshot> left = new ArrayList<>(snapshots.list());
-    List<DamagedSnapshot> damaged = new ArrayList<>(snapshots.damaged());
+    List<DamagedSnapshot> corrupt = new ArrayList<>(snapshots.corruptSnapshots());
     @Nullable SnapshotFile intact = null;
     while (intact == null && !left.isEmpty()) {
       Position position = left.getLast().point().position();
@@ -213,11 +213,11 @@ public final class OfflineDirectory implements AutoCloseable {
         intact = file;
       } catch (StorageException.Corrupt e) {
         file.close();
-        damaged.add(new DamagedSnapshot(position, e));
+        corrupt.add(new DamagedSnapshot(position, e));
         left.removeLast();
       }
     }
-    for (DamagedSnapshot one : damaged) {
+    for (DamagedSnapshot one : corrupt) {
       if (SnapshotCoverage.isNewest(one, left) && !SnapshotCoverage.isRedundant(one, found, left)) {
         if (intact != null) {
           intact.close();

@@ -14,14 +14,14 @@ final class SnapshotCoverage {
 
   private SnapshotCoverage() {}
 
-  /// Whether a snapshot covers all entries before the log's first one. The reverse is no error: a
-  /// snapshot beyond the end of the log is what a crash leaves before the log begins anew.
+  /// Whether a snapshot covers all entries before the log's first one. The reverse is not an error:
+  /// a snapshot beyond the end of the log is what a crash leaves before the log is reset.
   static boolean isCovered(RecoveredLog log, List<Snapshot> snapshots) {
     long base = log.base().index();
     return base == 0 || snapshots.stream().anyMatch(it -> it.point().position().index() >= base);
   }
 
-  /// Refuses a log whose missing entries are in no snapshot.
+  /// Rejects a log whose missing entries are in no snapshot.
   ///
   /// @throws StorageException.Corrupt naming the snapshot that should be there
   static void require(Path directory, RecoveredLog log, List<Snapshot> snapshots) {
@@ -37,18 +37,18 @@ final class SnapshotCoverage {
     }
   }
 
-  /// Whether a damaged snapshot is newer than all of these.
-  static boolean isNewest(DamagedSnapshot damaged, List<Snapshot> snapshots) {
-    long index = damaged.position().index();
+  /// Whether a corrupt snapshot is newer than all of these.
+  static boolean isNewest(DamagedSnapshot corrupt, List<Snapshot> snapshots) {
+    long index = corrupt.position().index();
     return snapshots.stream().allMatch(it -> it.point().position().index() < index);
   }
 
-  /// Whether nothing is lost without a damaged snapshot: an older one is intact, and the log leads
-  /// from there beyond the position of the damaged one.
+  /// Whether nothing is lost without a corrupt snapshot: an older one is intact, and the log leads
+  /// from there beyond the position of the corrupt one.
   ///
   /// @param intact the other snapshots
-  static boolean isRedundant(DamagedSnapshot damaged, RecoveredLog log, List<Snapshot> intact) {
-    return isCovered(log, intact) && holds(log, damaged.position());
+  static boolean isRedundant(DamagedSnapshot corrupt, RecoveredLog log, List<Snapshot> intact) {
+    return isCovered(log, intact) && holds(log, corrupt.position());
   }
 
   /// Whether the log has an entry with this index and term, or begins right after it.
@@ -65,25 +65,25 @@ final class SnapshotCoverage {
     return term == position.term();
   }
 
-  /// The error with which a node refuses to start beside a damaged newest snapshot. It tells the
-  /// operator how to go on where nothing is lost.
-  static StorageException.Corrupt refusal(
-      DamagedSnapshot damaged, RecoveredLog log, List<Snapshot> intact) {
-    StorageException.Corrupt damage = damaged.damage();
-    if (!isRedundant(damaged, log, intact)) {
-      return damage;
+  /// The error that stops a node from starting when its newest snapshot is corrupt. If no data is
+  /// lost, it tells the operator how to recover.
+  static StorageException.Corrupt startupError(
+      DamagedSnapshot corrupt, RecoveredLog log, List<Snapshot> intact) {
+    StorageException.Corrupt cause = corrupt.damage();
+    if (!isRedundant(corrupt, log, intact)) {
+      return cause;
     }
-    StorageException.Corrupt refusal =
+    StorageException.Corrupt error =
         new StorageException.Corrupt(
-            damage.file(),
-            damage.offset(),
+            cause.file(),
+            cause.offset(),
             "the snapshot is corrupt, but all of its data is also in the log"
                 + (intact.isEmpty()
                     ? ""
                     : " and the snapshot at " + intact.getLast().point().position().index())
                 + ": move this file out of the directory and start again, nothing is "
                 + "lost; then check the disk");
-    refusal.initCause(damage);
-    return refusal;
+    error.initCause(cause);
+    return error;
   }
 }

@@ -72,8 +72,8 @@ final class SystemDisk implements Disk {
   /// ms.
   @Override
   public void deleteInSteps(Path file, BooleanSupplier givenUp) throws IOException {
-    // Shrinking would damage a backup that is another hard link to the same file. On Windows
-    // the JDK cannot count links.
+    // Shrinking would corrupt a backup that is another hard link to the same file. On Windows the
+    // JDK cannot count links.
     if (!hasOneName(file)) {
       delete(file);
       return;

@@ -91,7 +91,7 @@ public final class SimulatedDisk implements Disk {
     forgetsNames = true;
   }
 
-  /// Limits what [#freeBytes] reports. Writing itself is only refused by [#inject].
+  /// Limits what [#freeBytes] reports. Only [#inject] makes the writes themselves fail.
   ///
   /// @param bytes that all files together may have
   public void limitTo(long bytes) {
@@ -168,7 +168,7 @@ public final class SimulatedDisk implements Disk {
     return named(file).now.clone();
   }
 
-  /// Damages a file, in the durable copy too. No fault is injected, and the call is not counted.
+  /// Corrupts a file, in the durable copy too. No fault is injected, and the call is not counted.
   public void damage(Path file, int offset, byte[] bytes) {
     Content content = named(file);
     System.arraycopy(bytes, 0, content.now, offset, bytes.length);

@@ -29,7 +29,7 @@ class BackgroundDeletionTest {
   @TempDir Path directory;
 
   private final CountDownLatch begun = new CountDownLatch(1);
-  private final CountDownLatch mayGoOn = new CountDownLatch(1);
+  private final CountDownLatch mayContinue = new CountDownLatch(1);
   private final CountDownLatch ended = new CountDownLatch(1);
   private final Thread log = Thread.currentThread();
   private volatile boolean full;
@@ -40,7 +40,7 @@ class BackgroundDeletionTest {
           (call, unused, original) -> {
             if (full && call.equals("create")) {
               if (Thread.currentThread().equals(log)) { // not while the file is only prepared
-                mayGoOn.countDown();
+                mayContinue.countDown();
               }
               throw new IOException("No space left on device");
             }
@@ -48,7 +48,7 @@ class BackgroundDeletionTest {
               return original.call();
             }
             begun.countDown();
-            mayGoOn.await();
+            mayContinue.await();
             try {
               return original.call();
             } finally {
@@ -86,7 +86,7 @@ class BackgroundDeletionTest {
 
       begun.await();
       assertThat(snapshotFiles()).containsExactly(name(FIRST) + ".gone", name(SECOND));
-      mayGoOn.countDown();
+      mayContinue.countDown();
       ended.await();
       assertThat(snapshotFiles()).containsExactly(name(SECOND));
     }
@@ -105,7 +105,7 @@ class BackgroundDeletionTest {
 
     begun.await();
     assertThat(deletion.pendingBytes()).isEqualTo(3_001_010);
-    mayGoOn.countDown();
+    mayContinue.countDown();
     deletion.drain();
     assertThat(deletion.pendingBytes()).as("it still has a reader").isEqualTo(10);
     deletion.delete(gone.getLast());
@@ -139,7 +139,7 @@ class BackgroundDeletionTest {
       try (Reading reading = store.open(FIRST);
           InputStream stream = reading.stream()) {
         store.retain(1);
-        mayGoOn.countDown();
+        mayContinue.countDown();
 
         assertThat(snapshotFiles()).containsExactly(name(FIRST) + ".gone", name(SECOND));
         assertThat(stream.readAllBytes()).isEqualTo(content);
@@ -166,7 +166,7 @@ class BackgroundDeletionTest {
     gone.subList(1, 7).forEach(deletion::delete);
 
     assertThat(snapshotFiles()).as("one being deleted, four queued").hasSize(5);
-    mayGoOn.countDown();
+    mayContinue.countDown();
     deletion.drain();
     assertThat(snapshotFiles()).isEmpty();
     deletion.close();

@@ -142,14 +142,14 @@ class CompactionTest {
       SimulatedDisk robbed = disk.afterKill();
       files.subList(0, lost).forEach(robbed::lose);
 
-      assertThat(RecoveryOutcome.of(robbed).isRefusedAt(files.get(lost - 1), 0)).isTrue();
+      assertThat(RecoveryOutcome.of(robbed).isRejectedAt(files.get(lost - 1), 0)).isTrue();
     }
     log.compact(at(8));
     SimulatedDisk robbed = disk.afterKill();
     Path first = RecoveryOutcome.logs(disk).getFirst();
     robbed.lose(first);
 
-    assertThat(RecoveryOutcome.of(robbed).isRefusedAt(first, 0)).isTrue();
+    assertThat(RecoveryOutcome.of(robbed).isRejectedAt(first, 0)).isTrue();
   }
 
   @Test
@@ -158,7 +158,7 @@ class CompactionTest {
     TestSnapshots.take(engine.snapshots(), at(3));
     log.compact(at(13));
 
-    assertThat(RecoveryOutcome.of(disk.afterKill()).refusal().orElseThrow())
+    assertThat(RecoveryOutcome.of(disk.afterKill()).rejection().orElseThrow())
         .isInstanceOf(StorageException.Corrupt.class)
         .hasMessageContaining("no snapshot covers the entries up to it");
   }

@@ -20,8 +20,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Rot is refused with file and offset; only what was never known to be durable is cut. Never
-/// silence, never wrong data.
+/// Bit rot is rejected, and the error names the file and offset; only what was never known to be
+/// durable is cut. Never silence, never wrong data.
 class CorruptionTest {
 
   private static final int SECTOR = SimulatedDisk.SECTOR;
@@ -87,14 +87,14 @@ class CorruptionTest {
     Path file = RecoveryOutcome.logs(disk).getFirst();
     int end = RecoveryOutcome.endOf(disk);
     for (int bit = 0; bit < 4096 * 8; bit++) {
-      SimulatedDisk damaged = disk.copy();
-      damaged.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
+      SimulatedDisk corrupt = disk.copy();
+      corrupt.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
 
-      RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+      RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
       boolean expected =
           bit / 8 < end
-              ? seen.isRefusedAt(file, bit / 8)
+              ? seen.isRejectedAt(file, bit / 8)
               : seen.serves(afterBoth()) && seen.cut().isPresent() == (bit / 8 < DISTANT_MARK);
       note(expected, "bit " + bit, seen);
     }
@@ -109,14 +109,14 @@ class CorruptionTest {
     int end = RecoveryOutcome.endOf(disk);
     int firstEnd = endOfFirstBatch();
     for (int bit = 0; bit < 4096 * 8; bit++) {
-      SimulatedDisk damaged = disk.copy();
-      damaged.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
+      SimulatedDisk corrupt = disk.copy();
+      corrupt.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
 
-      RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+      RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
       boolean expected;
       if (bit / 8 < firstEnd) {
-        expected = seen.isRefusedAt(file, bit / 8);
+        expected = seen.isRejectedAt(file, bit / 8);
       } else if (bit / 8 < end) {
         expected =
             seen.cut().isPresent()
@@ -153,12 +153,12 @@ class CorruptionTest {
     Path file = RecoveryOutcome.logs(disk).getFirst();
     int end = RecoveryOutcome.endOf(disk.afterKill());
     for (int at = 0; at < end; at++) {
-      SimulatedDisk damaged = disk.afterKill();
-      damaged.bytes(file)[at] ^= 4;
+      SimulatedDisk corrupt = disk.afterKill();
+      corrupt.bytes(file)[at] ^= 4;
 
-      RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+      RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
-      note(seen.isRefusedAt(file, at), "byte " + at, seen);
+      note(seen.isRejectedAt(file, at), "byte " + at, seen);
     }
     assertThat(surprises).isEmpty();
   }
@@ -192,14 +192,14 @@ class CorruptionTest {
     List<Path> files = RecoveryOutcome.logs(disk);
     for (Path file : files) {
       for (int at = 0; at < 4096; at++) {
-        SimulatedDisk damaged = disk.copy();
-        byte[] bytes = damaged.bytes(file);
+        SimulatedDisk corrupt = disk.copy();
+        byte[] bytes = corrupt.bytes(file);
         boolean free = file.equals(files.getLast()) ? at >= end : isFree(disk, file, at);
         bytes[at] ^= (byte) (1 << at % 8);
 
-        RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+        RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
-        note(free ? seen.serves(whole) : seen.isRefusedAt(file, at), file + " byte " + at, seen);
+        note(free ? seen.serves(whole) : seen.isRejectedAt(file, at), file + " byte " + at, seen);
       }
     }
     assertThat(surprises).isEmpty();
@@ -222,8 +222,8 @@ class CorruptionTest {
       for (int target = 0; target < 4096; target += SECTOR) {
         for (Path from : files) {
           for (int source = 0; source <= 4096; source += SECTOR) {
-            SimulatedDisk damaged = disk.copy();
-            byte[] bytes = damaged.bytes(to);
+            SimulatedDisk corrupt = disk.copy();
+            byte[] bytes = corrupt.bytes(to);
             byte[] before = bytes.clone();
             byte[] sector =
                 source == 4096
@@ -235,10 +235,10 @@ class CorruptionTest {
                 changed < 0
                     || (to.equals(files.getLast()) ? changed >= end : isFree(disk, to, changed));
 
-            RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+            RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
             note(
-                free ? seen.serves(whole) : seen.isRefusedAt(to, changed),
+                free ? seen.serves(whole) : seen.isRejectedAt(to, changed),
                 "%s %d from %s %d".formatted(to, target, from, source),
                 seen);
           }
@@ -254,12 +254,12 @@ class CorruptionTest {
     SimulatedDisk disk = threeFiles();
     for (Path file : RecoveryOutcome.logs(disk)) {
       for (int length = 0; length < 4096; length++) {
-        SimulatedDisk damaged = disk.copy();
-        damaged.put(file, Arrays.copyOf(disk.bytes(file), length));
+        SimulatedDisk corrupt = disk.copy();
+        corrupt.put(file, Arrays.copyOf(disk.bytes(file), length));
 
-        RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+        RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
-        note(seen.isRefusedAt(file, length), file + " of " + length, seen);
+        note(seen.isRejectedAt(file, length), file + " of " + length, seen);
       }
     }
     assertThat(surprises).isEmpty();
@@ -269,17 +269,17 @@ class CorruptionTest {
   void aMissingFileIsNamedWhicheverItIs() {
     SimulatedDisk disk = threeFiles();
     for (Path file : RecoveryOutcome.logs(disk)) {
-      SimulatedDisk damaged = disk.copy();
-      damaged.lose(file);
+      SimulatedDisk corrupt = disk.copy();
+      corrupt.lose(file);
 
-      RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+      RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
-      note(seen.isRefusedAt(file, 0), "without " + file, seen);
+      note(seen.isRejectedAt(file, 0), "without " + file, seen);
     }
     SimulatedDisk empty = disk.copy();
     RecoveryOutcome.logs(disk).forEach(empty::lose);
     note(
-        RecoveryOutcome.of(empty).isRefusedAt(RecoveryOutcome.logs(disk).getFirst(), 0),
+        RecoveryOutcome.of(empty).isRejectedAt(RecoveryOutcome.logs(disk).getFirst(), 0),
         "without all",
         RecoveryOutcome.of(empty));
     assertThat(surprises).isEmpty();
@@ -292,12 +292,12 @@ class CorruptionTest {
     for (Path file : files) {
       for (Path other : files) {
         if (!file.equals(other)) {
-          SimulatedDisk damaged = disk.copy();
-          damaged.put(file, disk.bytes(other).clone());
+          SimulatedDisk corrupt = disk.copy();
+          corrupt.put(file, disk.bytes(other).clone());
 
-          RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+          RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
-          note(seen.isRefusedAt(file, 0), other + " as " + file, seen);
+          note(seen.isRejectedAt(file, 0), other + " as " + file, seen);
         }
       }
     }
@@ -313,16 +313,16 @@ class CorruptionTest {
     Path file = DIRECTORY.resolve(IdentityFile.NAME);
     byte[] whole = disk.bytes(file).clone();
     for (int bit = 0; bit < whole.length * 8; bit++) {
-      SimulatedDisk damaged = disk.copy();
-      damaged.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
-      RecoveryOutcome seen = RecoveryOutcome.of(damaged);
-      note(seen.isRefusedAt(file, bit / 8), "bit " + bit, seen);
+      SimulatedDisk corrupt = disk.copy();
+      corrupt.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
+      RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
+      note(seen.isRejectedAt(file, bit / 8), "bit " + bit, seen);
     }
     for (int length = 0; length < whole.length; length++) {
-      SimulatedDisk damaged = disk.copy();
-      damaged.put(file, Arrays.copyOf(whole, length));
-      RecoveryOutcome seen = RecoveryOutcome.of(damaged);
-      note(seen.isRefusedAt(file, length), "length " + length, seen);
+      SimulatedDisk corrupt = disk.copy();
+      corrupt.put(file, Arrays.copyOf(whole, length));
+      RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
+      note(seen.isRejectedAt(file, length), "length " + length, seen);
     }
     assertThat(surprises).isEmpty();
   }
@@ -338,7 +338,7 @@ class CorruptionTest {
       assertThat(engine.log().read(1, 2, 10_000)).hasSize(2);
       try {
         engine.log().read(1, 3, 10_000);
-        surprises.add("served a damaged entry");
+        surprises.add("served a corrupt entry");
       } catch (StorageException.Corrupt e) {
         assertThat(e.file()).isEqualTo(file);
         assertThat(e).hasMessageContaining("entry 3");

@@ -36,7 +36,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
     }
   }
 
-  private static final Membership FOUNDERS = Membership.of(1, 2, 3);
+  private static final Membership INITIAL_MEMBERS = Membership.of(1, 2, 3);
   private static final int[] SEGMENT_BYTES = {4 << 10, 4 << 10, 5000, 8 << 10, 16 << 10};
   private static final int[] PAYLOAD_BYTES = {20, 100, 400, 900, 6000};
 
@@ -59,7 +59,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
   private int acknowledged;
   private int issued;
   private boolean established;
-  private boolean founded;
+  private boolean bootstrapped;
 
   // Entries up to `floor` are never truncated, and those up to `compactedTo` may be deleted.
   private long floor;
@@ -162,9 +162,9 @@ final class CrashExplorer implements SimulatedDisk.Faults {
     // Writes the term that recovery raised, as a node does before it acts in that term.
     append(log, List.of(Changes.vote(1, found.hardState().term(), found.hardState().vote())));
     engine.snapshots().latest().ifPresent(newest -> reach(newest.point(), log));
-    if (!founded && engine.meta().founders().isEmpty() && random.nextBoolean()) {
-      engine.meta().found(FOUNDERS);
-      founded = true;
+    if (!bootstrapped && engine.meta().founders().isEmpty() && random.nextBoolean()) {
+      engine.meta().found(INITIAL_MEMBERS);
+      bootstrapped = true;
     }
     for (int batch = 2 + random.nextInt(8) + moreBatches; batch > 0; batch--) {
       List<Persist> changes = new ArrayList<>();
@@ -289,11 +289,11 @@ final class CrashExplorer implements SimulatedDisk.Faults {
       }
       engine.meta().establish(Changes.OWNER, Changes.INCARNATION);
     }
-    Optional<Membership> founders = engine.meta().founders();
+    Optional<Membership> initialMembers = engine.meta().founders();
     if (engine.meta().incarnation() != Changes.INCARNATION
-        || (founders.isEmpty() && founded)
-        || !founders.orElse(FOUNDERS).equals(FOUNDERS)) {
-      return "incarnation %d, founders %s".formatted(engine.meta().incarnation(), founders);
+        || (initialMembers.isEmpty() && bootstrapped)
+        || !initialMembers.orElse(INITIAL_MEMBERS).equals(INITIAL_MEMBERS)) {
+      return "incarnation %d, initial members %s".formatted(engine.meta().incarnation(), initialMembers);
     }
     String problem = snapshots.judge(engine.snapshots(), left);
     if (!problem.isEmpty()) {
@@ -345,7 +345,7 @@ final class CrashExplorer implements SimulatedDisk.Faults {
           expected.compactedTo(open(left.afterKill()).log().recovered().log().base().index());
     }
     Model later = Model.of(open(left.afterPowerCut(unused -> 0)).log());
-    return later.equals(expected) ? "" : "found %s, went on, and found %s".formatted(found, later);
+    return later.equals(expected) ? "" : "found %s, continued, and found %s".formatted(found, later);
   }
 
   /// The first of the permitted models that explains what was found.

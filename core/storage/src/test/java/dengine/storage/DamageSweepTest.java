@@ -33,12 +33,12 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// All damage of some kinds to every file, identity and snapshot included: each bit flipped, each
-/// length, each sector zeroed, copied over each other one, or exchanged with it. There are three
-/// permitted outcomes: the log is refused, with the name of a damaged file and an offset no later
-/// than the damage; it is served whole; or, after a crash, it is served without its unsynced end,
-/// which is reported. If the damage hits all headers and marks that record the last sync, that end
-/// may reach back to the sync before it.
+/// Applies several kinds of corruption exhaustively to every file, identity and snapshot included:
+/// each bit flipped, each length, each sector zeroed, copied over each other one, or exchanged with
+/// it. There are three permitted outcomes: the log is rejected, with the name of a corrupt file and
+/// an offset no later than the corruption; it is served whole; or, after a crash, it is served
+/// without its unsynced end, which is reported. If the corruption hits all headers and marks that
+/// record the last sync, that end may reach back to the sync before it.
 class DamageSweepTest {
 
   private static final int SECTOR = SimulatedDisk.SECTOR;
@@ -60,7 +60,7 @@ class DamageSweepTest {
   }
 
   private enum Outcome {
-    REFUSED,
+    REJECTED,
     WHOLE,
     CUT
   }
@@ -150,9 +150,9 @@ class DamageSweepTest {
     write(end);
     for (Path file : disk.files()) {
       for (int bit = 0; bit < disk.bytes(file).length * 8; bit++) {
-        SimulatedDisk damaged = disk.copy();
-        damaged.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
-        judge(damaged, file + " bit " + bit, file);
+        SimulatedDisk corrupt = disk.copy();
+        corrupt.bytes(file)[bit / 8] ^= (byte) (1 << bit % 8);
+        judge(corrupt, file + " bit " + bit, file);
       }
     }
   }
@@ -166,11 +166,11 @@ class DamageSweepTest {
       byte[] whole = disk.bytes(file);
       for (int length = 0; length <= whole.length + SECTOR; length++) {
         if (length != whole.length) {
-          SimulatedDisk damaged = disk.copy();
-          damaged.put(file, Arrays.copyOf(whole, length));
-          RecoveryOutcome seen = judge(damaged, file + " of " + length + " bytes", file);
+          SimulatedDisk corrupt = disk.copy();
+          corrupt.put(file, Arrays.copyOf(whole, length));
+          RecoveryOutcome seen = judge(corrupt, file + " of " + length + " bytes", file);
           // No crash shortens or lengthens a file that has its name: never taken for one.
-          note(seen.refusal().isPresent(), file + " of " + length + " bytes", seen);
+          note(seen.rejection().isPresent(), file + " of " + length + " bytes", seen);
         }
       }
     }
@@ -203,9 +203,9 @@ class DamageSweepTest {
       for (int first = 0; first < disk.bytes(one).length; first += SECTOR) {
         for (Path other : disk.files()) {
           for (int second = 0; second < disk.bytes(other).length; second += SECTOR) {
-            SimulatedDisk damaged = with(one, first, sector(other, second));
-            overwrite(damaged, other, second, sector(one, first));
-            judge(damaged, "%s %d and %s %d".formatted(one, first, other, second), one, other);
+            SimulatedDisk corrupt = with(one, first, sector(other, second));
+            overwrite(corrupt, other, second, sector(one, first));
+            judge(corrupt, "%s %d and %s %d".formatted(one, first, other, second), one, other);
           }
         }
       }
@@ -215,10 +215,10 @@ class DamageSweepTest {
   @AfterEach
   void nothingWasServedThatIsWrong(TestInfo test) {
     System.out.printf(
-        "damage: %s %s: %s%n",
+        "corruption: %s %s: %s%n",
         test.getTestMethod().orElseThrow().getName(), test.getDisplayName(), outcomes);
     assertThat(surprises).isEmpty();
-    assertThat(outcomes).containsKey(Outcome.REFUSED);
+    assertThat(outcomes).containsKey(Outcome.REJECTED);
   }
 
   private byte[] sector(Path file, int at) {
@@ -226,33 +226,33 @@ class DamageSweepTest {
   }
 
   private SimulatedDisk with(Path file, int at, byte[] sector) {
-    SimulatedDisk damaged = disk.copy();
-    overwrite(damaged, file, at, sector);
-    return damaged;
+    SimulatedDisk corrupt = disk.copy();
+    overwrite(corrupt, file, at, sector);
+    return corrupt;
   }
 
-  private static void overwrite(SimulatedDisk damaged, Path file, int at, byte[] sector) {
-    byte[] bytes = damaged.bytes(file);
+  private static void overwrite(SimulatedDisk corrupt, Path file, int at, byte[] sector) {
+    byte[] bytes = corrupt.bytes(file);
     System.arraycopy(sector, 0, bytes, at, Math.min(SECTOR, bytes.length - at));
   }
 
-  private RecoveryOutcome judge(SimulatedDisk damaged, String what, Path... files) {
+  private RecoveryOutcome judge(SimulatedDisk corrupt, String what, Path... files) {
     Map<Path, Integer> changed = new HashMap<>();
     for (Path file : files) {
-      changed.put(file, Arrays.mismatch(disk.bytes(file), damaged.bytes(file)));
+      changed.put(file, Arrays.mismatch(disk.bytes(file), corrupt.bytes(file)));
     }
     // Recovery cannot know the last sync if every record of it is lost.
-    boolean lost = lostEvidence(damaged);
+    boolean lost = lostEvidence(corrupt);
     int first = lost ? 0 : durable;
-    RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+    RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
     Outcome outcome;
     boolean right;
-    if (seen.refusal().isPresent()) {
-      outcome = Outcome.REFUSED;
+    if (seen.rejection().isPresent()) {
+      outcome = Outcome.REJECTED;
       // With the record of the last sync, the release of a file can be lost as well.
       right =
           changed.entrySet().stream().anyMatch(it -> names(seen, it.getKey(), it.getValue()))
-              || (lost && seen.isRefusedAt(DIRECTORY.resolve(SegmentFiles.name(1)), 0));
+              || (lost && seen.isRejectedAt(DIRECTORY.resolve(SegmentFiles.name(1)), 0));
     } else if (seen.serves(written.getLast().repaired())) {
       outcome = Outcome.WHOLE;
       right = true;
@@ -268,7 +268,7 @@ class DamageSweepTest {
   }
 
   private static boolean names(RecoveryOutcome seen, Path file, int changed) {
-    return changed >= 0 && seen.isRefusedAt(file, changed);
+    return changed >= 0 && seen.isRejectedAt(file, changed);
   }
 
   /// Offsets of the headers and marks that record the last sync.
@@ -288,10 +288,10 @@ class DamageSweepTest {
     return found.values().stream().reduce((unused, latest) -> latest).orElseThrow();
   }
 
-  private boolean lostEvidence(SimulatedDisk damaged) {
+  private boolean lostEvidence(SimulatedDisk corrupt) {
     Path last = RecoveryOutcome.logs(disk).getLast();
     byte[] before = disk.bytes(last);
-    byte[] after = damaged.bytes(last);
+    byte[] after = corrupt.bytes(last);
     return evidence.stream()
         .allMatch(
             at ->

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// A directory whose newest snapshot is damaged, while an older one and the log may hold all of it.
+/// A directory whose newest snapshot is corrupt, while an older one and the log may hold all of it.
 class DamagedSnapshotTest {
 
   private static final Position OLDER = new Position(3, 1);
@@ -51,19 +51,19 @@ class DamagedSnapshotTest {
     return OLD.resolve(SnapshotNames.finished(position));
   }
 
-  private void damageEnd(Position position) {
+  private void corruptEnd(Position position) {
     byte[] bytes = disk.bytes(file(position));
     bytes[bytes.length - 1] ^= 1;
   }
 
-  private void damageMiddle(Position position) {
+  private void corruptMiddle(Position position) {
     byte[] bytes = disk.bytes(file(position));
     bytes[bytes.length / 2] ^= 1;
   }
 
   @Test
   void aDamagedSnapshotDoesNotPreventInspection() {
-    damageEnd(NEWER);
+    corruptEnd(NEWER);
 
     Inspection found;
     try (OfflineDirectory opened = OfflineDirectory.open(disk, OLD)) {
@@ -80,7 +80,7 @@ class DamagedSnapshotTest {
 
   @Test
   void recoveryTakesTheOlderOneAndTheLog() {
-    damageEnd(NEWER);
+    corruptEnd(NEWER);
 
     assertThat(NewDirectory.recover(options, OLD, MADE, FOUNDING)).isEmpty();
 
@@ -89,7 +89,7 @@ class DamagedSnapshotTest {
 
   @Test
   void recoveryTakesTheOlderOneWhenTheDamageIsInTheMiddle() {
-    damageMiddle(NEWER);
+    corruptMiddle(NEWER);
 
     assertThat(NewDirectory.recover(options, OLD, MADE, FOUNDING)).isEmpty();
 
@@ -116,7 +116,7 @@ class DamagedSnapshotTest {
     SimulatedDisk inTheMiddle = disk.copy();
     byte[] bytes = inTheMiddle.bytes(file(later));
     bytes[bytes.length / 2] ^= 1;
-    damageEnd(later);
+    corruptEnd(later);
 
     for (SimulatedDisk each : List.of(disk, inTheMiddle)) {
       assertThatThrownBy(() -> NewDirectory.recover(options.withDisk(each), OLD, MADE, FOUNDING))
@@ -128,7 +128,7 @@ class DamagedSnapshotTest {
 
   @Test
   void aNodeDoesNotStartAndSaysThatNothingIsLostWithoutIt() throws Exception {
-    damageEnd(NEWER);
+    corruptEnd(NEWER);
     disk.put(OLD.resolve("spare.seg"), new byte[10]);
 
     assertThatThrownBy(() -> FileStorageEngine.open(OLD, OWNER, options))
@@ -147,7 +147,7 @@ class DamagedSnapshotTest {
   @Test
   void whatOnlyTheDamagedOneHeldIsNotCalledReplaceable() throws Exception {
     disk.delete(file(OLDER));
-    damageEnd(NEWER);
+    corruptEnd(NEWER);
 
     for (int attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> FileStorageEngine.open(OLD, OWNER, options))

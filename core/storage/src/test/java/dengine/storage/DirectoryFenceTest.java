@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Directories on which this node must not start: fenced ones, and those of other nodes. The
-/// refusal changes nothing in them.
+/// rejection changes nothing in them.
 class DirectoryFenceTest {
 
   private static final StorageOptions OPTIONS = Changes.SMALL;

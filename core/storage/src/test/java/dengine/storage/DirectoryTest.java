@@ -109,7 +109,7 @@ class DirectoryTest {
       assertThatThrownBy(() -> open(directory(), SMALL))
           .isInstanceOf(StorageException.Locked.class);
 
-      assertThat(lockedByAnotherProcess()).isEqualTo("refused");
+      assertThat(lockedByAnotherProcess()).isEqualTo("rejected");
     }
     assertThat(lockedByAnotherProcess()).isEqualTo("locked");
   }
@@ -127,7 +127,7 @@ class DirectoryTest {
         public static void main(String[] args) throws Exception {
           var channel = java.nio.channels.FileChannel.open(
               java.nio.file.Path.of(args[0]), java.nio.file.StandardOpenOption.WRITE);
-          System.out.println(channel.tryLock() == null ? "refused" : "locked");
+          System.out.println(channel.tryLock() == null ? "rejected" : "locked");
         }
       }
       """;
@@ -229,11 +229,11 @@ class DirectoryTest {
 
   @Test
   void incarnationAndFoundersAreRemembered() throws IOException {
-    Membership founders =
+    Membership initialMembers =
         Membership.of(1, 3).withDetails(Map.of(3, new Membership.Member("host:1", -9, false, 0)));
     try (FileStorageEngine engine = FileStorageEngine.open(directory(), OWNER, SMALL)) {
       assertThat(engine.meta().incarnation()).isZero();
-      assertThatThrownBy(() -> engine.meta().found(founders))
+      assertThatThrownBy(() -> engine.meta().found(initialMembers))
           .isInstanceOf(IllegalStateException.class);
       assertThatThrownBy(() -> engine.meta().establish(OWNER, 0))
           .isInstanceOf(IllegalArgumentException.class);
@@ -241,15 +241,15 @@ class DirectoryTest {
       assertThat(engine.meta().incarnation()).isEqualTo(-9);
       assertThat(engine.meta().founders()).isEmpty();
 
-      engine.meta().found(founders);
+      engine.meta().found(initialMembers);
 
-      assertThatThrownBy(() -> engine.meta().found(founders))
+      assertThatThrownBy(() -> engine.meta().found(initialMembers))
           .isInstanceOf(IllegalStateException.class);
     }
     try (FileStorageEngine engine = FileStorageEngine.open(directory(), OWNER, SMALL)) {
       assertThat(engine.meta().identity()).contains(OWNER);
       assertThat(engine.meta().incarnation()).isEqualTo(-9);
-      assertThat(engine.meta().founders()).contains(founders);
+      assertThat(engine.meta().founders()).contains(initialMembers);
     }
     assertThat(Files.readString(directory().resolve("IDENTITY")))
         .contains("\nincarnation fffffffffffffff7\nfounders 01");

@@ -12,15 +12,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class DiskErrorsTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aFullDiskIsRecognisedWhateverTheLanguageOfTheSystem() {
-    Path file = folder.resolve("log");
+    Path file = directory.resolve("log");
 
     assertThat(DiskErrors.of("write", file, 10, new IOException("No space left on device")))
         .isInstanceOf(StorageException.DiskFull.class);
-    // The text of another language, and more bytes than any disk has room for.
+    // The text of another language, and more bytes than any disk has space for.
     IOException german = new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
     assertThat(DiskErrors.of("write", file, Long.MAX_VALUE, german))
         .isInstanceOf(StorageException.DiskFull.class);

@@ -198,7 +198,7 @@ class OfflineDirectoryTest {
   @Test
   void aRestoredDirectoryIsAnotherDiskAtEachStartUntilItHasFounded() {
     NewDirectory.restore(OPTIONS, snapshotFile(), made, FOUNDING);
-    Membership founders = FOUNDING.members();
+    Membership initialMembers = FOUNDING.members();
 
     try (FileStorageEngine engine = FileStorageEngine.open(made, NEW_OWNER, OPTIONS)) {
       engine.meta().reincarnate(100);
@@ -206,15 +206,15 @@ class OfflineDirectoryTest {
     }
     try (FileStorageEngine engine = FileStorageEngine.open(made, NEW_OWNER, OPTIONS)) {
       assertThat(engine.meta().incarnation()).isEqualTo(100);
-      engine.meta().found(founders);
+      engine.meta().found(initialMembers);
       assertThatThrownBy(() -> engine.meta().reincarnate(101))
           .isInstanceOf(IllegalStateException.class);
-      assertThatThrownBy(() -> engine.meta().found(founders))
+      assertThatThrownBy(() -> engine.meta().found(initialMembers))
           .isInstanceOf(IllegalStateException.class);
     }
     try (FileStorageEngine engine = FileStorageEngine.open(made, NEW_OWNER, OPTIONS)) {
       assertThat(engine.meta().incarnation()).isEqualTo(100);
-      assertThat(engine.meta().founders()).contains(founders);
+      assertThat(engine.meta().founders()).contains(initialMembers);
       assertThat(engine.meta().restored()).isEmpty();
     }
   }
@@ -238,11 +238,11 @@ class OfflineDirectoryTest {
     Path empty = Files.createDirectory(parent.resolve("empty"));
     byte[] bytes = Files.readAllBytes(snapshotFile());
     bytes[bytes.length / 2] ^= 1;
-    Path damaged = Files.write(parent.resolve("backup"), bytes);
+    Path corrupt = Files.write(parent.resolve("backup"), bytes);
 
-    assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, damaged, deep, FOUNDING))
+    assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, corrupt, deep, FOUNDING))
         .isInstanceOf(StorageException.Corrupt.class);
-    assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, damaged, empty, FOUNDING))
+    assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, corrupt, empty, FOUNDING))
         .isInstanceOf(StorageException.Corrupt.class);
     assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, parent.resolve("none"), deep, FOUNDING))
         .isInstanceOf(StorageException.IoFailure.class)

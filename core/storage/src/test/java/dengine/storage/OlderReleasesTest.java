@@ -14,13 +14,13 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Releases up to 0.2.0 refuse a directory unless its identity says format 2.
+/// Releases up to 0.2.0 reject a directory unless its identity says format 2.
 final class OlderReleasesTest {
 
   private static final Identity OWNER = new Identity(7, 1);
   private static final Quarantine QUARANTINE = new Quarantine(42, false, "its state differs");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aRecordedVersionKeepsThemOutForGood() throws IOException {
@@ -61,7 +61,7 @@ final class OlderReleasesTest {
     try (FileStorageEngine storage = established()) {
       storage.meta().setQuarantine(Optional.of(QUARANTINE));
     }
-    Files.delete(folder.resolve("old").resolve(QuarantineFile.NAME));
+    Files.delete(directory.resolve("old").resolve(QuarantineFile.NAME));
 
     try (FileStorageEngine reopened = open()) {
       reopened.meta().recordVersion(ClusterVersion.OLDEST);
@@ -81,15 +81,15 @@ final class OlderReleasesTest {
     assertThatThrownBy(
             () ->
                 NewDirectory.recover(
-                    StorageOptions.DEFAULT, folder.resolve("old"), folder.resolve("new"), founding))
+                    StorageOptions.DEFAULT, directory.resolve("old"), directory.resolve("new"), founding))
         .hasMessageContainingAll("its state differs", "QUARANTINE");
-    try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), folder.resolve("old"))) {
+    try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), directory.resolve("old"))) {
       assertThatThrownBy(opened::verify).hasMessageContaining("its state differs");
     }
   }
 
   private FileStorageEngine open() {
-    return FileStorageEngine.open(folder.resolve("old"), OWNER, StorageOptions.DEFAULT);
+    return FileStorageEngine.open(directory.resolve("old"), OWNER, StorageOptions.DEFAULT);
   }
 
   private FileStorageEngine established() {
@@ -99,6 +99,6 @@ final class OlderReleasesTest {
   }
 
   private String identity() throws IOException {
-    return Files.readString(folder.resolve("old").resolve(IdentityFile.NAME));
+    return Files.readString(directory.resolve("old").resolve(IdentityFile.NAME));
   }
 }

@@ -10,13 +10,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// What recovery made of a log whose files were damaged.
+/// What recovery made of a log whose files were corrupted.
 ///
 /// @param found the log, if it was opened
 /// @param cut the incomplete end that recovery cut, if there was one
-/// @param refusal why the log was refused, otherwise
+/// @param rejection why the log was rejected, otherwise
 record RecoveryOutcome(
-    Optional<Model> found, Optional<CutTail> cut, Optional<StorageException> refusal) {
+    Optional<Model> found, Optional<CutTail> cut, Optional<StorageException> rejection) {
 
   /// Opens the directory on a disk, and reads everything in it.
   static RecoveryOutcome of(SimulatedDisk disk) {
@@ -37,9 +37,9 @@ record RecoveryOutcome(
     }
   }
 
-  /// Whether it was refused, naming the file and an offset no later than the damage.
-  boolean isRefusedAt(Path file, int position) {
-    return refusal
+  /// Whether it was rejected, naming the file and an offset no later than the corruption.
+  boolean isRejectedAt(Path file, int position) {
+    return rejection
         .filter(StorageException.Corrupt.class::isInstance)
         .map(StorageException.Corrupt.class::cast)
         .filter(corrupt -> corrupt.file().equals(file) && corrupt.offset() <= position)

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// One test for each durability rule (D) and storage rule (S) that a log can break by itself.
+/// One test for each durability rule (D) and storage rule (S) that a log can break on its own.
 class RulesTest {
 
   private final SimulatedDisk disk = new SimulatedDisk();
@@ -199,12 +199,12 @@ class RulesTest {
     log.force();
     log.append(List.of(entries(3, entry(3, 1, 600))));
     Path file = RecoveryOutcome.logs(disk).getFirst();
-    SimulatedDisk damaged = disk.afterKill();
-    Arrays.fill(damaged.bytes(file), 1024, 1400, (byte) 0);
+    SimulatedDisk corrupt = disk.afterKill();
+    Arrays.fill(corrupt.bytes(file), 1024, 1400, (byte) 0);
 
-    RecoveryOutcome seen = RecoveryOutcome.of(damaged);
+    RecoveryOutcome seen = RecoveryOutcome.of(corrupt);
 
-    assertThat(seen.refusal().orElseThrow())
+    assertThat(seen.rejection().orElseThrow())
         .isInstanceOf(StorageException.Corrupt.class)
         .hasMessageContaining("log-00000000000000000001.seg at offset 801");
   }
@@ -364,7 +364,7 @@ class RulesTest {
     header.putInt(8, 3);
     header.putInt(124, new Checksum().of(header.getLong(0), 0, header, 0, 124));
 
-    assertThat(RecoveryOutcome.of(disk.afterKill()).refusal().orElseThrow())
+    assertThat(RecoveryOutcome.of(disk.afterKill()).rejection().orElseThrow())
         .isInstanceOf(StorageException.ForeignFormat.class)
         .hasMessageContaining("has format 3, but this version reads 2");
   }
@@ -381,7 +381,7 @@ class RulesTest {
     header.putLong(64, 5);
     header.putInt(124, new Checksum().of(header.getLong(0), 0, header, 0, 124));
 
-    assertThat(RecoveryOutcome.of(forged).isRefusedAt(second, 0)).isTrue();
+    assertThat(RecoveryOutcome.of(forged).isRejectedAt(second, 0)).isTrue();
   }
 
   @Test
@@ -414,7 +414,7 @@ class RulesTest {
     SimulatedDisk mixed = disk.afterKill();
     System.arraycopy(other.bytes(file), second, mixed.bytes(file), second, 700);
 
-    assertThat(RecoveryOutcome.of(mixed).refusal().orElseThrow())
+    assertThat(RecoveryOutcome.of(mixed).rejection().orElseThrow())
         .isInstanceOf(StorageException.Corrupt.class)
         .hasMessageContaining("offset " + second + ": out of order after frame 1");
   }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// Every damage of a kind to a snapshot's file is refused, naming the file and an offset no later
-/// than the damage.
+/// Applies several kinds of corruption exhaustively to a snapshot file. Each case is rejected with
+/// an error that names the file and an offset no later than the corruption.
 class SnapshotDamageTest {
 
   private static final Path FILE = Path.of("data", "snapshot.snap");
@@ -37,12 +37,12 @@ class SnapshotDamageTest {
     return whole;
   }
 
-  private void judge(byte[] whole, byte[] damaged, String what) {
-    int changed = Arrays.mismatch(whole, damaged);
+  private void judge(byte[] whole, byte[] corrupt, String what) {
+    int changed = Arrays.mismatch(whole, corrupt);
     if (changed < 0) {
       return;
     }
-    disk.put(FILE, damaged);
+    disk.put(FILE, corrupt);
     try (SnapshotFile opened = SnapshotFile.open(disk, FILE)) {
       opened.verify();
       surprises.add(what + " was served");
@@ -61,9 +61,9 @@ class SnapshotDamageTest {
   void everyBitIsGuarded() {
     byte[] whole = file(300);
     for (int bit = 0; bit < whole.length * 8; bit++) {
-      byte[] damaged = whole.clone();
-      damaged[bit / 8] ^= (byte) (1 << bit % 8);
-      judge(whole, damaged, "bit " + bit);
+      byte[] corrupt = whole.clone();
+      corrupt[bit / 8] ^= (byte) (1 << bit % 8);
+      judge(whole, corrupt, "bit " + bit);
     }
     nothingWasServedThatIsWrong();
   }
@@ -94,9 +94,9 @@ class SnapshotDamageTest {
     int header = whole.length - SnapshotInputStream.FOOTER_BYTES - 3 * BLOCK - 108;
     for (int seam = header; seam < whole.length; seam += BLOCK) {
       for (int at = seam - 20; at < Math.min(whole.length, seam + 20); at++) {
-        byte[] damaged = whole.clone();
-        damaged[at] ^= 0x20;
-        judge(whole, damaged, "byte " + at);
+        byte[] corrupt = whole.clone();
+        corrupt[at] ^= 0x20;
+        judge(whole, corrupt, "byte " + at);
       }
     }
     nothingWasServedThatIsWrong();
@@ -139,9 +139,9 @@ class SnapshotDamageTest {
 
   @Test
   void damageInALaterBlockLetsTheEarlierOnesBeReadAndNoMore() throws Exception {
-    byte[] damaged = file(2 * SnapshotInputStream.BLOCK_BYTES);
-    damaged[damaged.length - SnapshotInputStream.FOOTER_BYTES - 5] ^= 1;
-    disk.put(FILE, damaged);
+    byte[] corrupt = file(2 * SnapshotInputStream.BLOCK_BYTES);
+    corrupt[corrupt.length - SnapshotInputStream.FOOTER_BYTES - 5] ^= 1;
+    disk.put(FILE, corrupt);
     try (SnapshotFile opened = SnapshotFile.open(disk, FILE);
         var stream = opened.stream()) {
       assertThat(stream.readNBytes(SnapshotInputStream.BLOCK_BYTES))

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// TestSnapshots that are received from another node, piece by piece.
+/// Snapshots that are received from another node, chunk by chunk.
 class SnapshotTransferTest {
 
   private static final Position FIRST = new Position(5, 1);
@@ -41,12 +41,12 @@ class SnapshotTransferTest {
     SimulatedDisk killed = disk.afterKill();
     SimulatedDisk cut = disk.afterPowerCut(unused -> 0);
 
-    long piece = 100_000;
+    long chunk = 100_000;
     for (SimulatedDisk left : List.of(killed, cut)) {
       SnapshotStore store = open(left).snapshots();
       Receiving again = store.receive(offered.snapshot());
       long durable =
-          left == cut ? PartialSnapshot.SYNC_STEP_BYTES - piece : receiving.received() - piece;
+          left == cut ? PartialSnapshot.SYNC_STEP_BYTES - chunk : receiving.received() - chunk;
       assertThat(again.received()).isBetween(durable, receiving.received());
       // The received bytes are durable when they are reported.
       long found =

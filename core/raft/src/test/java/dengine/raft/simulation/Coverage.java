@@ -38,7 +38,7 @@ final class Coverage {
 
   /// Counts what the event changed.
   void after(Raft raft, Event event) {
-    Membership present = raft.membership();
+    Membership current = raft.membership();
     if (raft.membershipIndex() < indexBefore) {
       count(
           membershipBefore.isJoint()
@@ -51,7 +51,7 @@ final class Coverage {
     }
     if (ledBefore
         && event instanceof Event.Tick
-        && present.isJoint()
+        && current.isJoint()
         && !membershipBefore.isJoint()) {
       count("promoted");
     }
@@ -77,8 +77,8 @@ final class Coverage {
       case Effect.Send(int unusedTo, Message message) -> see(message);
       case Effect.ReadEntries read ->
           count(read.reader() == Raft.APPLIER ? "disk read for applying" : "disk read for a peer");
-      case Effect.Refuse(Ticket unusedTicket, Refusal refusal) ->
-          count("refused: " + refusal.getClass().getSimpleName());
+      case Effect.Refuse(Ticket unusedTicket, Refusal reason) ->
+          count("rejected: " + reason.getClass().getSimpleName());
       case Effect.Announce(RoleChange change) -> count("becomes " + change.role());
       case Effect.Accept(Ticket ticket, Position unusedPosition) -> {
         if (ticket instanceof SimulatedClients.Transfer) {
@@ -89,7 +89,7 @@ final class Coverage {
       case Effect.SendSnapshot unused -> count("snapshot needed");
       case Effect.FetchSnapshot unused -> count("snapshot fetched");
       case Effect.Install unused -> count("snapshot installed");
-      case Effect.Found unused -> count("founded");
+      case Effect.Found unused -> count("bootstrapped");
       case Effect.Configured(long index, Membership membership, boolean committed) -> {
         if (index > 0) {
           count(
@@ -110,7 +110,7 @@ final class Coverage {
       case Message.CampaignNow unused -> count("campaign now");
       case Message.AskVote ask -> count(ask.pre() ? "pre-vote asked" : "vote asked");
       case Message.Vote vote -> count(vote.granted() ? "vote granted" : "vote denied");
-      case Message.NotMember unused -> count("told that it is no member");
+      case Message.NotMember unused -> count("told that it is not a member");
       case Message.Recognize recognize ->
           count(recognize.member() ? "recognised" : "taken for a stranger");
       case Message.OfferSnapshot unused -> {}

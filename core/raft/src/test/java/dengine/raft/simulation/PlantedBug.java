@@ -9,7 +9,7 @@ import dengine.raft.SnapshotPoint;
 import java.util.List;
 import java.util.Optional;
 
-/// Mistakes that Raft implementations have made, planted around a correct core: by changing its
+/// Mistakes that Raft implementations have made, injected around a correct core: by changing its
 /// events, its messages, its disk or its clock. The [Simulation] must find each one by its effect
 /// on users or on the log, not by looking for it.
 enum PlantedBug {
@@ -42,7 +42,7 @@ enum PlantedBug {
     @Override
     void crashed(SimulatedNode node) {
       HardState hard = node.disk().durable().hard();
-      node.disk().damage(new HardState(hard.term(), 0), Long.MAX_VALUE);
+      node.disk().corrupt(new HardState(hard.term(), 0), Long.MAX_VALUE);
     }
   },
 
@@ -51,7 +51,7 @@ enum PlantedBug {
     @Override
     void crashed(SimulatedNode node) {
       SimulatedDisk.Image durable = node.disk().durable();
-      node.disk().damage(new HardState(durable.last().term(), 0), Long.MAX_VALUE);
+      node.disk().corrupt(new HardState(durable.last().term(), 0), Long.MAX_VALUE);
     }
   },
 
@@ -60,7 +60,7 @@ enum PlantedBug {
     @Override
     void crashed(SimulatedNode node) {
       SimulatedDisk.Image durable = node.disk().durable();
-      node.disk().damage(durable.hard(), Math.max(0, durable.lastIndex() - 2));
+      node.disk().corrupt(durable.hard(), Math.max(0, durable.lastIndex() - 2));
     }
   },
 
@@ -75,7 +75,7 @@ enum PlantedBug {
     }
   },
 
-  /// L3: a leader takes the answer to a heartbeat for an acknowledgement of data.
+  /// L3: a leader mistakes a heartbeat response for an acknowledgement of data.
   HEARTBEAT_ANSWERS_COUNT_AS_DATA {
     @Override
     List<Message> received(SimulatedHost host, int from, Message message) {
@@ -130,7 +130,7 @@ enum PlantedBug {
     }
   },
 
-  /// Figure 2: entries of a leader of an earlier term are taken as the present leader's.
+  /// Figure 2: entries of a leader of an earlier term are taken as the current leader's.
   IGNORES_THE_TERM_OF_A_LEADER {
     @Override
     List<Message> received(SimulatedHost host, int from, Message message) {
@@ -147,7 +147,7 @@ enum PlantedBug {
     }
   },
 
-  /// R2: an answer to an earlier round confirms any later one.
+  /// R2: a response to an earlier round confirms any later one.
   OLD_ANSWERS_CONFIRM_NEW_READS {
     @Override
     List<Message> received(SimulatedHost host, int from, Message message) {
@@ -166,7 +166,7 @@ enum PlantedBug {
     }
   },
 
-  /// R4: the lease counts from when the answer arrived.
+  /// R4: the lease counts from when the response arrived.
   LEASE_FROM_THE_ANSWER {
     @Override
     List<Message> received(SimulatedHost host, int from, Message message) {
@@ -216,7 +216,8 @@ enum PlantedBug {
     }
   },
 
-  /// C1: after a restart the log goes on after the snapshot with what that replaced.
+  /// C1: after a restart the log continues after the snapshot with the entries that the snapshot
+  /// replaced.
   KEEPS_THE_LOG_THAT_A_SNAPSHOT_REPLACED {
     @Override
     void crashed(SimulatedNode node) {
@@ -260,7 +261,7 @@ enum PlantedBug {
   /// next begun, too early.
   CONFIGURATIONS_COMMIT_AT_ONCE {
     @Override
-    Optional<Message> answered(Message message) {
+    Optional<Message> immediateResponse(Message message) {
       return message instanceof Message.Replicate m
               && !m.entries().isEmpty()
               && m.entries().getLast().kind() == Entry.Kind.MEMBERSHIP
@@ -289,7 +290,7 @@ enum PlantedBug {
     }
   },
 
-  /// L16: a member answers a new disk before the configuration that has it is committed.
+  /// L16: a member responds to a new disk before the configuration that has it is committed.
   RECOGNISES_TOO_EARLY {
     @Override
     Message sent(SimulatedHost host, int to, Message message) {
@@ -302,9 +303,9 @@ enum PlantedBug {
   /// If `from` is in the old half of a joint configuration, the voters that are only in the new
   /// half.
   private static List<Integer> others(SimulatedHost host, int from) {
-    Membership present = host.isUp() ? host.node().raft().membership() : Membership.NONE;
-    return present.outgoing().contains(from)
-        ? present.voters().stream().filter(id -> !present.outgoing().contains(id)).toList()
+    Membership current = host.isUp() ? host.node().raft().membership() : Membership.NONE;
+    return current.outgoing().contains(from)
+        ? current.voters().stream().filter(id -> !current.outgoing().contains(id)).toList()
         : List.of();
   }
 
@@ -313,8 +314,8 @@ enum PlantedBug {
     return List.of();
   }
 
-  /// An answer that seems to arrive as soon as a message is sent.
-  Optional<Message> answered(Message message) {
+  /// A response that seems to arrive as soon as a message is sent.
+  Optional<Message> immediateResponse(Message message) {
     return Optional.empty();
   }
 

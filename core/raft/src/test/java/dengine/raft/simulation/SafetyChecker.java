@@ -76,7 +76,7 @@ public final class SafetyChecker {
     return configurations.lastEntry().getValue();
   }
 
-  /// Checks only outcomes, not what must be durable first. A planted bug must be found by its
+  /// Checks only outcomes, not what must be durable first. An injected bug must be found by its
   /// effect on users.
   void ignorePromises() {
     checksPromises = false;
@@ -197,9 +197,9 @@ public final class SafetyChecker {
     }
     check(entry.index() == committed.size() + 1, node, "committed {} after a gap", entry);
     // By the configuration before the commit, or by the one that the commit led to.
-    Membership present = node.raft().membership();
+    Membership current = node.raft().membership();
     check(
-        isOnQuorum(entry, membership()) || isOnQuorum(entry, present),
+        isOnQuorum(entry, membership()) || isOnQuorum(entry, current),
         node,
         "committed {}, which no quorum holds durably",
         entry);

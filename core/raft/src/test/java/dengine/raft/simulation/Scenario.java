@@ -27,12 +27,12 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /// A cluster that the test controls event by event. Messages stay in flight until the test delivers
-/// or loses them, and time passes only when the test says so. Disks and state machines answer at
+/// or loses them, and time passes only when the test says so. Disks and state machines respond at
 /// once unless the test holds them. A [SafetyChecker] watches, and a [Transcript] records every
 /// effect.
 public final class Scenario {
 
-  /// A ticket with a name, by which the test recognises the answer.
+  /// A ticket with a name, by which the test recognises the response.
   public record Name(String name) implements Ticket {
     @Override
     public String toString() {
@@ -79,18 +79,18 @@ public final class Scenario {
     }
   }
 
-  /// Nodes with new disks: the founders found their cluster, and the spare nodes wait until a
-  /// leader adds them. The first disk of node 3 has the incarnation 30.
-  public static Scenario ofNewDisks(Membership founders, RaftOptions options, Integer... spares) {
-    return new Scenario(founders, options, List.of(spares), true);
+  /// Nodes with new disks: the initial members bootstrap their cluster, and the spare nodes wait
+  /// until a leader adds them. The first disk of node 3 has the incarnation 30.
+  public static Scenario ofNewDisks(Membership initialMembers, RaftOptions options, Integer... spares) {
+    return new Scenario(initialMembers, options, List.of(spares), true);
   }
 
-  /// A founded cluster without a leader, and spare nodes.
-  public static Scenario founded(int voters, Integer... spares) {
-    return ofNewDisks(votersUpTo(voters), RaftOptions.DEFAULT, spares).founds();
+  /// A bootstrapped cluster without a leader, and spare nodes.
+  public static Scenario bootstrapped(int voters, Integer... spares) {
+    return ofNewDisks(votersUpTo(voters), RaftOptions.DEFAULT, spares).bootstraps();
   }
 
-  public Scenario founds() {
+  public Scenario bootstraps() {
     membership.members().stream().filter(id -> node(id).isUp()).forEach(this::looksAtClock);
     return deliversAll();
   }
@@ -215,7 +215,7 @@ public final class Scenario {
     return this;
   }
 
-  /// The messages in flight from one node to another arrive. The answers stay in flight.
+  /// The messages in flight from one node to another arrive. The responses stay in flight.
   public Scenario delivers(int from, int to) {
     transcript.act(now, "messages from n" + from + " to n" + to + " arrive");
     mail.take(from, to).forEach(this::arrive);
@@ -302,12 +302,12 @@ public final class Scenario {
     return this;
   }
 
-  /// Answers the oldest read of the log with the present contents of the disk.
+  /// Completes the oldest read of the log with the current contents of the disk.
   public Scenario readsOne(int id) {
-    return on(id, reading.answerNext(node(id)));
+    return on(id, reading.completeNext(node(id)));
   }
 
-  /// Answers all reads of the log; later ones are answered at once.
+  /// Completes all reads of the log; later ones complete at once.
   public Scenario readsAll(int id) {
     reading.release(id);
     while (reading.isWaiting(id)) {
@@ -403,11 +403,11 @@ public final class Scenario {
             snapshots.fetch(node(id), offer.point()).ifPresent(then::add);
         case Effect.Install(SnapshotPoint point) ->
             snapshots.install(node(id), point).ifPresent(then::add);
-        case Effect.Found(Membership founders) -> {
-          if (founders.isMember(id)) {
-            node(id).incarnate(founders.member(id).incarnation());
+        case Effect.Found(Membership initialMembers) -> {
+          if (initialMembers.isMember(id)) {
+            node(id).incarnate(initialMembers.member(id).incarnation());
           }
-          node(id).disk().found(founders);
+          node(id).disk().bootstrap(initialMembers);
           then.add(new Event.Founded());
         }
         case Effect.Configured unused -> {}
@@ -494,7 +494,7 @@ public final class Scenario {
     }
   }
 
-  /// Reads of the log, answered at once unless the test holds them.
+  /// Reads of the log, which complete at once unless the test holds them.
   private static final class HeldReads {
 
     private final Set<Integer> held = new HashSet<>();
@@ -516,21 +516,21 @@ public final class Scenario {
       return waiting.containsKey(id) && !waiting.get(id).isEmpty();
     }
 
-    /// Asks for entries; returns the answer if it comes at once.
+    /// Asks for entries; returns the result if the read completes at once.
     Optional<Event> ask(SimulatedNode node, Effect.ReadEntries read) {
       if (!held.contains(node.id())) {
-        return Optional.of(answer(node, read));
+        return Optional.of(resultOf(node, read));
       }
       waiting.computeIfAbsent(node.id(), unused -> new ArrayDeque<>()).add(read);
       return Optional.empty();
     }
 
-    /// Answers the oldest read with the present contents of the disk.
-    Event answerNext(SimulatedNode node) {
-      return answer(node, waiting.get(node.id()).remove());
+    /// Completes the oldest read with the current contents of the disk.
+    Event completeNext(SimulatedNode node) {
+      return resultOf(node, waiting.get(node.id()).remove());
     }
 
-    private static Event answer(SimulatedNode node, Effect.ReadEntries read) {
+    private static Event resultOf(SimulatedNode node, Effect.ReadEntries read) {
       return new Event.EntriesRead(
           read.reader(), read.from(), node.disk().read(read.from(), read.upTo(), read.maxBytes()));
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
 
-/// A disk with a node's log, vote, newest snapshot and founding configuration. Its writes complete
+/// A disk with a node's log, vote, newest snapshot and initial configuration. Its writes complete
 /// when the test says so: a sync makes a prefix of the writes durable, each as a whole, and a crash
 /// loses the others.
 ///
@@ -33,7 +33,7 @@ public final class SimulatedDisk {
   private final Image durable = new Image();
 
   private Optional<SnapshotPoint> snapshot = Optional.empty();
-  private Optional<Membership> founders = Optional.empty();
+  private Optional<Membership> initialMembers = Optional.empty();
   private Optional<Membership> restored = Optional.empty();
 
   /// @param history the committed entries up to an index, which a snapshot of that index contains
@@ -166,8 +166,8 @@ public final class SimulatedDisk {
     written.reset(durable);
   }
 
-  /// Changes or loses durable data, as a faulty disk does. Only for planted bugs and rule L16.
-  void damage(HardState hard, long keepUpTo) {
+  /// Changes or loses durable data, as a faulty disk does. Only for injected bugs and rule L16.
+  void corrupt(HardState hard, long keepUpTo) {
     durable.hard = hard;
     if (keepUpTo < durable.lastIndex()) {
       durable.truncate(keepUpTo + 1);
@@ -175,7 +175,7 @@ public final class SimulatedDisk {
     written.reset(durable);
   }
 
-  /// Brings back the entries that a snapshot replaced. Only for planted bugs.
+  /// Brings back the entries that a snapshot replaced. Only for injected bugs.
   void regainReplaced() {
     if (durable.lastIndex() == durable.base) {
       durable.entries.addAll(durable.replaced);
@@ -207,12 +207,12 @@ public final class SimulatedDisk {
     }
   }
 
-  Optional<Membership> founders() {
-    return founders;
+  Optional<Membership> initialMembers() {
+    return initialMembers;
   }
 
-  void found(Membership membership) {
-    founders = Optional.of(membership);
+  void bootstrap(Membership membership) {
+    initialMembers = Optional.of(membership);
     restored = Optional.empty();
   }
 
@@ -252,7 +252,7 @@ public final class SimulatedDisk {
     durable.base = 0;
     written.reset(durable);
     snapshot = Optional.empty();
-    founders = Optional.empty();
+    initialMembers = Optional.empty();
     restored = Optional.empty();
   }
 

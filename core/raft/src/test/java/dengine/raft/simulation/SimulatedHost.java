@@ -108,7 +108,7 @@ final class SimulatedHost {
     startedAt = schedule.now();
     tickPlannedFor = 0;
     node.start(random, clock());
-    planTick();
+    scheduleTick();
   }
 
   void crash() {
@@ -225,7 +225,7 @@ final class SimulatedHost {
       } else {
         publishedLease = Math.max(publishedLease, node.raft().leaseUntil());
       }
-      planTick();
+      scheduleTick();
       readByLease();
     }
   }
@@ -246,7 +246,7 @@ final class SimulatedHost {
       case Effect.Persist write -> persist(write);
       case Effect.Send(int to, Message message) -> {
         network.send(node.id(), to, bug.sent(this, to, message));
-        bug.answered(message).ifPresent(m -> later(0, () -> on(new Event.Received(to, m))));
+        bug.immediateResponse(message).ifPresent(m -> later(0, () -> on(new Event.Received(to, m))));
       }
       case Effect.Apply(List<Entry> entries) -> apply(entries);
       case Effect.ReadEntries read ->
@@ -275,11 +275,11 @@ final class SimulatedHost {
       case Effect.FetchSnapshot(int unusedFrom, Message.OfferSnapshot offer) ->
           snapshots.fetch(offer);
       case Effect.Install(SnapshotPoint point) -> install(point);
-      case Effect.Found(Membership founders) ->
+      case Effect.Found(Membership initialMembers) ->
           later(
               1 + random.nextLong(knobs.diskDelay()),
               () -> {
-                node.disk().found(founders);
+                node.disk().bootstrap(initialMembers);
                 later(random.nextLong(knobs.diskDelay()), () -> on(new Event.Founded()));
               });
       case Effect.Configured unused -> {}
@@ -379,7 +379,7 @@ final class SimulatedHost {
         });
   }
 
-  private void planTick() {
+  private void scheduleTick() {
     long deadline = node.raft().nextDeadline();
     if (deadline == Long.MAX_VALUE) {
       return;

@@ -30,9 +30,9 @@ public final class SimulatedNode {
   /// Incarnation of the disk; 0 if the cluster does not tell disks apart.
   private long incarnation;
 
-  /// Whether the node is configured to join. A node that founded its cluster alone would found a
-  /// second one after the loss of its disk, so its operator lets it join the cluster that has grown
-  /// from it.
+  /// Whether the node is configured to join. A node that bootstrapped its cluster alone would
+  /// bootstrap a second one after the loss of its disk, so its operator lets it join the cluster
+  /// that has grown from it.
   private boolean joins;
 
   /// The entries of a wiped disk. Until the cluster has recognised the new disk they still count as
@@ -72,7 +72,7 @@ public final class SimulatedNode {
     disk.restore(backup, membership);
   }
 
-  /// The configured founders, from a restored backup or the configuration file.
+  /// The configured initial members, from a restored backup or the configuration file.
   private Membership configured() {
     if (disk.restored().isPresent()) {
       return membership;
@@ -148,7 +148,7 @@ public final class SimulatedNode {
                     disk.snapshot()
                         .filter(point -> !saysNothing(point))
                         .map(SnapshotPoint::membership)
-                        .or(disk::founders)
+                        .or(disk::initialMembers)
                         .orElse(
                             bootstrap() == Raft.Bootstrap.JOIN ? Membership.NONE : configured()),
                     disk.snapshot().map(SnapshotPoint::membershipIndex).orElse(0L),
@@ -170,7 +170,7 @@ public final class SimulatedNode {
   }
 
   /// The effective configuration of this node, or the one it would start with.
-  Membership present() {
+  Membership currentMembership() {
     if (isUp()) {
       return raft().membership();
     }
@@ -179,7 +179,7 @@ public final class SimulatedNode {
         .filter(entry -> entry.kind() == Entry.Kind.MEMBERSHIP)
         .reduce((earlier, later) -> later)
         .map(entry -> Membership.decode(entry.payload()))
-        .or(disk::founders)
+        .or(disk::initialMembers)
         .orElse(configured());
   }
 
@@ -190,7 +190,7 @@ public final class SimulatedNode {
 
   private Raft.Bootstrap bootstrap() {
     boolean restored = disk.restored().isPresent();
-    boolean used = (disk.durable().lastIndex() > 0 && !restored) || disk.founders().isPresent();
+    boolean used = (disk.durable().lastIndex() > 0 && !restored) || disk.initialMembers().isPresent();
     if (used || incarnation == 0 || configured().members().equals(List.of(id))) {
       return Raft.Bootstrap.DONE;
     }
@@ -214,7 +214,7 @@ public final class SimulatedNode {
                 last.time(),
                 configuration
                     .map(entry -> Membership.decode(entry.payload()))
-                    .or(disk::founders)
+                    .or(disk::initialMembers)
                     .orElse(configured()),
                 configuration.map(Entry::index).orElse(0L)))
         .filter(point -> !point.membership().voters().isEmpty());

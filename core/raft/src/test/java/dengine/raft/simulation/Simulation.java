@@ -289,8 +289,8 @@ final class Simulation {
   /// Whether the configuration of this node, if it has one, is not joint and has at least three
   /// voters.
   private static boolean isPlain(SimulatedNode node) {
-    Membership present = node.present();
-    return present.voters().isEmpty() || (!present.isJoint() && present.voters().size() >= 3);
+    Membership current = node.currentMembership();
+    return current.voters().isEmpty() || (!current.isJoint() && current.voters().size() >= 3);
   }
 
   /// Whether a node has received again everything that was on its lost disk.
@@ -332,9 +332,10 @@ final class Simulation {
     network.heal();
     network.use(knobs.healed());
     List<Integer> broken = new ArrayList<>();
-    // Founding a cluster needs all founders, and a node that lost its disk does not count yet.
-    boolean founded = hosts.values().stream().allMatch(h -> h.node().mayTakePart());
-    boolean mayBreak = founded && isNoChangeWaiting();
+    // Bootstrapping a cluster needs all initial members, and a node that lost its disk does not
+    // count yet.
+    boolean bootstrapped = hosts.values().stream().allMatch(h -> h.node().mayTakePart());
+    boolean mayBreak = bootstrapped && isNoChangeWaiting();
     for (SimulatedHost host : hosts.values()) {
       int id = host.node().id();
       List<Integer> without = new ArrayList<>(broken);
@@ -354,7 +355,7 @@ final class Simulation {
 
   /// A learner that fails just when it is promoted could cost the cluster its quorum.
   private boolean isNoLearner(int id) {
-    return hosts.values().stream().noneMatch(host -> host.node().present().learners().contains(id));
+    return hosts.values().stream().noneMatch(host -> host.node().currentMembership().learners().contains(id));
   }
 
   private void breakForGood(SimulatedHost host) {
@@ -369,7 +370,7 @@ final class Simulation {
 
   private boolean hasQuorumWithout(List<Integer> broken) {
     List<Membership> all = new ArrayList<>(List.of(checker.membership()));
-    hosts.values().forEach(host -> all.add(host.node().present()));
+    hosts.values().forEach(host -> all.add(host.node().currentMembership()));
     return all.stream()
         .filter(membership -> !membership.voters().isEmpty())
         .allMatch(membership -> SafetyChecker.isQuorum(membership, id -> !broken.contains(id)));

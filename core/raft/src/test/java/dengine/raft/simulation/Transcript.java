@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /// `-Dtranscripts.rewrite=true` to write them again, and review the difference.
 public final class Transcript {
 
-  private static final String FOLDER = "src/test/resources/dengine/raft/transcripts";
+  private static final String DIRECTORY = "src/test/resources/dengine/raft/transcripts";
 
   private final StringBuilder text = new StringBuilder();
 
@@ -53,7 +53,7 @@ public final class Transcript {
   }
 
   public void matches(String name) {
-    Path file = Path.of(System.getProperty("basedir", "."), FOLDER, name + ".txt");
+    Path file = Path.of(System.getProperty("basedir", "."), DIRECTORY, name + ".txt");
     try {
       if (Boolean.getBoolean("transcripts.rewrite")) {
         Files.createDirectories(file.getParent());
@@ -92,8 +92,8 @@ public final class Transcript {
           "n%d serves %s at %d".formatted(node, tickets, index);
       case Effect.Accept(Ticket ticket, Position position) ->
           "n%d accepts %s at %s".formatted(node, ticket, line(position));
-      case Effect.Refuse(Ticket ticket, Refusal refusal) ->
-          "n%d refuses %s: %s".formatted(node, ticket, refusal);
+      case Effect.Refuse(Ticket ticket, Refusal reason) ->
+          "n%d refuses %s: %s".formatted(node, ticket, reason);
       case Effect.Announce(RoleChange change) ->
           "n%d is %s in term %d%s"
               .formatted(

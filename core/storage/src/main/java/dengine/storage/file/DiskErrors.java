@@ -57,7 +57,7 @@ public final class DiskErrors {
     return new StorageException.IoFailure(what, where, cause);
   }
 
-  /// The file or, if it could not be created, the nearest folder above it.
+  /// The file or, if it could not be created, the nearest parent directory.
   private static Path existing(Path where) {
     Path candidate = where.toAbsolutePath();
     while (!Files.exists(candidate) && candidate.getParent() != null) {

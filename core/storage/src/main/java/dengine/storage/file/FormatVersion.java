@@ -12,7 +12,7 @@ public final class FormatVersion {
 
   private FormatVersion() {}
 
-  /// Refuses a file of another version.
+  /// Rejects a file of another version.
   ///
   /// @param found the version that the file states
   /// @throws StorageException.ForeignFormat when it is not [#CURRENT]

@@ -43,7 +43,7 @@ public final class EntryCodec {
     return source.get(at + KIND) == kind.code();
   }
 
-  /// Refuses an entry at `at` of a kind that does not exist, although its checksum is right.
+  /// Rejects an entry at `at` of a kind that does not exist, although its checksum is valid.
   ///
   /// @throws IllegalArgumentException naming the kind
   static void requireKnownKind(ByteBuffer source, int at) {

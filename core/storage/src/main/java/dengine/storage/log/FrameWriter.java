@@ -116,8 +116,8 @@ final class FrameWriter {
     number++;
   }
 
-  /// Encodes a mark into an empty buffer. A mark is no link of the chain: the next frame overwrites
-  /// it.
+  /// Encodes a mark into an empty buffer. A mark is not a link in the chain: the next frame
+  /// overwrites it.
   ///
   /// @param type [FrameHeader#MARK] or [FrameHeader#SEAL]
   /// @param offset of the mark in the file

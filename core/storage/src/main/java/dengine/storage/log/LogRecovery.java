@@ -20,31 +20,31 @@ import java.util.function.Consumer;
 ///
 /// **Files.** Before compaction deletes files, it writes a durable frame that names the first file
 /// still needed. The log begins at the file that the last such frame names. If that file is
-/// missing, data was lost, and the log is refused. Earlier files are left from an interrupted
+/// missing, data was lost, and the log is rejected. Earlier files are left from an interrupted
 /// compaction and are ignored, because a later truncation may reach back before the start of any of
 /// them.
 ///
 /// **Frames.** The frames that count are the longest chain, from the start of the first file, in
-/// which every checksum is right. There may be bytes after its end `S`: either an incomplete last
-/// batch, which is cut, or corruption, which is refused. What was durable decides between the two:
+/// which every checksum is valid. There may be bytes after its end `S`: either an incomplete last
+/// batch, which is cut, or corruption, which is rejected. What was durable decides between the two:
 ///
 ///  - Every file but the last was synced before the next one existed, up to the end that the next
 ///    one's header names. If its frames end anywhere else, it is corrupt.
 ///  - In the last file, each frame and mark states up to which offset the file was durable when it
 ///    was written. Let `M` be the largest such offset in any header that verifies, before or after
-///    `S`. If `M > S`, durable bytes are damaged: corruption. If `M <= S`, everything after `S` was
-///    written after the last sync that left a trace. It was never synced, hence never acknowledged,
-///    and is cut. An intact frame after a damaged one is no sign of corruption there: between two
-///    syncs the kernel writes pages in any order.
+///    `S`. If `M > S`, durable bytes have changed, which is corruption. If `M <= S`, everything
+///    after `S` was written after the last sync that left a trace. It was never synced, hence never
+///    acknowledged, and is cut. An intact frame after an invalid one is not a sign of corruption
+///    there: between two syncs the kernel writes pages in any order.
 ///
 /// The trace of a sync is the mark written after it. The mark is not synced itself, which would
-/// double the number of syncs. So after a power cut, damage to the very last synced frames looks
-/// like an incomplete batch, if the kernel had not written the mark yet. That is a matter of
+/// double the number of syncs. So after a power cut, corruption of the very last synced frames
+/// looks like an incomplete batch, if the kernel had not written the mark yet. That is a matter of
 /// seconds, and ends earlier with the next frame or a clean [SegmentedLogStore#close].
 ///
 /// **Reused files** hold remains of an earlier use where others hold zeros. Checksums are bound to
 /// the seed in the file's header, so no frame among them verifies. Should one do so by chance, its
-/// number is too small: the log is refused, and never takes it for a new one.
+/// number is too small: the log is rejected, and never takes it for a new one.
 ///
 /// **Repair.** What is kept after `M` is written again and synced: it may exist in memory only,
 /// where the kernel takes it for clean after a failed write-back. What is cut is overwritten with
@@ -164,7 +164,7 @@ final class LogRecovery {
       throw scan.corrupt(end, "files before " + released[0] + " are released");
     }
     if (released[0] < first) {
-      examineRest(scan, end); // perhaps the frame that released the missing files is damaged
+      examineRest(scan, end); // perhaps the frame that released the missing files is corrupt
       throw missing(first - 1);
     }
     return released[0];

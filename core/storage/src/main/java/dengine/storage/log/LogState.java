@@ -109,15 +109,15 @@ final class LogState {
   ///
   /// @throws IllegalArgumentException when this would bring a file back, or allow the current one
   ///     to be deleted
-  void release(long number, long present) {
-    if (number < released || number > present) {
+  void release(long number, long current) {
+    if (number < released || number > current) {
       throw new IllegalArgumentException(
           "cannot release the files before "
               + number
               + ": the log has files "
               + released
               + ".."
-              + present);
+              + current);
     }
     released = number;
   }
@@ -140,7 +140,7 @@ final class LogState {
   }
 
   /// Term and vote after a restart. The term is at least that of the last entry, also if it was not
-  /// stored by itself; a vote belongs to its term, and is forgotten with it (rule D8).
+  /// stored separately; a vote belongs to its term, and is forgotten with it (rule D8).
   HardState repairedHardState() {
     return last().term() > hardState.term() ? new HardState(last().term(), 0) : hardState;
   }

@@ -24,8 +24,8 @@ public record Segment(Path path, Disk.File file, Header header) {
     return end + frameBytes + RESERVED_BYTES <= capacity;
   }
 
-  /// Offset of the mark at the end of the file. A damaged sector can hit the last frame and the
-  /// mark after it, but not this one too.
+  /// Offset of the mark at the end of the file. A bad sector can hit the last frame and the mark
+  /// after it, but not this one too.
   public static int distantMark(int capacity) {
     return capacity - FrameHeader.BYTES;
   }

@@ -179,7 +179,8 @@ public final class SegmentedLogStore implements LogStore {
     Segment segment = active;
     try {
       if (segment != null && failure == null && synced == end) {
-        // Everything is durable. With both marks, recovery can tell later damage from a torn write.
+        // Everything is durable. With both marks, recovery can tell later corruption from a torn
+        // write.
         writeMark(FrameHeader.MARK, segment, end);
         writeMark(FrameHeader.MARK, segment, Segment.distantMark(segment.header().capacity()));
         segment.force();
@@ -191,7 +192,7 @@ public final class SegmentedLogStore implements LogStore {
 
   /// Records that files before this number may be missing, durably.
   private void release(long number, Segment current) {
-    Segment segment = ensureRoom(FrameWriter.RELEASE_BYTES, current);
+    Segment segment = ensureCapacity(FrameWriter.RELEASE_BYTES, current);
     state.release(number, segment.header().number());
     writer.encodeRelease(number, segment.header(), end, synced, batch);
     end += FrameWriter.RELEASE_BYTES;
@@ -199,8 +200,9 @@ public final class SegmentedLogStore implements LogStore {
     syncAndMark(segment);
   }
 
-  /// Makes room for a frame in the batch and in the file, and returns the file that it goes to.
-  private Segment ensureRoom(int size, Segment current) {
+  /// Ensures capacity for a frame in the batch and in the file, and returns the file that it goes
+  /// to.
+  private Segment ensureCapacity(int size, Segment current) {
     Segment segment = current;
     if (!Segment.fits(end, size, segment.header().capacity())) {
       flush(segment);
@@ -215,7 +217,7 @@ public final class SegmentedLogStore implements LogStore {
   /// Adds a change to the batch, and returns the file that it goes to.
   private Segment stage(Persist change, Segment current) {
     int size = sizeOf(change);
-    Segment segment = ensureRoom(size, current);
+    Segment segment = ensureCapacity(size, current);
     change.hardState().ifPresent(state::hardState);
     change.reset().ifPresent(point -> state.reset(point.position(), point.time()));
     if (change.truncateFrom() > 0) {

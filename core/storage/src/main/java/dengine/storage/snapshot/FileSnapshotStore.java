@@ -43,7 +43,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   /// A copy of [#finished]. The event loop lists snapshots, and must not wait for the monitor.
   private volatile List<Snapshot> listed;
 
-  private final List<DamagedSnapshot> damaged = new ArrayList<>();
+  private final List<DamagedSnapshot> corruptSnapshots = new ArrayList<>();
   private final BackgroundDeletion deletion;
   private final PartFiles parts;
   private final SnapshotInbox inbox;
@@ -87,15 +87,15 @@ public final class FileSnapshotStore implements SnapshotStore {
       try {
         add(path, existing);
       } catch (StorageException.Corrupt e) {
-        damaged.add(new DamagedSnapshot(SnapshotNames.position(path).orElseThrow(), e));
+        corruptSnapshots.add(new DamagedSnapshot(SnapshotNames.position(path).orElseThrow(), e));
       }
     }
     listed = List.copyOf(finished.values());
   }
 
-  /// The snapshots whose header or footer was damaged when the directory was opened, newest first.
-  public List<DamagedSnapshot> damaged() {
-    return List.copyOf(damaged);
+  /// The snapshots whose header or footer was corrupt when the directory was opened, newest first.
+  public List<DamagedSnapshot> corruptSnapshots() {
+    return List.copyOf(corruptSnapshots);
   }
 
   /// Deletes the parts among the files found at startup that no snapshot or transfer needs.

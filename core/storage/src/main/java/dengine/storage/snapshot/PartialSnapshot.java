@@ -97,13 +97,13 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
   /// Writes the verified part again. An earlier sync of it may have failed: the kernel then takes
   /// these pages for clean, and another sync would write nothing (rule S1).
   private void rewrite() throws IOException {
-    ByteBuffer piece = ByteBuffer.allocate((int) Math.min(received, REWRITTEN_BYTES));
-    for (long at = 0; at < received; at += piece.limit()) {
-      piece.clear().limit((int) Math.min(piece.capacity(), received - at));
-      if (file.read(piece, at) < piece.limit()) {
+    ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(received, REWRITTEN_BYTES));
+    for (long at = 0; at < received; at += chunk.limit()) {
+      chunk.clear().limit((int) Math.min(chunk.capacity(), received - at));
+      if (file.read(chunk, at) < chunk.limit()) {
         throw new IOException("the file became shorter while it was read");
       }
-      file.write(piece.flip(), at);
+      file.write(chunk.flip(), at);
     }
   }
 
@@ -130,7 +130,7 @@ public final class PartialSnapshot implements SnapshotStore.Receiving {
     received += bytes.length;
     if (received - synced >= SYNC_STEP_BYTES) {
       force();
-      // Other programs may have used up the space. The received part stays, to resume later.
+      // Other processes may have used up the space. The received part stays, to resume later.
       reserve.require(path, wanted.bytes() - received);
     }
   }

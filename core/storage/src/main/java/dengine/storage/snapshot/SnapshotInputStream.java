@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads the content of a snapshot file: blocks `crc:4 length:4 bytes` of 1 to 65536 bytes each,
 /// then the footer `crc:4 zero:4 streamBytes:8 fileBytes:8 digest:32`. Each checksum covers the
 /// rest of its block, and is bound to the file's seed and the block's offset. The digest is the
-/// SHA-256 of all bytes before the footer. CRC32C detects damage, but is too short to tell any two
-/// snapshots apart.
+/// SHA-256 of all bytes before the footer. CRC32C detects corruption, but is too short to tell any
+/// two snapshots apart.
 ///
 /// Verifies each block before it returns any byte of it, and the whole file before it reports the
 /// end of the stream. Belongs to one thread.

@@ -74,7 +74,7 @@ public class InterleavedPreallocationTest {
   /// Prepares one value at a time, in two steps. Its fields are plain on purpose: taking a value
   /// must make the writes of the preparing thread visible.
   private static final class Preparation {
-    // With a fixed name: numbered threads differ from run to run.
+    // Use a fixed name, because generated thread names differ from run to run.
     private final SegmentPreallocation<int[]> segmentPreallocation =
         new SegmentPreallocation<>(Thread.ofPlatform().daemon().name("prepare").factory());
     private boolean working;
