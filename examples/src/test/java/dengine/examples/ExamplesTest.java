@@ -23,7 +23,7 @@ final class ExamplesTest {
   private static final Pattern JAVA_BLOCK = Pattern.compile("(?s)```java\n(.*?)```");
   private static final String ENDPOINTS = "127.0.0.1:9081,127.0.0.1:9082,127.0.0.1:9083";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   @Tag("slow")
@@ -31,7 +31,7 @@ final class ExamplesTest {
     String printed = java(EmbeddedExample.class.getName());
 
     assertThat(printed).matches("hello at revision [1-9]\\d*\\n");
-    assertThat(folder.resolve("data")).isNotEmptyDirectory();
+    assertThat(directory.resolve("data")).isNotEmptyDirectory();
   }
 
   @Test
@@ -94,7 +94,7 @@ final class ExamplesTest {
 
     assertThat(revision(inMemory)).isLessThan(revision(onDisk));
     assertThat(revision(onDisk)).isLessThan(revision(again));
-    assertThat(folder.resolve("state")).isNotEmptyDirectory();
+    assertThat(directory.resolve("state")).isNotEmptyDirectory();
   }
 
   private static long revision(String printed) {
@@ -106,7 +106,7 @@ final class ExamplesTest {
   void theRemoteProgramRunsAgainstAServer() throws Exception {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.resolve("server").toString())
+            .set("cluster.db_root_dir", directory.resolve("server").toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .build();
     try (StandaloneEngine server = StandaloneEngine.start(config)) {
@@ -114,7 +114,7 @@ final class ExamplesTest {
       // The program as it stands, with the address of this server, which took a free port.
       String source = Files.readString(SOURCES.resolve("GrpcExample.java"));
       assertThat(source).contains(ENDPOINTS);
-      Path moved = folder.resolve("GrpcExample.java");
+      Path moved = directory.resolve("GrpcExample.java");
       Files.writeString(
           moved,
           source.replace("package dengine.examples;", "").replace(ENDPOINTS, server.address()));
@@ -144,8 +144,8 @@ final class ExamplesTest {
   void manualShowsOnlyCodeThatIsCompiled() throws IOException {
     StringBuilder code = new StringBuilder();
     // The examples for Spring Boot are in the last two directories.
-    for (String folder : List.of("src", "../dist/applications", "../node/spring/src/test")) {
-      for (Path file : files(Path.of(folder), ".java")) {
+    for (String root : List.of("src", "../dist/applications", "../node/spring/src/test")) {
+      for (Path file : files(Path.of(root), ".java")) {
         code.append(Files.readString(file));
       }
     }
@@ -164,8 +164,8 @@ final class ExamplesTest {
         .allSatisfy(block -> assertThat(all).contains(withoutSpace(block)));
   }
 
-  private static List<Path> files(Path folder, String ending) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static List<Path> files(Path root, String ending) throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
       return files.filter(file -> file.toString().endsWith(ending)).sorted().toList();
     }
   }
@@ -175,7 +175,7 @@ final class ExamplesTest {
   }
 
   private String java(String program) {
-    return Programs.run(folder, program, List.of());
+    return Programs.run(directory, program, List.of());
   }
 
   private static String flat(String text) {

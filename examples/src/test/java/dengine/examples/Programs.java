@@ -14,15 +14,15 @@ public final class Programs {
 
   /// Runs a program to its end, which must be exit code 0.
   ///
-  /// @param folder working directory
+  /// @param directory working directory
   /// @return its standard output
-  public static String run(Path folder, String program, List<String> arguments) {
+  public static String run(Path directory, String program, List<String> arguments) {
     List<String> options =
         List.of(
             "-XX:TieredStopAtLevel=1",
             "-Djava.util.logging.config.file=" + LOGGING.toAbsolutePath());
     return Launcher.java(options, program, arguments.toArray(String[]::new))
-        .directory(folder)
+        .directory(directory)
         .run()
         .requireSuccess()
         .output();

@@ -48,14 +48,14 @@ public final class Bank implements StateMachine {
   private Outcome execute(byte[] command) {
     Optional<BankCommand> decoded = BankCommand.decode(command);
     if (decoded.isEmpty()) {
-      return new Outcome.Refused("not a valid command");
+      return new Outcome.Rejected("not a valid command");
     }
     return switch (decoded.get()) {
       case BankCommand.Deposit(String account, long amount) ->
-          amount <= 0 ? new Outcome.Refused("amount = " + amount) : add(account, amount);
+          amount <= 0 ? new Outcome.Rejected("amount = " + amount) : add(account, amount);
       case BankCommand.Transfer(String from, String to, long amount) -> {
         if (amount <= 0 || balance(from) < amount) {
-          yield new Outcome.Refused(from + " has " + balance(from));
+          yield new Outcome.Rejected(from + " has " + balance(from));
         }
         Outcome unused = add(from, -amount);
         yield add(to, amount);

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/// A command for a [Bank]. Its bytes stay in the log, so later versions of the program must be able
-/// to read them.
+/// A command for a [Bank]. Its bytes stay in the log, so later versions of the application must be
+/// able to read them.
 public sealed interface BankCommand {
 
   /// Adds money to an account.

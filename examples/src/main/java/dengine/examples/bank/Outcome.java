@@ -9,5 +9,5 @@ public sealed interface Outcome {
   record Done(long balance) implements Outcome {}
 
   /// Nothing was changed.
-  record Refused(String why) implements Outcome {}
+  record Rejected(String why) implements Outcome {}
 }

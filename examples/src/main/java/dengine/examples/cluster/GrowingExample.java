@@ -23,9 +23,9 @@ final class GrowingExample {
     String one = "127.0.0.1:" + ports[0];
     String two = "127.0.0.1:" + ports[1];
     String three = "127.0.0.1:" + ports[2];
-    EngineConfig founder =
+    EngineConfig initialMember =
         EngineConfig.of(1, List.of(MemberAddress.voter(1, one)), Path.of("data-1"));
-    try (EmbeddedEngine first = EmbeddedEngine.start(founder)) {
+    try (EmbeddedEngine first = EmbeddedEngine.start(initialMember)) {
       first.waitReady(Duration.ofSeconds(10));
       first.client().put("greeting", "hello");
       BlockingQueue<ClusterMembership> changes = new LinkedBlockingQueue<>();

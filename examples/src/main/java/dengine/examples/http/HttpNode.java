@@ -74,7 +74,7 @@ final class HttpNode implements AutoCloseable {
   }
 
   private static void health(HttpExchange call, boolean well) throws IOException {
-    answer(call, well ? 200 : 503, well ? "yes\n" : "no\n");
+    respond(call, well ? 200 : 503, well ? "yes\n" : "no\n");
   }
 
   private void onKey(HttpExchange call) throws IOException {
@@ -83,24 +83,24 @@ final class HttpNode implements AutoCloseable {
       switch (call.getRequestMethod()) {
         case "GET" -> read(call, key);
         case "PUT" -> write(call, key);
-        default -> answer(call, 405, "GET and PUT are understood\n");
+        default -> respond(call, 405, "GET and PUT are understood\n");
       }
     } catch (NotLeaderException elsewhere) {
       notHere(call, engine.leader());
     } catch (InvalidRequestException wrong) {
-      answer(call, 400, wrong.getMessage() + "\n");
+      respond(call, 400, wrong.getMessage() + "\n");
     } catch (OutcomeUnknownException unknown) {
-      answer(call, 504, "it may have been written: " + unknown.getMessage() + "\n");
-    } catch (RejectedException refused) {
-      answer(call, 503, "not written: " + refused.getMessage() + "\n");
+      respond(call, 504, "it may have been written: " + unknown.getMessage() + "\n");
+    } catch (RejectedException rejected) {
+      respond(call, 503, "not written: " + rejected.getMessage() + "\n");
     } catch (DEngineException failed) {
-      answer(call, 500, failed.getMessage() + "\n");
+      respond(call, 500, failed.getMessage() + "\n");
     }
   }
 
   private void read(HttpExchange call, Bytes key) throws IOException {
     Optional<KeyValue> found = engine.client().get(key, ReadPolicy.EVENTUAL);
-    answer(call, found.isPresent() ? 200 : 404, found.map(KeyValue::text).orElse("no such key\n"));
+    respond(call, found.isPresent() ? 200 : 404, found.map(KeyValue::text).orElse("no such key\n"));
   }
 
   private void write(HttpExchange call, Bytes key) throws IOException {
@@ -111,12 +111,12 @@ final class HttpNode implements AutoCloseable {
     }
     byte[] body = call.getRequestBody().readNBytes(MAX_BODY + 1);
     if (body.length > MAX_BODY) {
-      answer(call, 413, "a value has at most " + MAX_BODY + " bytes\n");
+      respond(call, 413, "a value has at most " + MAX_BODY + " bytes\n");
       return;
     }
     long revision = engine.client().put(key, Bytes.wrap(body));
     call.getResponseHeaders().set("Revision", Long.toString(revision));
-    answer(call, 204, "");
+    respond(call, 204, "");
   }
 
   private void notHere(HttpExchange call, Optional<Leader> leader) throws IOException {
@@ -125,13 +125,13 @@ final class HttpNode implements AutoCloseable {
     if (follower == Follower.REDIRECTS && there != null) {
       call.getResponseHeaders()
           .set("Location", there.resolve(call.getRequestURI().getRawPath()).toString());
-      answer(call, 307, "");
+      respond(call, 307, "");
     } else {
-      answer(call, 503, "this node does not lead\n");
+      respond(call, 503, "this node does not lead\n");
     }
   }
 
-  private static void answer(HttpExchange call, int status, String text) throws IOException {
+  private static void respond(HttpExchange call, int status, String text) throws IOException {
     byte[] body = text.getBytes(StandardCharsets.UTF_8);
     call.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
     try (call) {

@@ -67,13 +67,13 @@ public final class Broker implements AutoCloseable {
 
   /// Receives each state of the node in order, on one thread.
   private void onState(NodeState now) {
-    Shift present = shift.get();
-    if (present != null && (!now.isLeader() || now.term() != present.term())) {
+    Shift current = shift.get();
+    if (current != null && (!now.isLeader() || now.term() != current.term())) {
       shift.set(null);
-      present.close();
-      present = null;
+      current.close();
+      current = null;
     }
-    if (present == null && now.isLeader()) {
+    if (current == null && now.isLeader()) {
       shift.set(new Shift(client, queue, now.term(), patience));
     }
   }
@@ -109,11 +109,11 @@ public final class Broker implements AutoCloseable {
   }
 
   private Shift onShift() throws NotHereException {
-    Shift present = shift.get();
-    if (present == null) {
+    Shift current = shift.get();
+    if (current == null) {
       throw new NotHereException("this broker's node is not the leader");
     }
-    return present;
+    return current;
   }
 
   /// Ends the calls of waiting consumers. The engine stays open.

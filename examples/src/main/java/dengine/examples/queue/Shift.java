@@ -84,8 +84,8 @@ final class Shift implements AutoCloseable {
       return number;
     } catch (OutcomeUnknownException unknown) {
       throw unknown;
-    } catch (DEngineException refused) {
-      throw new NotHereException("not published: " + refused.getMessage());
+    } catch (DEngineException rejected) {
+      throw new NotHereException("not published: " + rejected.getMessage());
     }
   }
 
@@ -176,7 +176,7 @@ final class Shift implements AutoCloseable {
         }
       } catch (ClosedException e) {
         close();
-      } catch (DEngineException noAnswer) {
+      } catch (DEngineException noResponse) {
         pause();
       }
     }

@@ -38,7 +38,7 @@ final class Machine {
   }
 
   private final int id;
-  private final Membership founders;
+  private final Membership initialMembers;
   private final Network network;
 
   // "On disk".
@@ -54,9 +54,9 @@ final class Machine {
   private final List<String> applied = new ArrayList<>();
   private @Nullable Entry lastApplied;
 
-  Machine(int id, Membership founders, Network network) {
+  Machine(int id, Membership initialMembers, Network network) {
     this.id = id;
-    this.founders = founders;
+    this.initialMembers = initialMembers;
     this.network = network;
   }
 
@@ -77,7 +77,7 @@ final class Machine {
       applied.addAll(snapshot.state);
       from = point.position().index();
     }
-    Raft.Start start = new Raft.Start(id, founders, hardState, recovered(), from);
+    Raft.Start start = new Raft.Start(id, initialMembers, hardState, recovered(), from);
     core = new Raft(start, RaftOptions.DEFAULT, new SplittableRandom(id), now);
   }
 
@@ -146,7 +146,7 @@ final class Machine {
   void takeSnapshot() {
     if (lastApplied != null) {
       Position position = lastApplied.position();
-      SnapshotPoint point = new SnapshotPoint(position, lastApplied.time(), founders, 0);
+      SnapshotPoint point = new SnapshotPoint(position, lastApplied.time(), initialMembers, 0);
       snapshot = new Snapshot(point, applied());
       report(new Event.SnapshotTaken(point, position.index() + 1));
     }
@@ -174,7 +174,7 @@ final class Machine {
       case Effect.Install(SnapshotPoint point) -> install(point);
       case Effect.Found unused -> report(new Event.Founded());
       case Effect.Fatal(Throwable cause) -> throw new IllegalStateException(cause);
-      // A real host answers callers and publishes the leader here.
+      // A real host responds to callers and publishes the leader here.
       case Effect.Accept unused -> {}
       case Effect.Refuse unused -> {}
       case Effect.ServeReads unused -> {}

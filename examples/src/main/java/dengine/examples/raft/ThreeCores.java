@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 /// that the loop increases: hours pass in milliseconds, and every run is the same.
 final class ThreeCores implements Machine.Network {
 
-  /// The ticket of a proposal whose answer is not needed.
+  /// The ticket of a proposal whose result is not needed.
   private record Anonymous() implements Ticket {}
 
   private static final long TICK = Duration.ofMillis(10).toNanos();

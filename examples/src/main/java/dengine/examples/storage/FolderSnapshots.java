@@ -222,8 +222,8 @@ final class FolderSnapshots implements SnapshotStore {
     @Override
     public void write(long offset, byte[] bytes) {
       try {
-        for (ByteBuffer piece = ByteBuffer.wrap(bytes); piece.hasRemaining(); ) {
-          received += file.write(piece, received);
+        for (ByteBuffer chunk = ByteBuffer.wrap(bytes); chunk.hasRemaining(); ) {
+          received += file.write(chunk, received);
         }
       } catch (IOException e) {
         throw new StorageException.IoFailure("write", path, e);

@@ -48,7 +48,7 @@ final class Journal implements AutoCloseable {
       reader.record(content(all, (int) end, length));
       end += HEADER + length;
     }
-    refuseDamage(all);
+    rejectCorruption(all);
     file.truncate(end);
     sync();
   }
@@ -73,9 +73,9 @@ final class Journal implements AutoCloseable {
         && all.getInt(at + 4) == crc(all.slice(at + 8, 8 + length));
   }
 
-  /// A damaged record is the torn end of a write, unless a later record says that it was durable:
-  /// then it is corruption.
-  private void refuseDamage(ByteBuffer all) {
+  /// An invalid record is treated as a torn write, unless a later record says that it was durable.
+  /// In that case it is corrupt.
+  private void rejectCorruption(ByteBuffer all) {
     for (int at = (int) end + 1; at < all.limit() - HEADER; at++) {
       if (isRecord(all, at) && all.getLong(at + 8) > end) {
         throw new StorageException.Corrupt(path, end, "the record does not verify");

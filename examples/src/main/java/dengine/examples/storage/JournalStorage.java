@@ -29,7 +29,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 public final class JournalStorage implements StorageEngine, LogStore, MetaStore {
 
   private static final byte ESTABLISHED = 1;
-  private static final byte FOUNDED = 2;
+  private static final byte BOOTSTRAPPED = 2;
   private static final byte CHANGED = 3;
 
   private final Identity expected;
@@ -46,7 +46,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
   private long baseTime;
   private Optional<Identity> identity = Optional.empty();
   private long incarnation;
-  private Optional<Membership> founders = Optional.empty();
+  private Optional<Membership> initialMembers = Optional.empty();
 
   /// Opens a directory, and creates it if it does not exist.
   ///
@@ -82,7 +82,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
         identity = Optional.of(new Identity(in.readLong(), in.readInt()));
         incarnation = in.readLong();
       }
-      case FOUNDED -> founders = Optional.of(Membership.decode(Records.bytes(in)));
+      case BOOTSTRAPPED -> initialMembers = Optional.of(Membership.decode(Records.bytes(in)));
       case CHANGED -> remember(Records.change(in));
       default -> throw new IOException("unknown record type");
     }
@@ -176,7 +176,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
     Persist whole = new Persist(0, Optional.of(hardState), 0, kept, Optional.of(point));
     List<Journal.Content> contents = new ArrayList<>();
     identity.ifPresent(it -> contents.add(established(it)));
-    founders.ifPresent(it -> contents.add(founded(it)));
+    initialMembers.ifPresent(it -> contents.add(bootstrapRecord(it)));
     contents.add(
         out -> {
           out.writeByte(CHANGED);
@@ -200,7 +200,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
 
   @Override
   public Optional<Membership> founders() {
-    return founders;
+    return initialMembers;
   }
 
   @Override
@@ -225,14 +225,14 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
 
   @Override
   public void found(Membership members) {
-    journal.append(founded(members));
+    journal.append(bootstrapRecord(members));
     journal.force();
-    founders = Optional.of(members);
+    initialMembers = Optional.of(members);
   }
 
-  private static Journal.Content founded(Membership members) {
+  private static Journal.Content bootstrapRecord(Membership members) {
     return out -> {
-      out.writeByte(FOUNDED);
+      out.writeByte(BOOTSTRAPPED);
       Records.bytes(out, members.encode());
     };
   }

@@ -22,7 +22,7 @@ final class BankTest {
   private static final Logger ENGINE = Logger.getLogger("dengine");
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @BeforeEach
   void disableLogging() {
@@ -36,18 +36,18 @@ final class BankTest {
 
   @Test
   void bankStateSurvivesRestart() throws Exception {
-    try (var replica = start(EngineConfig.of(folder).withDeadline(PATIENCE))) {
+    try (var replica = start(EngineConfig.of(directory).withDeadline(PATIENCE))) {
       Object deposited = replica.submit(new BankCommand.Deposit("ann", 100).encode());
-      Object refused = replica.submit(new BankCommand.Transfer("bob", "ann", 1).encode());
+      Object rejected = replica.submit(new BankCommand.Transfer("bob", "ann", 1).encode());
 
       assertThat(deposited).isEqualTo(new Outcome.Done(100));
-      assertThat(refused).isEqualTo(new Outcome.Refused("bob has 0"));
+      assertThat(rejected).isEqualTo(new Outcome.Rejected("bob has 0"));
       var unused = replica.admin().createSnapshot();
       Object moved = replica.submit(new BankCommand.Transfer("ann", "bob", 30).encode());
       assertThat(moved).isEqualTo(new Outcome.Done(30));
     }
 
-    try (var replica = start(EngineConfig.of(folder).withDeadline(PATIENCE))) {
+    try (var replica = start(EngineConfig.of(directory).withDeadline(PATIENCE))) {
       assertThat(replica.read(Bank::accounts)).isEqualTo(Map.of("ann", 70L, "bob", 30L));
     }
   }

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class GrowingExampleTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void oneNodeBecomesThree() throws Exception {
-    String printed = Programs.run(folder, GrowingExample.class.getName(), threePorts());
+    String printed = Programs.run(directory, GrowingExample.class.getName(), threePorts());
 
     // The whole output: a line that an engine logged would be in it.
     assertThat(printed)
@@ -34,7 +34,7 @@ final class GrowingExampleTest {
 
   @Test
   void threeNodesSurviveTheLossOfOne() throws Exception {
-    String printed = Programs.run(folder, ThreeNodesExample.class.getName(), threePorts());
+    String printed = Programs.run(directory, ThreeNodesExample.class.getName(), threePorts());
 
     assertThat(printed).matches("hello without node [123]\n");
   }

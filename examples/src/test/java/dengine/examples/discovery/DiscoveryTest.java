@@ -21,12 +21,12 @@ final class DiscoveryTest {
     "shop is at [10.0.0.1:80, 10.0.0.2:80]", "shop is at [10.0.0.1:80]"
   };
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   @Tag("slow")
   void theProgramRunsWithAnEngineOfItsOwn() throws Exception {
-    String printed = Programs.run(folder, DiscoveryExample.class.getName(), List.of());
+    String printed = Programs.run(directory, DiscoveryExample.class.getName(), List.of());
 
     assertThat(printed.lines().filter(line -> line.startsWith("shop"))).containsExactly(TOLD);
   }
@@ -36,14 +36,14 @@ final class DiscoveryTest {
   void theProgramRunsAgainstAServer() throws Exception {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.resolve("server").toString())
+            .set("cluster.db_root_dir", directory.resolve("server").toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .build();
     try (StandaloneEngine server = StandaloneEngine.start(config)) {
       server.engine().waitReady(Duration.ofSeconds(30));
 
       String printed =
-          Programs.run(folder, DiscoveryExample.class.getName(), List.of(server.address()));
+          Programs.run(directory, DiscoveryExample.class.getName(), List.of(server.address()));
 
       assertThat(printed.lines().filter(line -> line.startsWith("shop"))).containsExactly(TOLD);
     }

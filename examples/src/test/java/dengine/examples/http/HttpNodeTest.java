@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class HttpNodeTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Map<Integer, URI> addresses = new TreeMap<>();
   private final Map<Integer, HttpNode> nodes = new TreeMap<>();
@@ -35,7 +35,7 @@ final class HttpNodeTest {
 
   @BeforeEach
   void start() throws IOException {
-    cluster = Cluster.of(3).start(folder);
+    cluster = Cluster.of(3).start(directory);
     for (int id = 1; id <= 3; id++) {
       addresses.put(id, URI.create("http://127.0.0.1:" + TestPorts.port()));
     }
@@ -53,17 +53,17 @@ final class HttpNodeTest {
     cluster.close();
   }
 
-  private HttpResponse<String> answer(int node, String path) {
+  private HttpResponse<String> fetch(int node, String path) {
     HttpRequest request = HttpRequest.newBuilder(addresses.get(node).resolve(path)).build();
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join();
   }
 
   private int get(int node, String path) {
-    return answer(node, path).statusCode();
+    return fetch(node, path).statusCode();
   }
 
   private String read(int node, String key) {
-    return answer(node, "/kv/" + key).body();
+    return fetch(node, "/kv/" + key).body();
   }
 
   private HttpResponse<String> put(HttpClient by, int node, String value)
@@ -121,10 +121,10 @@ final class HttpNodeTest {
     serve(HttpNode.Follower.REFUSES);
     int leader = primary();
     awaitKnownEverywhere(leader);
-    HttpResponse<String> refused = put(http, leader % 3 + 1, "1");
+    HttpResponse<String> rejected = put(http, leader % 3 + 1, "1");
 
-    assertThat(refused.statusCode()).isEqualTo(503);
-    assertThat(refused.headers().firstValue("Leader")).contains(Integer.toString(leader));
+    assertThat(rejected.statusCode()).isEqualTo(503);
+    assertThat(rejected.headers().firstValue("Leader")).contains(Integer.toString(leader));
     assertThat(get(leader, "/kv/k")).isEqualTo(404);
   }
 

@@ -19,11 +19,11 @@ final class InventoryExampleTest {
   private static final Path SOURCE =
       Path.of("src/main/java/dengine/examples/inventory/InventoryExample.java");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void threeProcessesShareOneStock() throws IOException {
-    Path program = Files.createDirectory(folder.resolve("source")).resolve("InventoryExample.java");
+    Path program = Files.createDirectory(directory.resolve("source")).resolve("InventoryExample.java");
     Files.writeString(
         program,
         Files.readString(SOURCE)
@@ -44,7 +44,7 @@ final class InventoryExampleTest {
 
   private ChildProcess start(Path program, int id) {
     return Launcher.java(List.of("-XX:TieredStopAtLevel=1"), program.toString(), String.valueOf(id))
-        .directory(folder)
+        .directory(directory)
         .start();
   }
 }

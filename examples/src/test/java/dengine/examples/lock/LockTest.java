@@ -15,13 +15,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class LockTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   @Tag("slow")
   void theProgramLetsOneWorkerWorkAtATime() throws Exception {
     List<String> lines =
-        Programs.run(folder, LockExample.class.getName(), List.of())
+        Programs.run(directory, LockExample.class.getName(), List.of())
             .lines()
             .filter(line -> line.startsWith("worker"))
             .toList();

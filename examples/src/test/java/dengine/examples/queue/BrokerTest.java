@@ -31,14 +31,14 @@ final class BrokerTest {
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final Duration SHORT = Duration.ofMillis(200);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Map<Integer, Broker> brokers = new ConcurrentHashMap<>();
   private Cluster cluster;
 
   @BeforeEach
   void start() {
-    cluster = Cluster.of(3).start(folder);
+    cluster = Cluster.of(3).start(directory);
     cluster.nodes().forEach(node -> start(node, LONG));
   }
 
@@ -156,7 +156,7 @@ final class BrokerTest {
   @Test
   @Tag("slow")
   void theProgramConsumesWhatItPublished() throws Exception {
-    String printed = Programs.run(folder, QueueExample.class.getName(), List.of());
+    String printed = Programs.run(directory, QueueExample.class.getName(), List.of());
 
     assertThat(printed.lines().filter(line -> line.startsWith("done")))
         .containsExactly("done with order 1", "done with order 2", "done with order 3");

@@ -44,21 +44,21 @@ final class AdminRetries {
   long changeMembership(MembershipChange change) {
     return retry(
         () -> node.changeMembership(change, left),
-        refusal ->
-            refusal instanceof Refusal.ChangeInProgress
-                || refusal instanceof Refusal.Transferring
-                || refusal instanceof Refusal.Overloaded
-                || (refusal instanceof Refusal.WouldLoseQuorum && !refusal.equals(NO_VOTER)));
+        rejection ->
+            rejection instanceof Refusal.ChangeInProgress
+                || rejection instanceof Refusal.Transferring
+                || rejection instanceof Refusal.Overloaded
+                || (rejection instanceof Refusal.WouldLoseQuorum && !rejection.equals(NO_VOTER)));
   }
 
   /// Waits for members that have not reported their version, as after a restart.
   ClusterVersion upgrade() {
     try {
       return node.upgrade(left);
-    } catch (NodeException.Refused refused) {
+    } catch (NodeException.Refused rejected) {
       do {
-        if (!(refused.refusal() instanceof Refusal.Invalid) || !pause()) {
-          throw refused;
+        if (!(rejected.refusal() instanceof Refusal.Invalid) || !pause()) {
+          throw rejected;
         }
       } while (node.replicas().members().stream().anyMatch(it -> it.newestVersion().isEmpty()));
       return node.upgrade(left);
@@ -78,9 +78,9 @@ final class AdminRetries {
               }
               return true;
             },
-            refusal ->
-                refusal instanceof Refusal.Transferring
-                    || (refusal.equals(TIMED_OUT)
+            rejection ->
+                rejection instanceof Refusal.Transferring
+                    || (rejection.equals(TIMED_OUT)
                         && ++failedTransfers < MAX_TRANSFERS
                         && awaitCaughtUp(to)));
   }
@@ -118,9 +118,9 @@ final class AdminRetries {
     while (true) {
       try {
         return attempt.get();
-      } catch (NodeException.Refused refused) {
-        if (!mayPass.test(refused.refusal()) || !pause()) {
-          throw refused;
+      } catch (NodeException.Refused rejected) {
+        if (!mayPass.test(rejected.refusal()) || !pause()) {
+          throw rejected;
         }
       }
     }

@@ -23,7 +23,7 @@ final class AuthRevisionFile {
 
   AuthRevisionFile(Path directory) {
     this.file = directory.resolve(NAME);
-    // Replaying the log after a restart repeats earlier changes. A damaged mark is replaced.
+    // Replaying the log after a restart repeats earlier changes. A corrupt mark is replaced.
     long found = read();
     this.written = found == Long.MAX_VALUE ? 0 : found;
   }
@@ -38,7 +38,7 @@ final class AuthRevisionFile {
       return Files.size(file) > MAX_DIGITS
           ? Long.MAX_VALUE
           : Long.parseLong(Files.readString(file).strip());
-    } catch (IOException | NumberFormatException damaged) {
+    } catch (IOException | NumberFormatException corrupt) {
       return Long.MAX_VALUE;
     }
   }

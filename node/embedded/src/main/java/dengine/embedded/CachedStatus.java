@@ -73,11 +73,12 @@ final class CachedStatus {
     latest = null;
     failure = null;
     try {
-      NodeStatus answer = node.get();
-      latest = answer;
-      return answer;
+      NodeStatus status = node.get();
+      latest = status;
+      return status;
     } catch (RuntimeException e) {
-      // Cached as well: a node that does not answer delays one meter of a reading, not all of them.
+      // Cached as well: a node that does not respond delays one meter of a reading, not all of
+      // them.
       failure = e;
       throw e;
     } finally {

@@ -26,7 +26,7 @@ sealed interface ClientScope {
 
   void close();
 
-  /// Closing the client closes its engine, which then refuses calls and ends watches itself.
+  /// Closing the client closes its engine, which then rejects calls and ends watches itself.
   record WholeEngine(Runnable closeEngine, RecipeScope recipes) implements ClientScope {
 
     @Override

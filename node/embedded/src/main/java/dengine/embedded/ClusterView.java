@@ -127,8 +127,8 @@ final class ClusterView {
     return contacts;
   }
 
-  /// A live member answers more often than every two election timeouts, so anything less is no
-  /// silence.
+  /// A live member responds more often than every two election timeouts, so a shorter gap does not
+  /// count as silence.
   private long silence(NodeStatus.Peer peer) {
     long millis = peer.lastContactMillis();
     return millis > 2 * electionTimeout.toMillis() ? millis : 0;

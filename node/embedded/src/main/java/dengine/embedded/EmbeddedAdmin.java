@@ -117,7 +117,7 @@ record EmbeddedAdmin(
   }
 
   /// A single node may have moved since its address was written to the log, or never had one. A
-  /// joining node needs the present address.
+  /// joining node needs the current address.
   private void publishOwnAddress(AdminRetries call) {
     Optional<String> moved = cluster.movedAlone();
     if (moved.isPresent()) {
@@ -214,9 +214,9 @@ record EmbeddedAdmin(
 
   private RuntimeException snapshotFailure(Throwable cause) {
     return switch (cause) {
-      case NodeException.Refused refused
-          when refused.refusal() instanceof Refusal.Invalid invalid ->
-          new SnapshotFailedException(invalid.why(), refused);
+      case NodeException.Refused rejected
+          when rejected.refusal() instanceof Refusal.Invalid invalid ->
+          new SnapshotFailedException(invalid.why(), rejected);
       case NodeException failure -> errors.toException(failure);
       default -> new SnapshotFailedException(String.valueOf(cause.getMessage()), cause);
     };
@@ -236,7 +236,8 @@ record EmbeddedAdmin(
     return node()
             .watchMembership(
                 now -> {
-                  // A node that has not yet joined or founded its cluster has no configuration.
+                  // A node that has not yet joined or bootstrapped its cluster has no
+                  // configuration.
                   if (!now.membership().equals(Membership.NONE)) {
                     listener.accept(cluster.view(now));
                   }

@@ -289,8 +289,8 @@ public final class EmbeddedClient implements Client, CallerAware {
     try {
       return watch.get(context.deadline().toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof DEngineException refused) {
-        throw refused;
+      if (e.getCause() instanceof DEngineException cause) {
+        throw cause;
       }
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {

@@ -315,9 +315,9 @@ public record EngineConfig(
 
     /// This node's id and the initial members, including this node. The default is a single node
     /// with id 1 and no address.
-    public Builder node(int id, List<MemberAddress> founders) {
+    public Builder node(int id, List<MemberAddress> initialMembers) {
       this.nodeId = id;
-      this.members = founders;
+      this.members = initialMembers;
       return this;
     }
 

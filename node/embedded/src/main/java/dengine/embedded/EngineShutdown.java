@@ -83,9 +83,9 @@ final class EngineShutdown {
             .log(System.Logger.Level.WARNING, "event=port-not-closed", failure);
       }
     }
-    MemberServices present = services;
-    if (present != null) {
-      present.close();
+    MemberServices current = services;
+    if (current != null) {
+      current.close();
     }
     node.close();
   }

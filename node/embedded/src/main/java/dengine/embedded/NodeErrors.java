@@ -105,7 +105,7 @@ final class NodeErrors {
   private DEngineException translated(NodeException failure) {
     return switch (failure) {
       case NodeException.QuotaExceeded full -> new QuotaExceededException(message(full));
-      case NodeException.Refused refused -> toException(refused.refusal());
+      case NodeException.Refused rejected -> toException(rejected.refusal());
       case NodeException.OutcomeUnknown unknown ->
           new OutcomeUnknownException(messageOf(unknown), unknown);
       case NodeException.DeadlinePassed late ->
@@ -129,8 +129,8 @@ final class NodeErrors {
             full.capacity().limitBytes() / MEBIBYTE);
   }
 
-  private DEngineException toException(Refusal refusal) {
-    return switch (refusal) {
+  private DEngineException toException(Refusal rejection) {
+    return switch (rejection) {
       case Refusal.NotLeader(int leader) ->
           new NotLeaderException(leader, leader == 0 ? "" : cluster.address(leader));
       case Refusal.Overloaded(String limit) when limit.startsWith("cluster version") ->
@@ -143,8 +143,8 @@ final class NodeErrors {
           new MembershipChangeRefusedException(Reason.CHANGE_IN_PROGRESS, what);
       case Refusal.WouldLoseQuorum(String why) ->
           new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, why);
-      case Refusal.TooLarge(int bytes, int most) ->
-          new InvalidRequestException("command bytes", bytes, "0 to " + most);
+      case Refusal.TooLarge(int bytes, int max) ->
+          new InvalidRequestException("command bytes", bytes, "0 to " + max);
       case Refusal.Invalid(String why) -> new InvalidRequestException(why);
       case Refusal.Stopped() -> new ClosedException("the engine");
     };

@@ -78,8 +78,8 @@ record NodeReads(Node node, NodeErrors errors) {
                 (value, failure) -> {
                   switch (failure) {
                     case null -> result.complete(value);
-                    case NodeException refused ->
-                        result.completeExceptionally(translate(refused, policy));
+                    case NodeException rejected ->
+                        result.completeExceptionally(translate(rejected, policy));
                     default -> result.completeExceptionally(failure);
                   }
                 });

@@ -57,13 +57,13 @@ final class ReadQueues {
   ///
   /// @param waitsForDisk whether a read may wait, and so leave its CPU to another
   static ReadQueues of(Executor threads, Clock clock, MemoryBudget memory, boolean waitsForDisk) {
-    int processors = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    int cores = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     long large = MemoryShare.LARGE_RANGE_READS.of(memory);
     return new ReadQueues(
         threads,
         clock,
-        waitsForDisk ? Math.clamp(processors, MAX_LARGE_AT_ONCE, MAX_SMALL_ON_DISK) : processors,
-        Math.clamp(Math.min(processors, large), 1, MAX_LARGE_AT_ONCE));
+        waitsForDisk ? Math.clamp(cores, MAX_LARGE_AT_ONCE, MAX_SMALL_ON_DISK) : cores,
+        Math.clamp(Math.min(cores, large), 1, MAX_LARGE_AT_ONCE));
   }
 
   LargeQueries largeQueries() {

@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
 /// @param context of the caller who changes the rules
 record ReplicatedRules(StoreService service, RequestContext context) implements RulesEditor {
 
-  /// Room in a command for everything except the old and the new rules.
+  /// The space reserved in a command for everything except the old and the new rules.
   private static final int OVERHEAD_BYTES = 1024;
 
   /// A linearizable read.
@@ -60,16 +60,16 @@ record ReplicatedRules(StoreService service, RequestContext context) implements 
   }
 
   /// A command holds both the old and the new rules. Rules may only grow to half of it, so that
-  /// there is always room for the next change, which may be the removal of a user.
+  /// there is always space for the next change, which may be the removal of a user.
   private void checkSize(int oldBytes, int newBytes) {
-    int room = service.node().maxCommandBytes() - OVERHEAD_BYTES;
-    if (oldBytes + newBytes > room || (newBytes > oldBytes && newBytes > room / 2)) {
+    int capacity = service.node().maxCommandBytes() - OVERHEAD_BYTES;
+    if (oldBytes + newBytes > capacity || (newBytes > oldBytes && newBytes > capacity / 2)) {
       // Rules from before this limit, or from when it was higher, may be too large even to shrink.
-      String remove = oldBytes > room / 2 ? "" : "remove unused roles or permissions, or ";
+      String remove = oldBytes > capacity / 2 ? "" : "remove unused roles or permissions, or ";
       throw new InvalidRequestException(
           "bytes of all users and roles",
           newBytes,
-          "0 to %d; %sraise limits.max_request_size on all nodes".formatted(room / 2, remove));
+          "0 to %d; %sraise limits.max_request_size on all nodes".formatted(capacity / 2, remove));
     }
   }
 }

@@ -18,7 +18,7 @@ final class AccessGateTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static boolean serves(EmbeddedEngine engine) {
     return ((CallerAware) engine.client()).hasCaughtUp();
@@ -31,25 +31,25 @@ final class AccessGateTest {
             MemberAddress.voter(1, "127.0.0.1:0"),
             MemberAddress.voter(2, "127.0.0.1:1"),
             MemberAddress.voter(3, "127.0.0.1:2"));
-    try (EmbeddedEngine alone = EmbeddedEngine.start(EngineConfig.of(1, members, folder))) {
+    try (EmbeddedEngine alone = EmbeddedEngine.start(EngineConfig.of(1, members, directory))) {
       assertThat(serves(alone)).isFalse();
     }
   }
 
   @Test
   void nodeThatKnewTheRulesServesAfterARestartWithoutAskingALeader() {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       assertThat(serves(engine)).isTrue();
-      await().until(() -> Files.exists(folder.resolve("ACCESS")));
+      await().until(() -> Files.exists(directory.resolve("ACCESS")));
     }
-    AuthRevisionFile mark = new AuthRevisionFile(folder);
+    AuthRevisionFile mark = new AuthRevisionFile(directory);
     assertThat(mark.read()).isZero();
   }
 
   @Test
   void markNeverGoesBack() {
-    AuthRevisionFile mark = new AuthRevisionFile(folder);
+    AuthRevisionFile mark = new AuthRevisionFile(directory);
     assertThat(mark.read()).isEqualTo(AuthRevisionFile.NONE);
     mark.write(7);
     mark.write(3);
@@ -58,10 +58,10 @@ final class AccessGateTest {
 
   @Test
   void markDoesNotGoBackWhileTheLogIsReplayedAfterARestart() {
-    new AuthRevisionFile(folder).write(7);
+    new AuthRevisionFile(directory).write(7);
 
-    new AuthRevisionFile(folder).write(3);
+    new AuthRevisionFile(directory).write(3);
 
-    assertThat(new AuthRevisionFile(folder).read()).isEqualTo(7);
+    assertThat(new AuthRevisionFile(directory).read()).isEqualTo(7);
   }
 }

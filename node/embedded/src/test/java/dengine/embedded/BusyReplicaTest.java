@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class BusyReplicaTest {
   private static final Duration SHORT = Duration.ofMillis(20);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final PausableClock clock = new PausableClock();
   private final CompletableFuture<Void> halfway = new CompletableFuture<>();
   private final CompletableFuture<Void> finish = new CompletableFuture<>();
@@ -46,7 +46,7 @@ final class BusyReplicaTest {
 
   @BeforeEach
   void startAndGetStuck() {
-    EngineConfig config = EngineConfig.of(folder).withDeadline(Duration.ofMinutes(1));
+    EngineConfig config = EngineConfig.of(directory).withDeadline(Duration.ofMinutes(1));
     replica = Replica.builder(config, Stuck::new).clock(clock).start();
     replica.read(WordList::copy);
     var unused = replica.submitAsync("second half");

@@ -22,8 +22,8 @@ final class CachedStatusTest {
   private final CachedStatus status = new CachedStatus(nanos::get);
 
   @Test
-  void allMetersOfAReadingGetOneState(@TempDir Path folder) {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+  void allMetersOfAReadingGetOneState(@TempDir Path directory) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       List<NodeStatus> seen = new ArrayList<>();
       status.listen(seen::add);
       Supplier<NodeStatus> node = counting(engine::status);

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClosedPortTest {
 
   @Test
-  void aChangeOfTheRulesDoesNotStopTheEngine(@TempDir Path folder) throws Exception {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+  void aChangeOfTheRulesDoesNotStopTheEngine(@TempDir Path directory) throws Exception {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(Duration.ofSeconds(60));
       try (GrpcTransport port = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 7, 1))) {
         ClientServices.on(

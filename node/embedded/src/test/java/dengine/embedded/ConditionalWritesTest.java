@@ -26,8 +26,8 @@ final class ConditionalWritesTest {
   private Client client;
 
   @BeforeEach
-  void start(@TempDir Path folder) {
-    engine = EmbeddedEngine.start(folder);
+  void start(@TempDir Path directory) {
+    engine = EmbeddedEngine.start(directory);
     engine.waitReady(Duration.ofSeconds(60));
     client = engine.client();
   }

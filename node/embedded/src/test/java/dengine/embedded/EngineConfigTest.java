@@ -11,29 +11,29 @@ import org.junit.jupiter.api.Test;
 
 final class EngineConfigTest {
 
-  private static final Path FOLDER = Path.of("data");
+  private static final Path DIRECTORY = Path.of("data");
 
   @Test
   void aBuilderBeginsWithTheDefaultsOrWithAConfiguration() {
     List<MemberAddress> members =
         List.of(MemberAddress.voter(1, "a:1"), MemberAddress.voter(2, "b:1"));
     EngineConfig built =
-        EngineConfig.builder(FOLDER)
+        EngineConfig.builder(DIRECTORY)
             .node(2, members)
             .clusterId(7)
             .deadline(Duration.ofSeconds(1))
             .readPolicy(ReadPolicy.LEASE, false)
             .build();
 
-    assertThat(EngineConfig.builder(FOLDER).build()).isEqualTo(EngineConfig.of(FOLDER));
+    assertThat(EngineConfig.builder(DIRECTORY).build()).isEqualTo(EngineConfig.of(DIRECTORY));
     assertThat(built)
         .isEqualTo(
-            EngineConfig.of(2, members, FOLDER)
+            EngineConfig.of(2, members, DIRECTORY)
                 .withClusterId(7)
                 .withDeadline(Duration.ofSeconds(1))
                 .withReadPolicy(ReadPolicy.LEASE, false));
     assertThat(built.toBuilder().build()).isEqualTo(built);
-    EngineConfig joining = EngineConfig.joining(3, "c:1", Join.through("a:1"), FOLDER);
+    EngineConfig joining = EngineConfig.joining(3, "c:1", Join.through("a:1"), DIRECTORY);
     assertThat(joining.toBuilder().build()).isEqualTo(joining);
   }
 
@@ -41,7 +41,7 @@ final class EngineConfigTest {
   void valuesThatDoNotFitTogetherAreRefused() {
     assertThatThrownBy(
             () ->
-                EngineConfig.builder(FOLDER)
+                EngineConfig.builder(DIRECTORY)
                     .node(2, List.of(MemberAddress.voter(1, "a:1")))
                     .build())
         .isInstanceOf(IllegalArgumentException.class)

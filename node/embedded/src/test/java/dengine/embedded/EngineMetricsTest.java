@@ -42,12 +42,12 @@ final class EngineMetricsTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final MeterRegistry registry = new SimpleMeterRegistry();
 
   @Test
   void theLimitOfTheLogGrowsWhenALargeStatePostponesSnapshots() {
-    try (EmbeddedEngine engine = measured(EngineConfig.of(folder).withDeadline(LONG))) {
+    try (EmbeddedEngine engine = measured(EngineConfig.of(directory).withDeadline(LONG))) {
       engine.waitReady(LONG);
       for (int i = 0; i < 20; i++) {
         engine.client().put("large" + i, "x".repeat(1 << 20));
@@ -63,7 +63,7 @@ final class EngineMetricsTest {
 
   @Test
   void theLogAndItsLimitAreThereToBeCompared() {
-    try (EmbeddedEngine engine = measured(EngineConfig.of(folder))) {
+    try (EmbeddedEngine engine = measured(EngineConfig.of(directory))) {
       engine.waitReady(LONG);
       engine.client().put("greeting", "hello");
 
@@ -77,30 +77,30 @@ final class EngineMetricsTest {
 
   @Test
   void timeThatTheCertificateHasLeftIsKnown() throws IOException {
-    CertificateAuthority authority = CertificateAuthority.create("test", Duration.ofDays(9));
-    Path ca = folder.resolve("ca.crt");
-    Path certificate = folder.resolve("node.crt");
-    Path key = folder.resolve("node.key");
-    authority.own().write(ca, folder.resolve("ca.key"));
-    authority
+    CertificateAuthority issuer = CertificateAuthority.create("test", Duration.ofDays(9));
+    Path ca = directory.resolve("ca.crt");
+    Path certificate = directory.resolve("node.crt");
+    Path key = directory.resolve("node.key");
+    issuer.own().write(ca, directory.resolve("ca.key"));
+    issuer
         .node("node", List.of("127.0.0.1"), NodeTls.PEER_NAME, Duration.ofDays(3))
         .write(certificate, key);
     NodeTls tls = NodeTls.required(TlsFiles.trusting(ca).withIdentity(certificate, key));
     EngineConfig config =
-        EngineConfig.of(1, List.of(MemberAddress.voter(1, "127.0.0.1:0")), folder.resolve("a"));
+        EngineConfig.of(1, List.of(MemberAddress.voter(1, "127.0.0.1:0")), directory.resolve("a"));
 
     try (EmbeddedEngine unused = measured(config.withTls(tls))) {
       assertThat(value("dengine.tls.certificate.remaining"))
           .isBetween(Duration.ofDays(2).toSeconds() * 1.0, Duration.ofDays(3).toSeconds() * 1.0);
     }
-    try (EmbeddedEngine unused = measured(EngineConfig.of(folder.resolve("b")))) {
+    try (EmbeddedEngine unused = measured(EngineConfig.of(directory.resolve("b")))) {
       assertThat(value("dengine.tls.certificate.remaining")).isNaN();
     }
   }
 
   @Test
   void keysAreCountedAndThoseThatExpire() {
-    try (EmbeddedEngine engine = measured(EngineConfig.of(folder))) {
+    try (EmbeddedEngine engine = measured(EngineConfig.of(directory))) {
       engine.waitReady(LONG);
       Client client = engine.client();
       client.put("stays", "x");
@@ -121,7 +121,7 @@ final class EngineMetricsTest {
 
   @Test
   void releaseReplicaStateAndReadinessAreReported() {
-    try (EmbeddedEngine engine = measured(EngineConfig.of(folder))) {
+    try (EmbeddedEngine engine = measured(EngineConfig.of(directory))) {
       engine.waitReady(LONG);
       Awaitility.await().until(() -> value("dengine.node.ready") == 1);
 
@@ -151,7 +151,7 @@ final class EngineMetricsTest {
                   return method.invoke(honest, arguments);
                 });
     try (EmbeddedEngine engine =
-        EmbeddedEngine.builder(EngineConfig.of(folder)).store(store).start()) {
+        EmbeddedEngine.builder(EngineConfig.of(directory)).store(store).start()) {
       new EngineMetrics(engine).bindTo(registry);
 
       assertThat(value("dengine.store.keys")).isZero();
@@ -164,7 +164,7 @@ final class EngineMetricsTest {
   void aRestartedEngineSilentlyReplacesItsMeters() {
     try (LoggedLines log = new LoggedLines(EngineMetrics.class)) {
       for (int life = 0; life < 2; life++) {
-        try (EmbeddedEngine engine = measured(EngineConfig.of(folder))) {
+        try (EmbeddedEngine engine = measured(EngineConfig.of(directory))) {
           engine.waitReady(LONG);
 
           assertThat(value("dengine.raft.leading")).as("life %d", life).isEqualTo(1);
@@ -177,8 +177,8 @@ final class EngineMetricsTest {
   @Test
   void replacingTheMetersOfAnotherRunningNodeLogsAWarning() {
     try (LoggedLines log = new LoggedLines(EngineMetrics.class);
-        EmbeddedEngine first = measured(EngineConfig.of(folder.resolve("first")));
-        EmbeddedEngine second = EmbeddedEngine.start(folder.resolve("second"))) {
+        EmbeddedEngine first = measured(EngineConfig.of(directory.resolve("first")));
+        EmbeddedEngine second = EmbeddedEngine.start(directory.resolve("second"))) {
       new EngineMetrics(first).bindTo(registry);
       new EngineMetrics(second).bindTo(new SimpleMeterRegistry());
       assertThat(log.lines()).isEmpty();
@@ -195,7 +195,7 @@ final class EngineMetricsTest {
   @Test
   void theLimitOfTheLogFollowsItsSegmentSize() {
     try (EmbeddedEngine engine =
-        EmbeddedEngine.builder(EngineConfig.of(folder))
+        EmbeddedEngine.builder(EngineConfig.of(directory))
             .storageOptions(StorageOptions.DEFAULT.withSegmentBytes(1 << 20))
             .start()) {
       new EngineMetrics(engine).bindTo(registry);
@@ -209,8 +209,8 @@ final class EngineMetricsTest {
   void aCustomStorageHasNoMetricsOfFiles() {
     MetaStore.Identity identity = new MetaStore.Identity(17, 1);
     try (EmbeddedEngine engine =
-        EmbeddedEngine.builder(EngineConfig.of(folder.resolve("nothing")).withClusterId(17))
-            .storage(FileStorageEngine.open(folder, identity, StorageOptions.DEFAULT))
+        EmbeddedEngine.builder(EngineConfig.of(directory.resolve("nothing")).withClusterId(17))
+            .storage(FileStorageEngine.open(directory, identity, StorageOptions.DEFAULT))
             .start()) {
       new EngineMetrics(engine).bindTo(registry);
 
@@ -227,7 +227,7 @@ final class EngineMetricsTest {
 
   @Test
   void withSnapshotsOnDemandTheLogHasNoLimit() {
-    EngineConfig byHand = EngineConfig.of(folder).withSnapshots(snapshots(2));
+    EngineConfig byHand = EngineConfig.of(directory).withSnapshots(snapshots(2));
 
     try (EmbeddedEngine unused = measured(byHand)) {
       assertThat(registry.find("dengine.log.limit.entries").meter()).isNull();
@@ -237,7 +237,7 @@ final class EngineMetricsTest {
 
   @Test
   void aSnapshotIsCountedAndItsAgeAndSizeAreThere() {
-    try (EmbeddedEngine engine = measured(EngineConfig.of(folder))) {
+    try (EmbeddedEngine engine = measured(EngineConfig.of(directory))) {
       engine.waitReady(LONG);
       assertThat(value("dengine.snapshot.taken")).isZero();
       engine.client().put("greeting", "hello");
@@ -253,11 +253,11 @@ final class EngineMetricsTest {
 
   @Test
   void deletedFilesAreCountedUntilTheirSpaceIsFree() throws Exception {
-    CountDownLatch goOn = new CountDownLatch(1);
+    CountDownLatch resume = new CountDownLatch(1);
     CountDownLatch begun = new CountDownLatch(1);
     try (EmbeddedEngine engine =
-        EmbeddedEngine.builder(EngineConfig.of(folder).withSnapshots(snapshots(1)))
-            .storageOptions(StorageOptions.DEFAULT.withDisk(deletesLater(begun, goOn)))
+        EmbeddedEngine.builder(EngineConfig.of(directory).withSnapshots(snapshots(1)))
+            .storageOptions(StorageOptions.DEFAULT.withDisk(deletesLater(begun, resume)))
             .start()) {
       new EngineMetrics(engine).bindTo(registry);
       engine.waitReady(LONG);
@@ -270,12 +270,12 @@ final class EngineMetricsTest {
 
       begun.await();
       assertThat(value("dengine.disposal.waiting")).isEqualTo((double) bytes);
-      goOn.countDown();
+      resume.countDown();
       Awaitility.await().until(() -> value("dengine.disposal.waiting") == 0);
     }
   }
 
-  private static Disk deletesLater(CountDownLatch begun, CountDownLatch goOn) {
+  private static Disk deletesLater(CountDownLatch begun, CountDownLatch resume) {
     return (Disk)
         Proxy.newProxyInstance(
             Disk.class.getClassLoader(),
@@ -283,7 +283,7 @@ final class EngineMetricsTest {
             (unused, method, arguments) -> {
               if (method.getName().equals("deleteInSteps")) {
                 begun.countDown();
-                goOn.await();
+                resume.await();
               }
               try {
                 return method.invoke(Disk.system(), arguments);
@@ -299,7 +299,7 @@ final class EngineMetricsTest {
         EngineConfig.of(
             1,
             List.of(MemberAddress.voter(1, "127.0.0.1:0"), MemberAddress.voter(2, "127.0.0.1:2")),
-            folder);
+            directory);
     try (EmbeddedEngine engine = measured(lonely)) {
       double before = failures();
 
@@ -316,7 +316,7 @@ final class EngineMetricsTest {
 
   @Test
   void theDiskAndTheLimitsAreThere() {
-    try (EmbeddedEngine unused = measured(EngineConfig.of(folder))) {
+    try (EmbeddedEngine unused = measured(EngineConfig.of(directory))) {
       assertThat(value("dengine.disk.free"))
           .isPositive()
           .isLessThanOrEqualTo(value("dengine.disk.total"));
@@ -334,7 +334,7 @@ final class EngineMetricsTest {
   @Test
   void theMetersGoOnWhenTheApplicationDropsEngineMetrics() throws Exception {
     ReferenceQueue<EngineMetrics> collected = new ReferenceQueue<>();
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       WeakReference<EngineMetrics> bound = bound(engine, collected);
       while (collected.remove(100) == null) {

@@ -32,7 +32,7 @@ final class FilteredCluster implements AutoCloseable {
   private final List<Replica<WordList, String, Integer>> replicas = new ArrayList<>();
 
   /// @param machines creates a state machine for the node with the given id
-  void start(Path folder, IntFunction<WordList> machines) throws IOException {
+  void start(Path directory, IntFunction<WordList> machines) throws IOException {
     List<MemberAddress> members =
         IntStream.rangeClosed(1, 3)
             .mapToObj(id -> MemberAddress.voter(id, TestPorts.address()))
@@ -40,7 +40,7 @@ final class FilteredCluster implements AutoCloseable {
     MemoryBudget third = MemoryBudget.wholeHeap().dividedBy(3);
     for (MemberAddress member : members) {
       int id = member.id();
-      var config = EngineConfig.of(id, members, folder.resolve("node-" + id)).withDeadline(LONG);
+      var config = EngineConfig.of(id, members, directory.resolve("node-" + id)).withDeadline(LONG);
       var options = TransportOptions.of(member.address(), config.effectiveClusterId(), id);
       GrpcTransport port = GrpcTransport.listen(options, PeerSecurity.OFF, third);
       members.stream()

@@ -33,7 +33,7 @@ final class HistoryTest {
 
   private static final String LARGE = "x".repeat(100_000);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static EmbeddedEngine started(EngineConfig config) {
     EmbeddedEngine engine = EmbeddedEngine.start(config);
@@ -50,7 +50,7 @@ final class HistoryTest {
 
   @Test
   void thePastCanBeReadOnceSomethingSwitchesTheHistoryOn() {
-    try (EmbeddedEngine engine = started(EngineConfig.of(folder))) {
+    try (EmbeddedEngine engine = started(EngineConfig.of(directory))) {
       Client client = engine.client();
       long first = client.put("a", "1");
       client.put("a", "2");
@@ -69,7 +69,7 @@ final class HistoryTest {
 
   @Test
   void readsAndWatchesReachBackAcrossASnapshotAndARestart() {
-    EngineConfig config = EngineConfig.of(folder).withHistory(Bounds.DEFAULT);
+    EngineConfig config = EngineConfig.of(directory).withHistory(Bounds.DEFAULT);
     long first;
     try (EmbeddedEngine engine = started(config)) {
       first = engine.client().put("a", "1");
@@ -92,7 +92,7 @@ final class HistoryTest {
   @Test
   void theHistoryKeepsAsManyVersionsAsConfigured() {
     Bounds two = new Bounds(2, 1 << 20, LONG.toMillis());
-    try (EmbeddedEngine engine = started(EngineConfig.of(folder).withHistory(two))) {
+    try (EmbeddedEngine engine = started(EngineConfig.of(directory).withHistory(two))) {
       Client client = engine.client();
       long first = client.put("a", "1");
       long second = client.put("a", "2");
@@ -113,7 +113,7 @@ final class HistoryTest {
   @Test
   void manualRetentionRejectsWritesWhenFullUntilAClientCompacts() {
     EngineConfig config =
-        EngineConfig.of(folder)
+        EngineConfig.of(directory)
             .withHistory(Bounds.MANUAL)
             .withLimits(Limits.DEFAULT.withMaxDataBytes(2 << 20));
     try (EmbeddedEngine engine = started(config)) {
@@ -131,7 +131,7 @@ final class HistoryTest {
   @Test
   void automaticRetentionNeverRejectsAWrite() {
     EngineConfig config =
-        EngineConfig.of(folder)
+        EngineConfig.of(directory)
             .withHistory(Bounds.DEFAULT)
             .withLimits(Limits.DEFAULT.withMaxDataBytes(2 << 20));
     try (EmbeddedEngine engine =

@@ -47,11 +47,11 @@ final class HostIsolationTest {
   private static final Duration LONG = FilteredCluster.LONG;
   private static final Duration HANG = Duration.ofSeconds(15);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void blockedCallbacksDelayNoOtherCall() throws Exception {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.of(folder).withDeadline(LONG))) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.of(directory).withDeadline(LONG))) {
       engine.waitReady(LONG);
       Client client = engine.client();
       Thread test = Thread.currentThread();
@@ -91,7 +91,7 @@ final class HostIsolationTest {
                     ? queue.add((Runnable) arguments[0])
                     : method.invoke(Execution.THREADS, arguments));
     EmbeddedEngine engine =
-        EmbeddedEngine.builder(EngineConfig.of(folder).withDeadline(LONG))
+        EmbeddedEngine.builder(EngineConfig.of(directory).withDeadline(LONG))
             .execution((Execution) execution)
             .start();
     engine.waitReady(LONG);
@@ -157,7 +157,7 @@ final class HostIsolationTest {
   @Test
   void aBlockedCallbackOfTerminatedDoesNotKeepWatchesOpen() {
     Semaphore gate = new Semaphore(0);
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       CompletableFuture<WatchEvent> last = new CompletableFuture<>();
       engine.client().watch("key").listen(last::complete);
@@ -177,7 +177,7 @@ final class HostIsolationTest {
     AtomicInteger hanging = new AtomicInteger();
     Semaphore gate = new Semaphore(0);
     try (FilteredCluster cluster = new FilteredCluster()) {
-      cluster.start(folder, id -> hangingIf(() -> id == hanging.get(), gate));
+      cluster.start(directory, id -> hangingIf(() -> id == hanging.get(), gate));
       var leader = cluster.node(cluster.node(1).waitReady(LONG).id());
       hanging.set(leader.nodeId() == 1 ? 2 : 1); // the first choice among equal logs
       try {
@@ -222,7 +222,7 @@ final class HostIsolationTest {
     AtomicInteger hanging = new AtomicInteger();
     Semaphore gate = new Semaphore(0);
     try (FilteredCluster cluster = new FilteredCluster()) {
-      cluster.start(folder, id -> hangingIf(() -> id == hanging.get(), gate));
+      cluster.start(directory, id -> hangingIf(() -> id == hanging.get(), gate));
       var leader = cluster.node(cluster.node(1).waitReady(LONG).id());
       var follower = cluster.node(leader.nodeId() % 3 + 1);
       hanging.set(leader.nodeId());
@@ -246,7 +246,7 @@ final class HostIsolationTest {
     Semaphore gate = new Semaphore(0);
     try (FilteredCluster cluster = new FilteredCluster()) {
       cluster.start(
-          folder,
+          directory,
           id ->
               new WordList.Named() {
                 @Override
@@ -281,7 +281,7 @@ final class HostIsolationTest {
   @Test
   void closeWaitsForTheResultsOfTheLastCalls() {
     List<CompletableFuture<Long>> puts = new ArrayList<>();
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       for (int i = 0; i < 1000; i++) {
         puts.add(engine.client().async().put(Bytes.of("key"), Bytes.of("value")));
@@ -295,7 +295,7 @@ final class HostIsolationTest {
   void aClusterRunsWhileAllVirtualThreadsAndTheCommonPoolAreBusy() {
     List<String> options = List.of("-XX:ActiveProcessorCount=1");
     try (ChildProcess process =
-        Launcher.java(options, BusyApplication.class.getName(), folder.toString()).start()) {
+        Launcher.java(options, BusyApplication.class.getName(), directory.toString()).start()) {
       assertThat(process.awaitOutput()).contains("served", "no thread remains");
     }
   }

@@ -30,7 +30,7 @@ final class LargeCommandsTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
   @AfterEach
@@ -40,7 +40,7 @@ final class LargeCommandsTest {
 
   @Test
   void theLargestCommandIsReplicatedAndALargerOneIsRejected() {
-    StableCluster.start(folder, engines, config -> config);
+    StableCluster.start(directory, engines, config -> config);
     Node leader = engines.getFirst().node();
     int max = leader.maxCommandBytes();
 
@@ -50,8 +50,8 @@ final class LargeCommandsTest {
       assertThatThrownBy(() -> engine.node().proposeViaLeader(new byte[max + 1], LONG))
           .isInstanceOfSatisfying(
               NodeException.Refused.class,
-              refused ->
-                  assertThat(refused.refusal()).isEqualTo(new Refusal.TooLarge(max + 1, max)));
+              rejected ->
+                  assertThat(rejected.refusal()).isEqualTo(new Refusal.TooLarge(max + 1, max)));
     }
     assertThatThrownBy(() -> leader.propose(new byte[max + 1], LONG))
         .isInstanceOf(NodeException.Refused.class);
@@ -61,7 +61,7 @@ final class LargeCommandsTest {
   void membersWithLowerLimitsReceiveWhatTheLeaderAccepted() {
     Limits large = new Limits(4096, 8 << 20, 9 << 20, 1024);
     StableCluster.start(
-        folder, engines, config -> config.nodeId() == 1 ? config.withLimits(large) : config);
+        directory, engines, config -> config.nodeId() == 1 ? config.withLimits(large) : config);
 
     long revision =
         engines
@@ -77,7 +77,7 @@ final class LargeCommandsTest {
   void aLeaderRejectsAForwardedCommandAboveItsOwnLimit() {
     Limits large = new Limits(4096, 8 << 20, 9 << 20, 1024);
     StableCluster.start(
-        folder, engines, config -> config.nodeId() == 2 ? config.withLimits(large) : config);
+        directory, engines, config -> config.nodeId() == 2 ? config.withLimits(large) : config);
     int max = engines.getFirst().node().maxCommandBytes();
     Client follower = engines.get(1).client().viaLeader().withDeadline(LONG);
 
@@ -88,7 +88,7 @@ final class LargeCommandsTest {
 
   @Test
   void rulesStopGrowingWhileTheyCanStillBeChanged() {
-    StableCluster.start(folder, engines, config -> config.withDeadline(LONG));
+    StableCluster.start(directory, engines, config -> config.withDeadline(LONG));
     Auth auth = engines.getFirst().admin().auth();
     auth.addUser("leaver", Optional.empty());
     auth.putRole(role("first", 1_900_000));

@@ -32,7 +32,7 @@ final class LargeValuesTest {
   private static final Limits LARGE =
       new Limits(100, 31 << 20, Limits.LARGEST_REQUEST, Limits.DEFAULT.maxKeysPerRead());
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
   @AfterEach
@@ -63,15 +63,15 @@ final class LargeValuesTest {
 
   @Test
   void aCommandThatNoLogHoldsIsRefusedAndTheNodeGoesOn() {
-    EmbeddedEngine engine = start(EngineConfig.of(folder.resolve("alone")));
+    EmbeddedEngine engine = start(EngineConfig.of(directory.resolve("alone")));
     engine.waitReady(LONG);
     byte[] tooLarge = new byte[StateMachine.MAX_COMMAND_BYTES + 1];
 
     assertThatThrownBy(() -> engine.node().propose(tooLarge, LONG))
         .isInstanceOfSatisfying(
             NodeException.Refused.class,
-            refused ->
-                assertThat(refused.refusal())
+            rejected ->
+                assertThat(rejected.refusal())
                     .isEqualTo(
                         new Refusal.TooLarge(tooLarge.length, StateMachine.MAX_COMMAND_BYTES)));
 
@@ -107,7 +107,7 @@ final class LargeValuesTest {
       RaftOptions patient =
           RaftOptions.DEFAULT.withTiming(Duration.ofSeconds(2), Duration.ofMillis(200));
       start(
-          EngineConfig.of(member.id(), members, folder.resolve("node-" + member.id()))
+          EngineConfig.of(member.id(), members, directory.resolve("node-" + member.id()))
               .withLimits(LARGE)
               .withRaft(patient));
     }

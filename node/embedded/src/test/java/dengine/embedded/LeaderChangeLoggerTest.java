@@ -13,11 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class LeaderChangeLoggerTest {
 
   @Test
-  void engineInAClusterReportsItsLeader(@TempDir Path folder) {
+  void engineInAClusterReportsItsLeader(@TempDir Path directory) {
     List<MemberAddress> alone = List.of(MemberAddress.voter(1, "127.0.0.1:0"));
 
     try (LoggedLines log = new LoggedLines(LeaderChangeLogger.class);
-        var unused = EmbeddedEngine.start(EngineConfig.of(1, alone, folder))) {
+        var unused = EmbeddedEngine.start(EngineConfig.of(1, alone, directory))) {
       await().until(() -> !log.lines().isEmpty());
 
       assertThat(log.lines()).startsWith("INFO event=leader node=1 leader=1 term=1");

@@ -33,7 +33,7 @@ final class LifecycleTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
   @AfterEach
@@ -43,7 +43,7 @@ final class LifecycleTest {
 
   @Test
   void anEngineReportsThatItServesAndThatItStops() throws Exception {
-    EmbeddedEngine engine = start(EngineConfig.of(folder));
+    EmbeddedEngine engine = start(EngineConfig.of(directory));
     List<NodeState> seen = new CopyOnWriteArrayList<>();
     CompletableFuture<NodeState> over = new CompletableFuture<>();
     var unused =
@@ -79,7 +79,7 @@ final class LifecycleTest {
 
   @Test
   void everyMemberReportsTheLeaderItsAddressAndItsTerm() {
-    StableCluster.start(folder, engines, config -> config);
+    StableCluster.start(directory, engines, config -> config);
     Leader first = engines.getFirst().lifecycle().waitReady(LONG);
     EmbeddedEngine leading = engines.get(first.id() - 1);
 
@@ -131,7 +131,7 @@ final class LifecycleTest {
             List.of(
                 MemberAddress.voter(1, TestPorts.address()),
                 MemberAddress.voter(2, TestPorts.address())),
-            folder);
+            directory);
     EmbeddedEngine engine = start(lonely);
 
     assertThat(engine.lifecycle().state().phase()).isEqualTo(Phase.WAITING);
@@ -147,7 +147,7 @@ final class LifecycleTest {
             MemberAddress.voter(2, TestPorts.address()),
             MemberAddress.voter(3, TestPorts.address()));
     for (int id = 1; id <= 3; id++) {
-      start(EngineConfig.of(id, members, folder.resolve("node-" + id)));
+      start(EngineConfig.of(id, members, directory.resolve("node-" + id)));
     }
   }
 

@@ -49,7 +49,7 @@ final class MembershipTest {
   private static final RaftOptions FAILOVER =
       RaftOptions.DEFAULT.withTiming(Duration.ofSeconds(2), Duration.ofMillis(100));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
   private RaftOptions timing = StableCluster.TIMING;
@@ -285,9 +285,9 @@ final class MembershipTest {
     assertThatThrownBy(() -> second.admin().remove(List.of(1)))
         .isInstanceOfSatisfying(
             NotLeaderException.class,
-            refusal -> {
-              assertThat(refusal.leaderId()).contains(1);
-              assertThat(refusal.leaderAddress()).contains(address(first));
+            rejection -> {
+              assertThat(rejection.leaderId()).contains(1);
+              assertThat(rejection.leaderAddress()).contains(address(first));
             });
   }
 
@@ -307,7 +307,7 @@ final class MembershipTest {
     assertThat(taken.index()).isGreaterThanOrEqualTo(revision);
     assertThat(saved).usingRecursiveComparison().ignoringFields("bytes").isEqualTo(taken);
     assertThat(out.size()).isEqualTo((int) saved.bytes());
-    Path file = Files.write(folder.resolve("backup"), out.toByteArray());
+    Path file = Files.write(directory.resolve("backup"), out.toByteArray());
     try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
       backup.verify();
       assertThat(backup.clusterId()).isEqualTo(first.config().effectiveClusterId());
@@ -368,6 +368,6 @@ final class MembershipTest {
   }
 
   private Path dir(int id) {
-    return folder.resolve("node-" + id);
+    return directory.resolve("node-" + id);
   }
 }

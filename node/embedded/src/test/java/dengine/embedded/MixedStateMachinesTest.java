@@ -20,15 +20,15 @@ final class MixedStateMachinesTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aJoiningNodeIsRejectedBeforeItWritesAnything() {
     String seed = TestPorts.address();
-    Path data = folder.resolve("2");
+    Path data = directory.resolve("2");
     EngineConfig joining = EngineConfig.joining(2, TestPorts.address(), Join.through(seed), data);
     EngineConfig first =
-        EngineConfig.of(1, List.of(MemberAddress.voter(1, seed)), folder.resolve("1"));
+        EngineConfig.of(1, List.of(MemberAddress.voter(1, seed)), directory.resolve("1"));
     try (var bank = start(first, "Bank")) {
       bank.waitReady(LONG);
 
@@ -55,10 +55,10 @@ final class MixedStateMachinesTest {
         List.of(
             MemberAddress.voter(1, TestPorts.address()),
             MemberAddress.voter(2, TestPorts.address()));
-    EngineConfig second = EngineConfig.of(2, members, folder.resolve("2"));
+    EngineConfig second = EngineConfig.of(2, members, directory.resolve("2"));
 
     try (LoggedLines log = new LoggedLines(GrpcTransport.class);
-        var bank = start(EngineConfig.of(1, members, folder.resolve("1")), "Bank")) {
+        var bank = start(EngineConfig.of(1, members, directory.resolve("1")), "Bank")) {
       try (var shop = start(second, "Shop")) {
         await().atMost(LONG).until(() -> warned(log, 1, "Bank") && warned(log, 2, "Shop"));
 

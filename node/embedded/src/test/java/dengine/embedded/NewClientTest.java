@@ -22,11 +22,11 @@ final class NewClientTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aNewClientIsClosedWithItsWatchesAndTheEngineGoesOn() {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       Client client = engine.newClient();
       Client patient = client.withDeadline(LONG);
@@ -59,7 +59,7 @@ final class NewClientTest {
 
   @Test
   void closingACallersClientLeavesTheEngineRunning() {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.client().as(Caller.NOBODY).close();
 
       assertThat(engine.terminated()).isNotDone();
@@ -68,7 +68,7 @@ final class NewClientTest {
 
   @Test
   void closingTheEnginesOwnClientClosesTheEngineAndAllItsClients() {
-    EmbeddedEngine engine = EmbeddedEngine.start(folder);
+    EmbeddedEngine engine = EmbeddedEngine.start(directory);
     engine.waitReady(LONG);
     Client other = engine.newClient();
 

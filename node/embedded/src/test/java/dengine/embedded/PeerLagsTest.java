@@ -22,7 +22,7 @@ final class PeerLagsTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final AtomicLong nanos = new AtomicLong();
@@ -34,7 +34,7 @@ final class PeerLagsTest {
 
   @Test
   void peersComeAndGoWithTheReadingOfMeters() throws Exception {
-    StableCluster.start(folder, engines, config -> config);
+    StableCluster.start(directory, engines, config -> config);
     Leader leader = engines.getFirst().waitReady(LONG);
     int first = leader.id();
     EmbeddedEngine leading = engines.get(first - 1);
@@ -57,7 +57,7 @@ final class PeerLagsTest {
 
   @Test
   void aLagIsThatOfTheLatestState() {
-    EmbeddedEngine engine = EmbeddedEngine.start(folder);
+    EmbeddedEngine engine = EmbeddedEngine.start(directory);
     engines.add(engine);
     CachedStatus status = new CachedStatus(nanos::get);
     new EngineMetrics(engine, status).bindTo(registry);

@@ -33,7 +33,7 @@ final class QuotaTest {
   private static final Limits SMALL = Limits.DEFAULT.withMaxDataBytes(8 << 20);
   private static final Bytes LARGE = Bytes.of(new byte[1 << 20]);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<EmbeddedEngine> engines = new ArrayList<>();
 
   @AfterEach
@@ -44,7 +44,7 @@ final class QuotaTest {
   @Test
   void aFullStoreRefusesOnlyWhatNeedsMoreRoom() {
     EmbeddedEngine engine =
-        EmbeddedEngine.start(EngineConfig.builder(folder).limits(SMALL).build());
+        EmbeddedEngine.start(EngineConfig.builder(directory).limits(SMALL).build());
     engines.add(engine);
     engine.waitReady(LONG);
     int stored = fill(engine);
@@ -54,7 +54,7 @@ final class QuotaTest {
     assertThat(engine.client().get("0").orElseThrow().text()).isEqualTo("smaller");
     engine.client().delete("1");
 
-    // The limit holds for what is applied, so the room is there when the delete has returned.
+    // The limit holds for what is applied, so the space is free once the delete has returned.
     engine.client().put(Bytes.of("new"), LARGE);
   }
 
@@ -62,7 +62,7 @@ final class QuotaTest {
   @Test
   void aFullStoreBeginsNoLease() {
     Limits tiny = Limits.DEFAULT.withMaxDataBytes(1 << 18);
-    EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.builder(folder).limits(tiny).build());
+    EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.builder(directory).limits(tiny).build());
     engines.add(engine);
     engine.waitReady(LONG);
     Leases leases = engine.client().leases();
@@ -83,7 +83,7 @@ final class QuotaTest {
   @Test
   void aFollowerWithLessRoomThanTheLeaderCounts() throws Exception {
     StableCluster.start(
-        folder, engines, config -> config.self().id() == 3 ? config.withLimits(SMALL) : config);
+        directory, engines, config -> config.self().id() == 3 ? config.withLimits(SMALL) : config);
     EmbeddedEngine leader = engines.getFirst();
 
     assertThat(fill(leader)).isBetween(4, 12);
@@ -97,7 +97,7 @@ final class QuotaTest {
   void touchesAreRejectedWhileASnapshotHoldsTooManyOldVersions() {
     KvStore store = new KvStore(SMALL);
     EmbeddedEngine engine =
-        EmbeddedEngine.builder(EngineConfig.builder(folder).limits(SMALL).build())
+        EmbeddedEngine.builder(EngineConfig.builder(directory).limits(SMALL).build())
             .store(store)
             .start();
     engines.add(engine);
@@ -126,7 +126,7 @@ final class QuotaTest {
     assertThat(engine.node().propose(command, LONG)).isInstanceOf(TransactionResult.class);
   }
 
-  /// Writes large values until one is refused.
+  /// Writes large values until one is rejected.
   ///
   /// @return how many were stored
   private static int fill(EmbeddedEngine engine) {
@@ -137,6 +137,6 @@ final class QuotaTest {
         return i;
       }
     }
-    throw new AssertionError("nothing was refused");
+    throw new AssertionError("nothing was rejected");
   }
 }

@@ -18,22 +18,22 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReplayMemoryTest {
 
   @Test
-  void smallEntriesThatTogetherReadMoreThanTheHeapAreAnsweredAndReplayed(@TempDir Path folder) {
+  void smallEntriesThatTogetherReadMoreThanTheHeapAreAnsweredAndReplayed(@TempDir Path directory) {
     int valueBytes = 400_000;
     long calls = Runtime.getRuntime().maxMemory() / (2L * valueBytes) + 1;
     Transaction read =
         Transaction.of(Operation.get("large"), Operation.get("large"), Operation.put("count", ""));
     EngineConfig config =
-        EngineConfig.of(folder).toBuilder().deadline(Duration.ofMinutes(1)).build();
+        EngineConfig.of(directory).toBuilder().deadline(Duration.ofMinutes(1)).build();
     try (EmbeddedEngine engine = EmbeddedEngine.start(config)) {
       engine.waitReady(Duration.ofMinutes(1));
       engine.client().put(Bytes.of("large"), Bytes.of(new byte[valueBytes]));
-      var answers =
+      var results =
           Stream.generate(
                   () -> engine.client().async().commit(read).thenApply(done -> done.found().size()))
               .limit(calls)
               .toList();
-      assertThat(answers).allMatch(found -> found.join() == 2);
+      assertThat(results).allMatch(found -> found.join() == 2);
     }
 
     try (EmbeddedEngine engine = EmbeddedEngine.start(config)) {

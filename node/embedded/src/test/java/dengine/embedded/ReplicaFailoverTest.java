@@ -22,7 +22,7 @@ final class ReplicaFailoverTest {
   private static final List<String> WORDS =
       IntStream.range(0, 200).mapToObj(i -> "word-" + i).toList();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final FilteredCluster cluster = new FilteredCluster();
 
   @AfterEach
@@ -32,7 +32,7 @@ final class ReplicaFailoverTest {
 
   @Test
   void committedCommandsThatAreRetriedAtTheNextLeaderAreAppliedOnce() throws IOException {
-    cluster.start(folder, unused -> new WordList());
+    cluster.start(directory, unused -> new WordList());
     cluster.nodes().forEach(node -> node.read(WordList::copy)); // waits for the connections
     cluster.clock.pause();
     var leader = cluster.node(cluster.node(1).waitReady(LONG).id());

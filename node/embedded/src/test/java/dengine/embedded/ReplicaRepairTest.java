@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReplicaRepairTest {
   private static final int FAULTY = 3;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final FilteredCluster cluster = new FilteredCluster();
   private final CompletableFuture<Void> mayLoad = new CompletableFuture<>();
 
@@ -67,7 +67,7 @@ final class ReplicaRepairTest {
   @Test
   void aDivergedReplicaLeavesServiceIsRepairedAndStillSkipsDuplicates() throws IOException {
     cluster.filter = (unused, ignored, message) -> recordCommands(message);
-    cluster.start(folder, Flawed::new);
+    cluster.start(directory, Flawed::new);
     var healthy = cluster.node(1);
     var faulty = cluster.node(FAULTY);
     faulty.submit("before");
@@ -91,7 +91,7 @@ final class ReplicaRepairTest {
     }
     long last = faulty.status().appliedIndex();
     await().until(() -> faulty.node().replicas().agreedIndex() >= last);
-    assertThat(folder.resolve("node-" + FAULTY).resolve("evidence.snap")).isNotEmptyFile();
+    assertThat(directory.resolve("node-" + FAULTY).resolve("evidence.snap")).isNotEmptyFile();
   }
 
   private static void assertOutOfService(Replica<WordList, String, Integer> replica) {

@@ -41,10 +41,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 final class ReplicaTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private EngineConfig config() {
-    return EngineConfig.of(folder).withDeadline(Duration.ofMinutes(1));
+    return EngineConfig.of(directory).withDeadline(Duration.ofMinutes(1));
   }
 
   private Replica<WordList, String, Integer> start() {
@@ -174,7 +174,7 @@ final class ReplicaTest {
                     .hasMessageStartingWith(name)
                     .hasMessageContaining("only to the key-value store"));
 
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @ParameterizedTest
@@ -189,8 +189,8 @@ final class ReplicaTest {
 
     assertThatThrownBy(() -> Replica.start(config(), () -> WordList.named("Renamed")))
         .isInstanceOf(StorageException.class)
-        .hasMessageContainingAll(folder.toString(), "\"Renamed\"", "name()");
-    assertThatThrownBy(() -> EmbeddedEngine.start(folder))
+        .hasMessageContainingAll(directory.toString(), "\"Renamed\"", "name()");
+    assertThatThrownBy(() -> EmbeddedEngine.start(directory))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("this node runs the key-value store");
 
@@ -232,7 +232,7 @@ final class ReplicaTest {
         List.of(
             MemberAddress.voter(1, TestPorts.address()),
             MemberAddress.voter(2, TestPorts.address()));
-    try (var replica = Replica.start(EngineConfig.of(1, members, folder), WordList::new)) {
+    try (var replica = Replica.start(EngineConfig.of(1, members, directory), WordList::new)) {
       assertThatThrownBy(() -> replica.submit("one", Duration.ofMillis(50)))
           .isInstanceOf(ClusterUnavailableException.class);
     }

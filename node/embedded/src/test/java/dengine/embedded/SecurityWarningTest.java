@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The warning that an embedded node logs when other machines can reach it without TLS.
 @Timeout(120)
 final class SecurityWarningTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -39,7 +39,7 @@ final class SecurityWarningTest {
 
   private List<String> loggedAt(String address, Function<EngineConfig, EmbeddedNode> start) {
     try (LoggedLines log = new LoggedLines(EmbeddedNode.class)) {
-      start.apply(EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder)).close();
+      start.apply(EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), directory)).close();
       return log.lines();
     }
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ShutdownHookTest {
   private static final Duration LONG = Duration.ofMinutes(1);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<Replica<WordList, String, Integer>> others = new ArrayList<>();
 
   @AfterEach
@@ -35,12 +35,12 @@ final class ShutdownHookTest {
   void aLeaderHandsOverOnSigterm() {
     String seed = TestPorts.address();
     try (ChildProcess leader =
-        Launcher.java(Application.class, seed, folder.resolve("1").toString()).start()) {
+        Launcher.java(Application.class, seed, directory.resolve("1").toString()).start()) {
       leader.awaitLine("serving");
       for (int id = 2; id <= 3; id++) {
         var config =
             EngineConfig.joining(
-                id, TestPorts.address(), Join.through(seed), folder.resolve("" + id));
+                id, TestPorts.address(), Join.through(seed), directory.resolve("" + id));
         others.add(Replica.start(config.withRaft(StableCluster.TIMING), WordList::new));
       }
       others.forEach(

@@ -42,7 +42,7 @@ final class SlowDiskReadsTest {
   private static final Bytes CACHED = Bytes.of("cached");
   private static final Bytes ON_DISK = Bytes.of("on-disk");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final KvStore memory = new KvStore();
   private final CountDownLatch disk = new CountDownLatch(1);
@@ -63,7 +63,7 @@ final class SlowDiskReadsTest {
         (KeyValueStore)
             Proxy.newProxyInstance(
                 type[0].getClassLoader(), type, (unused, method, args) -> call(method, args));
-    engine = EmbeddedEngine.builder(EngineConfig.of(folder)).store(store).start();
+    engine = EmbeddedEngine.builder(EngineConfig.of(directory)).store(store).start();
     engine.waitReady(LONG);
     engine.client().put(CACHED, CACHED);
     engine.client().put(ON_DISK, ON_DISK);

@@ -23,10 +23,10 @@ final class StableCluster {
   private StableCluster() {}
 
   /// Starts three voters and adds them to `engines`, which the caller passes to [#stop].
-  static void start(Path folder, List<EmbeddedEngine> engines, UnaryOperator<EngineConfig> adjust) {
+  static void start(Path directory, List<EmbeddedEngine> engines, UnaryOperator<EngineConfig> adjust) {
     String seed = TestPorts.address();
     for (int id = 1; id <= 3; id++) {
-      Path data = folder.resolve("node-" + id);
+      Path data = directory.resolve("node-" + id);
       EngineConfig config =
           id == 1
               ? EngineConfig.of(id, List.of(MemberAddress.voter(id, seed)), data)

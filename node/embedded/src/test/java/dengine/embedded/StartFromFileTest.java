@@ -31,7 +31,7 @@ final class StartFromFileTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final String ANY_PORT = "127.0.0.1:0";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void anEngineUsesTheSettingsInItsFile() throws IOException {
@@ -79,7 +79,7 @@ final class StartFromFileTest {
 
   @Test
   void securitySettingsThatNeedAServerAreRejectedBeforeAnythingIsWritten() throws IOException {
-    Path admin = Files.writeString(folder.resolve("admin"), "root\nsecret\n");
+    Path admin = Files.writeString(directory.resolve("admin"), "root\nsecret\n");
     Path file =
         file(1, ANY_PORT, "[security]", "administrator_file = '" + admin + "'", "audit_file = 'a'");
 
@@ -140,7 +140,7 @@ final class StartFromFileTest {
 
   @Test
   void aMissingFileIsAnError() {
-    Path file = folder.resolve("missing.toml");
+    Path file = directory.resolve("missing.toml");
 
     assertThatThrownBy(() -> EmbeddedEngine.startWith(file))
         .isInstanceOf(ConfigException.class)
@@ -215,16 +215,16 @@ final class StartFromFileTest {
   void startUsesTheDefaultsWithoutAFile() {
     Launcher application =
         Launcher.java(Application.class, "engine")
-            .directory(folder)
+            .directory(directory)
             .environment("CONFIG_PATH", "")
             .environment("RAFT__CLUSTER__LISTEN_ADDRESS", ANY_PORT);
 
     assertThat(application.run().requireSuccess().lines()).contains("node 1 in data");
-    assertThat(folder.resolve("data")).isNotEmptyDirectory();
+    assertThat(directory.resolve("data")).isNotEmptyDirectory();
   }
 
   private Path data(int id) {
-    return folder.resolve("data-" + id);
+    return directory.resolve("data-" + id);
   }
 
   /// Writes a file whose further lines start at line 5, in the table `cluster`.
@@ -237,7 +237,7 @@ final class StartFromFileTest {
         db_root_dir = '%s'
         """
             .formatted(id, listen, data(id));
-    return Files.writeString(folder.resolve(id + ".toml"), head + String.join("\n", lines));
+    return Files.writeString(directory.resolve(id + ".toml"), head + String.join("\n", lines));
   }
 
   private static List<String> problemsOf(Runnable start) {

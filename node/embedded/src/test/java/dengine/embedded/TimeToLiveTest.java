@@ -33,10 +33,10 @@ final class TimeToLiveTest {
       engine.waitReady(SOON);
       long start = System.nanoTime();
       engine.client().put(KEY, VALUE, Duration.ofMillis(300));
-      Optional<KeyValue> present = engine.client().get(KEY);
+      Optional<KeyValue> current = engine.client().get(KEY);
       // On a busy machine the time may be over already.
       if (System.nanoTime() - start < Duration.ofMillis(298).toNanos()) {
-        assertThat(present.map(KeyValue::value)).contains(VALUE);
+        assertThat(current.map(KeyValue::value)).contains(VALUE);
       }
 
       awaitGone(engine);

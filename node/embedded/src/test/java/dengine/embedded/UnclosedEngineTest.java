@@ -32,7 +32,7 @@ final class UnclosedEngineTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final MeterRegistry registry = new SimpleMeterRegistry();
 
   @Test
@@ -51,7 +51,7 @@ final class UnclosedEngineTest {
   }
 
   private Node startAndLose() {
-    EmbeddedEngine engine = EmbeddedEngine.start(folder);
+    EmbeddedEngine engine = EmbeddedEngine.start(directory);
     engine.waitReady(LONG);
     return engine.node();
   }
@@ -70,7 +70,7 @@ final class UnclosedEngineTest {
   }
 
   private Node startMeasureAndLose() {
-    EmbeddedEngine engine = EmbeddedEngine.start(folder);
+    EmbeddedEngine engine = EmbeddedEngine.start(directory);
     engine.waitReady(LONG);
     new EngineMetrics(engine).bindTo(registry);
     assertThat(registry.get("dengine.raft.term").gauge().value()).isPositive();
@@ -81,8 +81,8 @@ final class UnclosedEngineTest {
   @Tag("slow")
   void anEngineThatWasClosedOrWhoseClientIsInUseIsNotReported() throws Exception {
     try (Warnings warnings = new Warnings()) {
-      EmbeddedEngine.start(folder.resolve("closed")).close();
-      EmbeddedClient client = EmbeddedEngine.start(folder.resolve("used")).client();
+      EmbeddedEngine.start(directory.resolve("closed")).close();
+      EmbeddedClient client = EmbeddedEngine.start(directory.resolve("used")).client();
 
       assertThat(warnings.nothingAfterCollection()).isTrue();
       client.close();
@@ -106,7 +106,7 @@ final class UnclosedEngineTest {
   }
 
   private Reference<Node> closed(ReferenceQueue<Node> collected) {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       new EngineMetrics(engine).bindTo(registry);
       assertThat(registry.get("dengine.raft.term").gauge().value()).isPositive();
@@ -122,9 +122,9 @@ final class UnclosedEngineTest {
   void aProcessEndsThoughItsEngineWasNotClosedAndLeavesNoLockBehind() throws Exception {
     String address = TestPorts.address();
 
-    Launcher.java(Careless.class, folder.toString(), address).run().requireSuccess();
+    Launcher.java(Careless.class, directory.toString(), address).run().requireSuccess();
 
-    EngineConfig same = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder);
+    EngineConfig same = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), directory);
     try (EmbeddedEngine again = EmbeddedEngine.start(same)) {
       again.waitReady(LONG);
       assertThat(again.client().get("greeting")).isPresent();

@@ -19,14 +19,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class WithoutMicrometerTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void anApplicationWithoutMicrometerStartsAndStopsAnEngine() throws Exception {
     List<String> options = List.of("-cp", classPathWithoutMicrometer());
 
     Launcher.Result result =
-        Launcher.java(options, Application.class.getName(), folder.resolve("data").toString())
+        Launcher.java(options, Application.class.getName(), directory.resolve("data").toString())
             .run();
 
     assertThat(result.exitCode()).as(result.output()).isZero();

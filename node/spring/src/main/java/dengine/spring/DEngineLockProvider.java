@@ -86,9 +86,9 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
     if (await(client.putIfAbsent(key, holder, longest)).succeeded()) {
       return true;
     }
-    Optional<Bytes> present = await(client.get(key)).map(KeyValue::value);
-    if (present.isPresent()) {
-      Bytes value = present.get();
+    Optional<Bytes> current = await(client.get(key)).map(KeyValue::value);
+    if (current.isPresent()) {
+      Bytes value = current.get();
       // The caller's own value comes from an earlier attempt whose outcome was unknown.
       if (!value.equals(RELEASED) && !value.equals(holder)) {
         return false;
@@ -160,7 +160,7 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
               lockConfiguration.getLockAtMostFor());
         }
       } catch (DEngineException failure) {
-        // The work is done, and the lock ends by itself.
+        // The work is done, and the lock expires automatically.
         LOG.log(
             System.Logger.Level.WARNING,
             "event=lock-not-released key=\"{0}\" expires-within={1} cause=\"{2}\"",

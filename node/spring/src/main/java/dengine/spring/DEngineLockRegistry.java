@@ -35,7 +35,7 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
     this.client = client;
     this.prefix = prefix;
     this.timeToLive = timeToLive;
-    // Refuses a wrong time to live now, not when the first message arrives.
+    // Rejects an invalid time to live now, not when the first message arrives.
     var unused = distributed("any");
   }
 
@@ -124,8 +124,8 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
     private LocalLock enter() {
       return inUse.compute(
           name,
-          (key, present) -> {
-            LocalLock local = present == null ? new LocalLock(lock.forThreads()) : present;
+          (key, current) -> {
+            LocalLock local = current == null ? new LocalLock(lock.forThreads()) : current;
             local.uses++;
             return local;
           });
@@ -154,7 +154,7 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
       if (local == null) {
         throw new IllegalMonitorStateException("this thread does not hold " + this);
       }
-      var unused = local.lock.holding(); // refuses any other thread
+      var unused = local.lock.holding(); // rejects any other thread
       try {
         local.lock.unlock();
       } finally {

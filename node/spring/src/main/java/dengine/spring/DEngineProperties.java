@@ -51,11 +51,11 @@ record DEngineProperties(
     @DefaultValue Discovery discovery) {
 
   DEngineProperties {
-    endpoints = present(endpoints);
-    user = present(user);
-    password = present(password);
-    passwordFile = present(passwordFile);
-    serverName = present(serverName);
+    endpoints = nonBlank(endpoints);
+    user = nonBlank(user);
+    password = nonBlank(password);
+    passwordFile = nonBlank(passwordFile);
+    serverName = nonBlank(serverName);
   }
 
   /// Certificates and keys, as PEM files that are reloaded when they change.
@@ -72,10 +72,10 @@ record DEngineProperties(
       @Nullable String keyPasswordFile) {
 
     Tls {
-      authority = present(authority);
-      certificate = present(certificate);
-      key = present(key);
-      keyPasswordFile = present(keyPasswordFile);
+      authority = nonBlank(authority);
+      certificate = nonBlank(certificate);
+      key = nonBlank(key);
+      keyPasswordFile = nonBlank(keyPasswordFile);
     }
 
     /// The files, if any is configured.
@@ -168,11 +168,11 @@ record DEngineProperties(
       @DefaultValue("") String zone) {
 
     Embedded {
-      directory = present(directory);
+      directory = nonBlank(directory);
       nodeId = temporary ? null : nodeId;
-      members = temporary ? List.of() : present(members);
-      address = temporary ? null : present(address);
-      join = temporary ? List.of() : present(join);
+      members = temporary ? List.of() : nonBlank(members);
+      address = temporary ? null : nonBlank(address);
+      join = temporary ? List.of() : nonBlank(join);
     }
 
     /// The property that enables the embedded node.
@@ -190,7 +190,7 @@ record DEngineProperties(
   record LeaderOnly(@Nullable String election, @DefaultValue("10s") Duration timeToLive) {
 
     LeaderOnly {
-      election = present(election);
+      election = nonBlank(election);
     }
   }
 
@@ -235,9 +235,9 @@ record DEngineProperties(
       @DefaultValue("10s") Duration timeToLive) {
 
     Discovery {
-      serviceName = present(serviceName);
-      instanceId = present(instanceId);
-      host = present(host);
+      serviceName = nonBlank(serviceName);
+      instanceId = nonBlank(instanceId);
+      host = nonBlank(host);
     }
   }
 
@@ -251,11 +251,11 @@ record DEngineProperties(
     }
   }
 
-  private static @Nullable String present(@Nullable String text) {
+  private static @Nullable String nonBlank(@Nullable String text) {
     return StringUtils.hasText(text) ? text : null;
   }
 
-  private static List<String> present(List<String> texts) {
+  private static List<String> nonBlank(List<String> texts) {
     return texts.stream().filter(StringUtils::hasText).map(String::trim).toList();
   }
 

@@ -33,20 +33,20 @@ final class GrpcClientAutoConfiguration {
     if (properties.deadline() != null) {
       try {
         builder.deadline(properties.deadline());
-      } catch (IllegalArgumentException refused) {
-        throw invalid("dengine.deadline", properties.deadline(), refused);
+      } catch (IllegalArgumentException rejected) {
+        throw invalid("dengine.deadline", properties.deadline(), rejected);
       }
     }
     if (properties.serverName() != null) {
       builder.serverName(properties.serverName());
     }
     customizer.accept(builder);
-    signIn(builder, properties);
+    configureCredentials(builder, properties);
     properties.tls().files().ifPresent(builder::tls);
     try {
       return builder.connect();
-    } catch (TlsFileException refused) {
-      throw properties.tls().unusable(refused);
+    } catch (TlsFileException rejected) {
+      throw properties.tls().unusable(rejected);
     }
   }
 
@@ -60,12 +60,12 @@ final class GrpcClientAutoConfiguration {
   private static GrpcClient.Builder builder(String endpoints) {
     try {
       return GrpcClient.builder(endpoints);
-    } catch (IllegalArgumentException refused) {
-      throw invalid("dengine.endpoints", endpoints, refused);
+    } catch (IllegalArgumentException rejected) {
+      throw invalid("dengine.endpoints", endpoints, rejected);
     }
   }
 
-  private static void signIn(GrpcClient.Builder builder, DEngineProperties properties) {
+  private static void configureCredentials(GrpcClient.Builder builder, DEngineProperties properties) {
     String user = properties.user();
     String password = properties.password();
     String file = properties.passwordFile();

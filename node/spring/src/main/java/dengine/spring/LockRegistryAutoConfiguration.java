@@ -21,9 +21,9 @@ final class LockRegistryAutoConfiguration {
     DEngineProperties.Integration locks = properties.integration();
     try {
       return new DEngineLockRegistry(client, locks.prefix(), locks.timeToLive());
-    } catch (InvalidRequestException refused) {
+    } catch (InvalidRequestException rejected) {
       throw DEngineProperties.invalid(
-          "dengine.integration.time-to-live", locks.timeToLive(), refused);
+          "dengine.integration.time-to-live", locks.timeToLive(), rejected);
     }
   }
 }

@@ -150,7 +150,7 @@ class DEngineLockProviderTest {
         client(
             (call, result) -> {
               if (lost.compareAndSet(false, true)) {
-                throw new OutcomeUnknownException("the answer to " + call + " was lost");
+                throw new OutcomeUnknownException("the response to " + call + " was lost");
               }
               return result;
             });
@@ -236,17 +236,17 @@ class DEngineLockProviderTest {
     assertThat(new DEngineLockProvider(follower, "/shedlock/").lock(lock("follower"))).isEmpty();
   }
 
-  private interface Answer {
-    Object to(String call, Object result);
+  private interface ResponseFilter {
+    Object apply(String call, Object result);
   }
 
   /// The engine's client, whose asynchronous results pass through a function.
-  private static Client client(Answer answer) {
+  private static Client client(ResponseFilter filter) {
     return clientOf(
         (proxy, call, arguments) -> {
           var result = (CompletableFuture<?>) call.invoke(engine.client().async(), arguments);
           return CompletableFuture.completedFuture(result.join())
-              .thenApply(value -> answer.to(call.getName(), value));
+              .thenApply(value -> filter.apply(call.getName(), value));
         });
   }
 

@@ -145,18 +145,18 @@ class DEngineLockRegistryTest {
                 i ->
                     inThread(
                         () -> {
-                          int most = 0;
+                          int max = 0;
                           for (int round = 0; round < 5; round++) {
                             Lock lock = (i % 2 == 0 ? one : other).obtain("section");
                             lock.lock();
                             try {
-                              most = Math.max(most, inside.incrementAndGet());
+                              max = Math.max(max, inside.incrementAndGet());
                               inside.decrementAndGet();
                             } finally {
                               lock.unlock();
                             }
                           }
-                          return most;
+                          return max;
                         }))
             .toList();
 

@@ -34,7 +34,7 @@ class LeaderOnlyTest {
     }
   }
 
-  static class Answering {
+  static class ReturnsValue {
     @LeaderOnly
     int run() {
       return 1;
@@ -88,12 +88,12 @@ class LeaderOnlyTest {
 
   @Test
   void aMethodThatReturnsSomethingIsRefused() {
-    refuses(Answering.class);
+    assertRejected(ReturnsValue.class);
   }
 
   @Test
   void aMethodThatCannotBeCheckedIsRefused() {
-    refuses(Unchecked.class);
+    assertRejected(Unchecked.class);
   }
 
   @Test
@@ -106,7 +106,7 @@ class LeaderOnlyTest {
                 assertThat(context.getStartupFailure()).hasStackTraceContaining("Unchecked.run()"));
   }
 
-  private void refuses(Class<?> component) {
+  private void assertRejected(Class<?> component) {
     application
         .withBean(LocalLeadership.class, () -> () -> true)
         .withBean(component)

@@ -25,8 +25,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.integration.support.locks.DefaultLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/// An application that uses servers. The client connects in the background, so one that never
-/// answers is enough.
+/// An application that uses servers. The client connects in the background, so a server that never
+/// responds is enough.
 class RemoteClientTest {
 
   private static ServerSocket server;

@@ -79,22 +79,22 @@ public interface Lifecycle {
   /// @throws EngineStoppedException if an error stops the node first
   /// @throws ClosedException if the node is closed first
   default NodeState await(Predicate<? super NodeState> wanted, Duration timeout) {
-    CompletableFuture<NodeState> answer = new CompletableFuture<>();
+    CompletableFuture<NodeState> result = new CompletableFuture<>();
     Admin.Watching watching =
         watch(
             now -> {
               try {
                 if (wanted.test(now)) {
-                  answer.complete(now);
+                  result.complete(now);
                 } else if (now.phase() == NodeState.Phase.STOPPED) {
-                  answer.completeExceptionally(stopped(now));
+                  result.completeExceptionally(stopped(now));
                 }
               } catch (RuntimeException e) {
-                answer.completeExceptionally(e);
+                result.completeExceptionally(e);
               }
             });
     try {
-      return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       throw new ClusterUnavailableException(
           "the node did not reach the awaited state within " + timeout.toMillis() + " ms", e);

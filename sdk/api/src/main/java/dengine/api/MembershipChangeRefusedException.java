@@ -9,7 +9,7 @@ public final class MembershipChangeRefusedException extends RejectedException {
   /// Why a change is rejected.
   public enum Reason {
     /// Another change is in progress, or the leader was elected just now and does not know yet
-    /// whether one is, or which members answer. `GrpcClient` retries until its deadline; an
+    /// whether one is, or which members are responding. `GrpcClient` retries until its deadline; an
     /// embedded engine reports this at once.
     CHANGE_IN_PROGRESS,
     /// After the change the cluster could not commit anything, or would be close to that.

@@ -12,7 +12,7 @@ public final class QuotaExceededException extends RateLimitedException {
 
   private static final long serialVersionUID = 1L;
 
-  /// Room returns when keys are deleted or expire.
+  /// Space is freed when keys are deleted or expire.
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   public QuotaExceededException(String message) {

@@ -84,13 +84,13 @@ public record RangeQuery(
   }
 
   /// Returns a copy that reads at most this many entries.
-  public RangeQuery limit(int most) {
-    return new RangeQuery(keys, most, revision, content, order, descending, changed, policy);
+  public RangeQuery limit(int maxEntries) {
+    return new RangeQuery(keys, maxEntries, revision, content, order, descending, changed, policy);
   }
 
   /// Returns a copy that reads at a past revision.
-  public RangeQuery at(long past) {
-    return new RangeQuery(keys, limit, past, content, order, descending, changed, policy);
+  public RangeQuery at(long pastRevision) {
+    return new RangeQuery(keys, limit, pastRevision, content, order, descending, changed, policy);
   }
 
   /// Returns the query for the next page, at the same revision; empty after the last page. If

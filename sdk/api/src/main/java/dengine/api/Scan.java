@@ -31,8 +31,8 @@ public record Scan(Bytes prefix, Optional<Bytes> from, int limit, ReadPolicy pol
   }
 
   /// Returns a copy that reads at most this many entries.
-  public Scan limit(int most) {
-    return new Scan(prefix, from, most, policy);
+  public Scan limit(int maxEntries) {
+    return new Scan(prefix, from, maxEntries, policy);
   }
 
   /// Returns a copy that resumes at this key.

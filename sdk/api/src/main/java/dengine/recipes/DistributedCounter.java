@@ -43,10 +43,10 @@ public final class DistributedCounter {
   /// @throws ArithmeticException if the sum overflows a `long`; the counter is unchanged
   public long add(long delta) {
     for (; ; ) {
-      Optional<KeyValue> present = client.get(key);
-      long sum = Math.addExact(present.map(DistributedCounter::number).orElse(0L), delta);
+      Optional<KeyValue> current = client.get(key);
+      long sum = Math.addExact(current.map(DistributedCounter::number).orElse(0L), delta);
       Bytes next = Bytes.of(Long.toString(sum));
-      if (client.compareAndSwap(key, present.map(KeyValue::value), next).succeeded()) {
+      if (client.compareAndSwap(key, current.map(KeyValue::value), next).succeeded()) {
         return sum;
       }
     }

@@ -48,8 +48,8 @@ public final class KeptLease implements AutoCloseable {
   public static KeptLease of(Client client, long id) {
     long sentAt = RecipeScope.of(client).scheduler().nanoTime();
     client.leases().renew(id);
-    LeaseStatus present = client.leases().status(id).orElseThrow(() -> NotFoundException.lease(id));
-    return new KeptLease(client, present, sentAt);
+    LeaseStatus current = client.leases().status(id).orElseThrow(() -> NotFoundException.lease(id));
+    return new KeptLease(client, current, sentAt);
   }
 
   /// The lease id.

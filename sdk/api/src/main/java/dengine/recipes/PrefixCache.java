@@ -109,8 +109,8 @@ public final class PrefixCache implements AutoCloseable {
       throw new ClusterUnavailableException("interrupted while reading " + prefix, e);
     } catch (ExecutionException e) {
       cache.close();
-      throw e.getCause() instanceof DEngineException refused
-          ? refused
+      throw e.getCause() instanceof DEngineException cause
+          ? cause
           : new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
       cache.close();
@@ -208,7 +208,7 @@ public final class PrefixCache implements AutoCloseable {
         if (closed.isDone() || isFinal(failure)) {
           return;
         }
-        // A right comes back only if an administrator acts.
+        // Only an administrator can restore a permission.
         boolean warns = failure instanceof PermissionDeniedException && !warned;
         warned |= warns;
         LOG.log(
@@ -240,8 +240,8 @@ public final class PrefixCache implements AutoCloseable {
 
   /// Whether trying again is pointless. Whoever waits for the first read learns why.
   private boolean isFinal(DEngineException failure) {
-    // An embedded engine's own client reads where its node leads; that may come back, as a right
-    // may.
+    // An embedded engine's own client can read only while its node is the leader. The node may
+    // become the leader again, and a permission may be granted again.
     boolean forNow =
         failure instanceof NotLeaderException || failure instanceof PermissionDeniedException;
     boolean never =

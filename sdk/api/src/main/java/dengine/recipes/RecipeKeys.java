@@ -6,7 +6,7 @@ import dengine.api.InvalidRequestException;
 /// Builds the keys that recipes use: a `/kind/name/` prefix, with one key for each participant.
 final class RecipeKeys {
 
-  /// Leaves room for the participant within the longest key.
+  /// Leaves space for the participant within the maximum key length.
   private static final int LONGEST_NAME = 1024;
 
   private RecipeKeys() {}

@@ -120,14 +120,14 @@ public final class ThreadLock implements Lock {
 
   @Override
   public void unlock() {
-    Holding present = holding();
+    Holding current = holding();
     try {
       if (local.getHoldCount() == 1) {
         held = null;
-        boolean toTheEnd = present.isHeld();
-        present.close();
+        boolean toTheEnd = current.isHeld();
+        current.close();
         if (!toTheEnd) {
-          throw lost(present);
+          throw lost(current);
         }
       }
     } finally {

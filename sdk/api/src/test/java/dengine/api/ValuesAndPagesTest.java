@@ -49,9 +49,9 @@ class ValuesAndPagesTest {
     assertEquals(1, Scan.prefix("").limit(1).limit());
     assertEquals(10_000, Scan.prefix("").limit(10_000).limit());
     for (int limit : new int[] {0, -1, 10_001}) {
-      InvalidRequestException refused =
+      InvalidRequestException rejection =
           assertThrows(InvalidRequestException.class, () -> Scan.prefix("").limit(limit));
-      assertEquals("limit = " + limit + ", permitted: 1 to 10000", refused.getMessage());
+      assertEquals("limit = " + limit + ", permitted: 1 to 10000", rejection.getMessage());
     }
   }
 }

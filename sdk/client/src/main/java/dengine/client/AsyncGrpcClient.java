@@ -131,7 +131,7 @@ record AsyncGrpcClient(
   public CompletableFuture<Optional<KeyValue>> get(Bytes key, ReadPolicy policy) {
     return leastRevision == 0
         ? submit(ClientCommand.get(key, policy))
-        // The answer to this one says at which revision it was read.
+        // Unlike that of get, the response of getMany includes the revision that was read.
         : getMany(List.of(key), policy).thenApply(values -> values.values().get(0));
   }
 
@@ -162,8 +162,9 @@ record AsyncGrpcClient(
     return submit(QueryCommand.of(request));
   }
 
-  /// Refuses what a server of an earlier release answers, which does not know this wish.
-  private <T> T checked(T answer, long revision) {
+  /// Rejects a stale response from a server of an earlier release, which ignores the minimum
+  /// revision.
+  private <T> T checked(T response, long revision) {
     if (revision < leastRevision) {
       throw new ClusterUnavailableException(
           "the server responded at revision "
@@ -172,7 +173,7 @@ record AsyncGrpcClient(
               + leastRevision
               + ": the server runs an earlier release");
     }
-    return answer;
+    return response;
   }
 
   @Override

@@ -171,7 +171,7 @@ public final class GrpcClient implements Client {
 
   @Override
   public Leases leases() {
-    refuseInCallback();
+    requireNotInCallback();
     return new Leases(async);
   }
 
@@ -250,7 +250,7 @@ public final class GrpcClient implements Client {
     }
   }
 
-  private void refuseInCallback() {
+  private void requireNotInCallback() {
     if (async.dispatcher().isOwnThread()) {
       throw new IllegalStateException(
           "a blocking call in a callback would deadlock; use async() there");
@@ -258,13 +258,13 @@ public final class GrpcClient implements Client {
   }
 
   private <T> T await(Supplier<CompletableFuture<T>> call, boolean write) {
-    refuseInCallback();
+    requireNotInCallback();
     try {
       return call.get().get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof DEngineException failure) {
-        // It was created on the thread that receives answers: its stack trace would not help the
-        // caller.
+        // It was created on the thread that receives responses, so its stack trace would not help
+        // the caller.
         failure.setStackTrace(new Throwable().getStackTrace());
         throw failure;
       }
@@ -284,7 +284,7 @@ public final class GrpcClient implements Client {
     private final List<String> endpoints;
     private Duration deadline = ClientOptions.DEFAULT.deadline();
     private boolean unary = ClientOptions.DEFAULT.unary();
-    private boolean numbered = ClientOptions.DEFAULT.numbered();
+    private boolean deduplicated = ClientOptions.DEFAULT.deduplicated();
     private boolean spread = ClientOptions.DEFAULT.spread();
     private int maxInFlight = ClientOptions.DEFAULT.maxInFlight();
     private long maxInFlightBytes = ClientOptions.DEFAULT.maxInFlightBytes();
@@ -333,7 +333,7 @@ public final class GrpcClient implements Client {
     /// Turns off write deduplication, so the client opens no session in the cluster. Each write is
     /// sent at most once, and fails with [OutcomeUnknownException] if its response is lost.
     public Builder withoutDeduplication() {
-      numbered = false;
+      deduplicated = false;
       return this;
     }
 
@@ -422,7 +422,7 @@ public final class GrpcClient implements Client {
             new NettyLoop(
                 ClientOptions.CONNECT_TIMEOUT, files == null ? null : new ClientTls(files), host);
         if (!name.isEmpty()) {
-          network.signIn(name, secret);
+          network.authenticate(name, secret);
         }
         return network;
       };
@@ -433,7 +433,7 @@ public final class GrpcClient implements Client {
     /// @throws dengine.tls.TlsFileException if a TLS file cannot be used
     public GrpcClient connect() {
       ClientOptions options =
-          new ClientOptions(deadline, unary, numbered, spread, maxInFlight, maxInFlightBytes);
+          new ClientOptions(deadline, unary, deduplicated, spread, maxInFlight, maxInFlightBytes);
       String cluster = endpoints.get(0);
       CallSpans spans = tracing == null ? CallSpans.global(cluster) : tracing.spans(cluster);
       if (loop != null) {

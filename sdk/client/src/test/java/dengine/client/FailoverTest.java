@@ -135,7 +135,7 @@ final class FailoverTest {
           Long pause = command.hasPut() ? pauses.poll() : null;
           return pause == null
               ? cluster.node(1).serve(command)
-              : ScriptedServer.refusal(
+              : ScriptedServer.rejection(
                   ErrorCode.RATE_LIMITED, ErrorMetadata.newBuilder().setRetryAfterMs(pause));
         };
 

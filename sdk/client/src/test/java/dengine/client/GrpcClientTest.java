@@ -211,12 +211,12 @@ final class GrpcClientTest {
 
   @Test
   void aCallWaitsWhileTheServerIsOverloaded() {
-    int[] refusals = {3};
+    int[] rejections = {3};
     ScriptedServer leader = cluster.node(1);
     leader.behaviour =
         command ->
-            refusals[0]-- > 0
-                ? ScriptedServer.refusal(
+            rejections[0]-- > 0
+                ? ScriptedServer.rejection(
                     ErrorCode.RATE_LIMITED, ErrorMetadata.newBuilder().setRetryAfterMs(20))
                 : leader.serve(command);
     long start = System.nanoTime();
@@ -314,7 +314,7 @@ final class GrpcClientTest {
   }
 
   @Test
-  void aBlockingCallInACallbackIsRefusedInsteadOfWaitingForItself() {
+  void blockingCallInACallbackIsRejectedInsteadOfDeadlocking() {
     assertThatThrownBy(() -> inCallback(() -> client.delete("k")))
         .hasCauseInstanceOf(IllegalStateException.class);
     assertThat(cluster.node(1).received).noneMatch(Command::hasDelete);

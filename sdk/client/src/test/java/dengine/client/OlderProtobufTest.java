@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The application chooses the version of protobuf, often through another library.
 final class OlderProtobufTest {
 
-  /// Code from protoc 4 refuses to load with any runtime that is older than its generator.
+  /// Code from protoc 4 fails to load with any runtime that is older than its generator.
   @ParameterizedTest
   @ValueSource(classes = {Welcome.class, ClientWriteRequest.class})
   void messagesDoNotInsistOnAVersionOfTheRuntime(Class<?> message) throws IOException {

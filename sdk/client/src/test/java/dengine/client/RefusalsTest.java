@@ -22,8 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Requests that are refused for good: by the server, or before they are sent because they are too
-/// large.
+/// Requests that are rejected permanently: by the server, or before they are sent because they are
+/// too large.
 @Timeout(60)
 final class RefusalsTest {
 
@@ -45,7 +45,7 @@ final class RefusalsTest {
   @Test
   void badInputIsNotTriedAgain() {
     cluster.node(1).behaviour =
-        command -> ScriptedServer.refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
+        command -> ScriptedServer.rejection(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
 
     assertThatThrownBy(() -> client.put("k", "v")).isInstanceOf(InvalidRequestException.class);
     assertThat(cluster.node(1).received).hasSize(1);
@@ -82,7 +82,7 @@ final class RefusalsTest {
   void theServerChecksValuesThatFitIntoARequest() {
     cluster.maxValueBytes = 1000;
     cluster.node(1).behaviour =
-        command -> ScriptedServer.refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
+        command -> ScriptedServer.rejection(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
     try (GrpcClient limited = cluster.connect()) {
       assertThatThrownBy(() -> limited.put(Bytes.of("k"), Bytes.wrap(new byte[1001])))
           .isInstanceOf(InvalidRequestException.class);
@@ -99,7 +99,7 @@ final class RefusalsTest {
       while (node.received.stream().allMatch(command -> command.getNumber() == 0)) {
         patient.put("k", "v");
       }
-      CountDownLatch arrived = answerNoMore(node);
+      CountDownLatch arrived = stopResponding(node);
       CompletableFuture<Long> write = patient.async().put("k", "v".repeat(2000));
       arrived.await();
 
@@ -114,7 +114,7 @@ final class RefusalsTest {
   @Test
   void aRenewalIsSentAgainWhenItsServerDies() throws Exception {
     try (GrpcClient patient = cluster.connect()) {
-      CountDownLatch arrived = answerNoMore(cluster.node(1));
+      CountDownLatch arrived = stopResponding(cluster.node(1));
       var renewal = patient.async().lease(new LeaseRequest.Renew(List.of(7L)));
       arrived.await();
 
@@ -126,7 +126,7 @@ final class RefusalsTest {
     }
   }
 
-  private static CountDownLatch answerNoMore(ScriptedServer node) {
+  private static CountDownLatch stopResponding(ScriptedServer node) {
     CountDownLatch arrived = new CountDownLatch(1);
     node.behaviour =
         command -> {
@@ -143,7 +143,7 @@ final class RefusalsTest {
       ScriptedServer node = one.node(1);
       AtomicInteger asked = new AtomicInteger();
       Reply.Builder later =
-          ScriptedServer.refusal(ErrorCode.CLUSTER_UNAVAILABLE, ErrorMetadata.newBuilder());
+          ScriptedServer.rejection(ErrorCode.CLUSTER_UNAVAILABLE, ErrorMetadata.newBuilder());
       node.behaviour =
           command ->
               !command.hasLease()

@@ -18,7 +18,7 @@ final class ScriptedCluster implements AutoCloseable {
   volatile long id = 7;
   volatile int leader = 1;
 
-  /// Whether refusals name the leader.
+  /// Whether rejections name the leader.
   volatile boolean hints = true;
 
   /// Whether the nodes know each other by other addresses than clients do.

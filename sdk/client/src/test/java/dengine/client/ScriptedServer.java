@@ -46,7 +46,7 @@ final class ScriptedServer implements AutoCloseable {
   /// How often a client opened a session.
   final AtomicInteger sessions = new AtomicInteger();
 
-  /// Answers a command; a reply without a result is not sent.
+  /// Responds to a command; a reply without a result is not sent.
   volatile Function<Command, Reply.Builder> behaviour = this::serve;
 
   /// Whether sessions end gracefully before the commands that arrive are begun, as on a server that
@@ -105,10 +105,10 @@ final class ScriptedServer implements AutoCloseable {
     if (cluster.hints && leader != null) {
       hints.setLeaderId(Integer.toString(leader.id)).setLeaderAddress(cluster.advertised(leader));
     }
-    return refusal(ErrorCode.NOT_LEADER, hints);
+    return rejection(ErrorCode.NOT_LEADER, hints);
   }
 
-  static Reply.Builder refusal(ErrorCode code, ErrorMetadata.Builder hints) {
+  static Reply.Builder rejection(ErrorCode code, ErrorMetadata.Builder hints) {
     return Reply.newBuilder()
         .setFailure(
             Failure.newBuilder()
@@ -131,7 +131,7 @@ final class ScriptedServer implements AutoCloseable {
         }
         case COMPARE_AND_SWAP -> swap(command);
         // As a server of the first release, so no write gets a number.
-        case LEASE -> refusal(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
+        case LEASE -> rejection(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
         case TRANSACTION, QUERY, COMPACT, TIME_LEFT ->
             throw new UnsupportedOperationException("no test here does that");
         case GET -> Reply.newBuilder().setGet(get(command.getGet().getKey()));
@@ -184,11 +184,11 @@ final class ScriptedServer implements AutoCloseable {
 
   private Reply.Builder swap(Command command) {
     var swap = command.getCompareAndSwap();
-    Record present = cluster.store.get(swap.getKey());
+    Record current = cluster.store.get(swap.getKey());
     boolean matches =
         swap.hasExpected()
-            ? present != null && present.getValue().equals(swap.getExpected())
-            : present == null;
+            ? current != null && current.getValue().equals(swap.getExpected())
+            : current == null;
     if (matches) {
       write(swap.getKey(), swap.getValue());
     } else {
@@ -228,7 +228,7 @@ final class ScriptedServer implements AutoCloseable {
       return new StreamObserver<>() {
         @Override
         public void onNext(SessionRequest request) {
-          answer(request, caller);
+          respond(request, caller);
         }
 
         @Override
@@ -241,7 +241,7 @@ final class ScriptedServer implements AutoCloseable {
       };
     }
 
-    private void answer(SessionRequest request, StreamObserver<SessionResponse> caller) {
+    private void respond(SessionRequest request, StreamObserver<SessionResponse> caller) {
       if (endsInGoodOrder && request.getCommandsCount() > 0) {
         caller.onCompleted();
         return;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// A client of servers that know leases: its session, and what it sends again.
+/// A client of servers that support leases: its session, and what it retries.
 @Timeout(60)
 final class SentAgainTest {
 
@@ -40,10 +40,10 @@ final class SentAgainTest {
 
   private final Set<Long> leases = ConcurrentHashMap.newKeySet();
 
-  /// So many of the next requests about leases take effect, and are answered as unknown.
+  /// The number of upcoming lease requests that take effect but report an unknown outcome.
   private final AtomicInteger unknown = new AtomicInteger();
 
-  /// What the first node never answers.
+  /// The commands that the first node never responds to.
   private volatile Predicate<Command> ignored = command -> false;
 
   private ScriptedCluster cluster;
@@ -52,7 +52,7 @@ final class SentAgainTest {
   @BeforeEach
   void connect() throws Exception {
     cluster = new ScriptedCluster(2);
-    cluster.nodes.values().forEach(node -> node.behaviour = command -> answer(node, command));
+    cluster.nodes.values().forEach(node -> node.behaviour = command -> respond(node, command));
     client = GrpcClient.builder(cluster.endpoints()).deadline(MINUTE).connect();
   }
 
@@ -62,7 +62,7 @@ final class SentAgainTest {
     cluster.close();
   }
 
-  private Reply.Builder answer(ScriptedServer node, Command command) {
+  private Reply.Builder respond(ScriptedServer node, Command command) {
     if (node.id == 1 && ignored.test(command)) {
       return Reply.newBuilder();
     }
@@ -79,24 +79,24 @@ final class SentAgainTest {
     if (request.hasRevoke()) {
       return leases.remove(request.getRevoke())
           ? Reply.newBuilder().setLease(LeaseResult.getDefaultInstance())
-          : refusal(Failure.newBuilder().setCode(ErrorCode.KEY_NOT_EXIST).setLeaseMissing(true));
+          : rejection(Failure.newBuilder().setCode(ErrorCode.KEY_NOT_EXIST).setLeaseMissing(true));
     }
     long id = request.getGrant().getId();
     Failure.Builder invalid = Failure.newBuilder().setCode(ErrorCode.INVALID_REQUEST);
     if (request.getGrant().getTtlMs() > Duration.ofDays(1).toMillis()) {
-      return refusal(invalid.setMessage("too long"));
+      return rejection(invalid.setMessage("too long"));
     }
     return leases.add(id)
         ? Reply.newBuilder()
             .setLease(LeaseResult.newBuilder().addLeases(LeaseResult.Lease.newBuilder().setId(id)))
-        : refusal(invalid.setMessage("there is a lease " + Long.toHexString(id) + " already"));
+        : rejection(invalid.setMessage("there is a lease " + Long.toHexString(id) + " already"));
   }
 
-  private static Reply.Builder refusal(Failure.Builder why) {
+  private static Reply.Builder rejection(Failure.Builder why) {
     return Reply.newBuilder().setFailure(why.setOutcome(Failure.Outcome.OUTCOME_REJECTED));
   }
 
-  /// Starts a write that is not answered, and so many after it.
+  /// Starts a write that gets no response, followed by the given number of writes.
   private List<CompletableFuture<Long>> writeBehindASlowOne(int number) {
     ignored = command -> command.getNumber() == 1;
     List<CompletableFuture<Long>> writes = new ArrayList<>();

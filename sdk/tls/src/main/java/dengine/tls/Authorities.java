@@ -16,7 +16,7 @@ final class Authorities {
 
   private Authorities() {}
 
-  /// Trusts what the authorities in these files have signed.
+  /// Trusts the certificates that the CAs in these files have signed.
   static X509ExtendedTrustManager of(List<Path> files) {
     List<X509Certificate> trusted = new ArrayList<>();
     files.forEach(file -> trusted.addAll(PemFile.read(file).certificates()));

@@ -59,7 +59,7 @@ import org.jetbrains.annotations.ApiStatus;
 @SuppressWarnings("InvalidBlockTag")
 public final class CertificateAuthority {
 
-  /// A clock that is a little slow must not refuse a new certificate.
+  /// A machine whose clock is slightly behind must not reject a new certificate.
   private static final Duration EARLIER = Duration.ofHours(1);
 
   private static final String SIGNATURE = "SHA256withECDSA";
@@ -95,7 +95,7 @@ public final class CertificateAuthority {
       }
     }
 
-    private static void create(Path file, String label, byte[] content, String rights)
+    private static void create(Path file, String label, byte[] content, String permissions)
         throws IOException {
       String text =
           "-----BEGIN "
@@ -109,12 +109,12 @@ public final class CertificateAuthority {
       FileAttribute<?>[] attributes =
           posix
               ? new FileAttribute<?>[] {
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(rights))
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
               }
               : new FileAttribute<?>[0];
       Files.createFile(file, attributes);
       try {
-        if (!posix && rights.endsWith("------")) {
+        if (!posix && permissions.endsWith("------")) {
           restrictToOwner(file);
         }
         Files.write(file, text.getBytes(StandardCharsets.US_ASCII), StandardOpenOption.WRITE);
@@ -256,7 +256,7 @@ public final class CertificateAuthority {
     return new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, commonName).build();
   }
 
-  /// @param latest when the authority expires: what it signed is worth nothing afterwards
+  /// @param latest when the CA expires; the certificates that it signed are invalid after that
   private static X509v3CertificateBuilder builder(
       X500Name issuer,
       X500Name subject,

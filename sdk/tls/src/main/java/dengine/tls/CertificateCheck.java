@@ -28,29 +28,29 @@ final class CertificateCheck {
   private static final String ANY_USAGE = "2.5.29.37.0";
 
   /// How a node verifies its peers, and the CA file that it uses.
-  record Peers(PeerTrust trust, Path authority) {}
+  record Peers(PeerTrust trust, Path caFile) {}
 
   private final Path file;
   private final List<X509Certificate> chain;
-  private final List<Path> authorities;
+  private final List<Path> caFiles;
   private final @Nullable Peers peers;
   private final Map<X509Certificate, Path> trusted = new LinkedHashMap<>();
   private final List<X509Certificate> path;
 
   /// The longest-lasting certificate of each CA file. Once it expires, the whole file has.
-  private final List<X509Certificate> lastAuthorities = new ArrayList<>();
+  private final List<X509Certificate> lastCaCertificates = new ArrayList<>();
 
   /// @param peers null for a client, which cannot know which CAs the servers trust
   CertificateCheck(
-      Path file, List<X509Certificate> chain, List<Path> authorities, @Nullable Peers peers) {
+      Path file, List<X509Certificate> chain, List<Path> caFiles, @Nullable Peers peers) {
     this.file = file;
     this.chain = chain;
-    this.authorities = authorities;
+    this.caFiles = caFiles;
     this.peers = peers;
-    for (Path authority : authorities) {
-      List<X509Certificate> found = PemFile.read(authority).certificates();
-      found.forEach(one -> trusted.putIfAbsent(one, authority));
-      Chains.best(found.stream()).ifPresent(lastAuthorities::add);
+    for (Path caFile : caFiles) {
+      List<X509Certificate> found = PemFile.read(caFile).certificates();
+      found.forEach(one -> trusted.putIfAbsent(one, caFile));
+      Chains.best(found.stream()).ifPresent(lastCaCertificates::add);
     }
     this.path = Chains.path(chain, trusted.keySet());
   }
@@ -64,7 +64,7 @@ final class CertificateCheck {
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     for (X509Certificate one :
-        Stream.concat(path.stream(), lastAuthorities.stream()).distinct().toList()) {
+        Stream.concat(path.stream(), lastCaCertificates.stream()).distinct().toList()) {
       // Clients often have short-lived certificates, so only nodes warn in advance.
       boolean soon = peers != null && Chains.expiry(one).isBefore(Instant.now().plus(SOON));
       if (soon || !Chains.isValid(one)) {
@@ -91,7 +91,7 @@ final class CertificateCheck {
   ///
   /// @throws TlsFileException if the certificate in use should stay
   void requireNoWorseThan(CertificateCheck inUse) {
-    CertificateCheck old = new CertificateCheck(file, inUse.chain, authorities, peers);
+    CertificateCheck old = new CertificateCheck(file, inUse.chain, caFiles, peers);
     Optional<X509Certificate> invalid = old.invalid().isEmpty() ? invalid() : invalidBelowAnchor();
     if (invalid.isPresent() && old.invalidBelowAnchor().isEmpty()) {
       throw new TlsFileException(
@@ -152,7 +152,7 @@ final class CertificateCheck {
             one -> anchors.contains(one) || Chains.issuer(one, anchors.stream()).isPresent())) {
       throw new CertificateException(
           "no certificate authority in "
-              + verifier.authority()
+              + verifier.caFile()
               + " signed it; add its issuer ("
               + chain.get(chain.size() - 1).getIssuerX500Principal()
               + ") to that file on every node, or append the missing intermediate certificate");

@@ -26,8 +26,8 @@ public final class ClientTls implements AutoCloseable {
   }
 
   private static Loaded make(TlsFiles files, Optional<Loaded> inUse) {
-    List<Path> authorities = files.authority().stream().toList();
-    TrustManager trust = authorities.isEmpty() ? null : Authorities.of(authorities);
+    List<Path> caFiles = files.authority().stream().toList();
+    TrustManager trust = caFiles.isEmpty() ? null : Authorities.of(caFiles);
     if (files.certificate().isEmpty()) {
       return new Loaded(TlsContexts.client(null, trust), Optional.empty());
     }
@@ -35,7 +35,7 @@ public final class ClientTls implements AutoCloseable {
     Identity own =
         Identity.read(
             certificate, files.key().orElseThrow(), files.keyPassword(), files.authority());
-    CertificateCheck check = new CertificateCheck(certificate, own.chain(), authorities, null);
+    CertificateCheck check = new CertificateCheck(certificate, own.chain(), caFiles, null);
     inUse.flatMap(Loaded::check).ifPresent(check::requireNoWorseThan);
     check.logWarnings();
     return new Loaded(TlsContexts.client(own, trust), Optional.of(check));

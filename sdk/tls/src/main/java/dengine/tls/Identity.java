@@ -21,9 +21,9 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
     return read(certificate, key, password, Optional.empty());
   }
 
-  /// @param authority the CA file that the other end probably trusts
+  /// @param caFile the CA file that the other end probably trusts
   static Identity read(
-      Path certificate, Path key, Optional<Path> password, Optional<Path> authority) {
+      Path certificate, Path key, Optional<Path> password, Optional<Path> caFile) {
     PrivateKey secret = PrivateKeys.read(key, password);
     List<X509Certificate> bundle = PemFile.read(certificate).certificates();
     Optional<X509Certificate> leaf = Chains.best(bundle.stream().filter(one -> fits(secret, one)));
@@ -38,7 +38,7 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
     }
     warnIfOthersMayRead(key);
     List<X509Certificate> trusted =
-        authority.map(file -> PemFile.read(file).certificates()).orElse(List.of());
+        caFile.map(file -> PemFile.read(file).certificates()).orElse(List.of());
     return new Identity(secret, Chains.from(leaf.get(), bundle, trusted));
   }
 
@@ -52,7 +52,7 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
             key);
       }
     } catch (UnsupportedOperationException | IOException unknown) {
-      // Other systems have other rights.
+      // Other systems have different permission models.
     }
   }
 

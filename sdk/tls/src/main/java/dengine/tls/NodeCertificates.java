@@ -78,12 +78,12 @@ public final class NodeCertificates implements AutoCloseable {
     Path clients = files.authority().orElseThrow();
     Path peers = settings.peerAuthority().orElse(clients);
     PeerTrust trust = new PeerTrust(Authorities.of(List.of(peers)), settings.peerNames());
-    List<Path> authorities = Stream.of(clients, peers).distinct().toList();
+    List<Path> caFiles = Stream.of(clients, peers).distinct().toList();
     CertificateCheck check =
         new CertificateCheck(
             files.certificate().orElseThrow(),
             own.chain(),
-            authorities,
+            caFiles,
             new CertificateCheck.Peers(trust, peers));
     if (inUse.isPresent()) {
       check.requireNoWorseThan(inUse.get().check());
@@ -95,7 +95,7 @@ public final class NodeCertificates implements AutoCloseable {
         TlsContexts.build(
             GrpcSslContexts.configure(
                     TlsContexts.server(own)
-                        .trustManager(Authorities.of(authorities))
+                        .trustManager(Authorities.of(caFiles))
                         .clientAuth(
                             settings.clientCertificates()
                                 ? ClientAuth.REQUIRE
@@ -147,10 +147,10 @@ public final class NodeCertificates implements AutoCloseable {
 
   /// Why the other end of this session is rejected as a peer; empty if it is accepted.
   public Optional<String> refusalOfPeer(SSLSession session) {
-    return refusal(contexts.get().trust(), session);
+    return rejectionReason(contexts.get().trust(), session);
   }
 
-  private static Optional<String> refusal(X509ExtendedTrustManager trust, SSLSession session) {
+  private static Optional<String> rejectionReason(X509ExtendedTrustManager trust, SSLSession session) {
     try {
       Certificate[] shown = session.getPeerCertificates();
       X509Certificate[] chain = Arrays.copyOf(shown, shown.length, X509Certificate[].class);
@@ -167,12 +167,12 @@ public final class NodeCertificates implements AutoCloseable {
   /// certificates from the peer CA, which may be shared by a whole company.
   public boolean isOfClient(SSLSession session) {
     if (settings.peerAuthority().isEmpty()) {
-      return true; // there is one authority, and the handshake has asked it
+      return true; // there is only one CA, and the handshake has checked against it
     }
     if (session.getValue(OF_CLIENT) instanceof Boolean known) {
       return known;
     }
-    boolean verdict = refusal(contexts.get().clients(), session).isEmpty();
+    boolean verdict = rejectionReason(contexts.get().clients(), session).isEmpty();
     session.putValue(OF_CLIENT, verdict);
     return verdict;
   }

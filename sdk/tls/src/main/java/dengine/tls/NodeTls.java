@@ -64,8 +64,8 @@ public record NodeTls(
   }
 
   /// Returns a copy with a separate CA for peers.
-  public NodeTls withPeerAuthority(Path authority) {
-    return new NodeTls(mode, files, Optional.of(authority), peerNames, clientCertificates);
+  public NodeTls withPeerAuthority(Path caFile) {
+    return new NodeTls(mode, files, Optional.of(caFile), peerNames, clientCertificates);
   }
 
   /// Returns a copy with different permitted peer names.

@@ -21,25 +21,25 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// node may take part in the cluster anyway.
 final class PeerTrust extends X509ExtendedTrustManager {
 
-  private final X509ExtendedTrustManager authority;
+  private final X509ExtendedTrustManager caTrust;
   private final List<String> permitted;
 
-  PeerTrust(X509ExtendedTrustManager authority, List<String> permitted) {
-    this.authority = authority;
+  PeerTrust(X509ExtendedTrustManager caTrust, List<String> permitted) {
+    this.caTrust = caTrust;
     this.permitted = permitted;
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    authority.checkClientTrusted(chain, authType);
+    caTrust.checkClientTrusted(chain, authType);
     checkName(chain[0]);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    authority.checkServerTrusted(chain, authType);
+    caTrust.checkServerTrusted(chain, authType);
     checkName(chain[0]);
   }
 
@@ -69,7 +69,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return authority.getAcceptedIssuers();
+    return caTrust.getAcceptedIssuers();
   }
 
   private void checkName(X509Certificate certificate) throws CertificateException {

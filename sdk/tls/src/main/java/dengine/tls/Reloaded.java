@@ -35,7 +35,7 @@ final class Reloaded<T> implements AutoCloseable {
   private byte[] seen;
 
   /// The contents that could not be used at the last look.
-  private byte @Nullable [] refused;
+  private byte @Nullable [] rejectedContents;
 
   private volatile @Nullable String rejection;
 
@@ -70,25 +70,25 @@ final class Reloaded<T> implements AutoCloseable {
   synchronized void look() {
     byte[] now = digest();
     if (Arrays.equals(now, seen)) {
-      refused = null;
+      rejectedContents = null;
       rejection = null;
       return;
     }
     try {
       current = make.apply(Optional.of(current));
       seen = now;
-      refused = null;
+      rejectedContents = null;
       rejection = null;
       LOGGER.log(System.Logger.Level.INFO, "event=certificates-renewed files=\"{0}\"", files);
     } catch (IllegalArgumentException | IllegalStateException unusable) {
-      refuse(now, String.valueOf(unusable.getMessage()));
+      reject(now, String.valueOf(unusable.getMessage()));
     }
   }
 
   /// A certificate and its key are rarely exchanged at the same moment: only what is still wrong at
   /// the second look is an error.
-  private void refuse(byte[] contents, String why) {
-    boolean again = Arrays.equals(contents, refused);
+  private void reject(byte[] contents, String why) {
+    boolean again = Arrays.equals(contents, rejectedContents);
     if (again && rejection == null) {
       LOGGER.log(
           System.Logger.Level.ERROR,
@@ -97,7 +97,7 @@ final class Reloaded<T> implements AutoCloseable {
           why.replace('"', '\''));
     }
     rejection = again ? why : null;
-    refused = contents;
+    rejectedContents = contents;
   }
 
   private byte[] digest() {

@@ -22,7 +22,7 @@ final class TlsContexts {
   }
 
   /// @param identity null to show nothing
-  /// @param trust null for the authorities that the Java runtime trusts
+  /// @param trust null for the CAs that the Java runtime trusts
   static SslContext client(@Nullable Identity identity, @Nullable TrustManager trust) {
     SslContextBuilder builder = SslContextBuilder.forClient();
     if (identity != null) {

@@ -41,9 +41,9 @@ public record TlsFiles(
   }
 
   /// Trusts the CAs in a file, and presents no certificate.
-  public static TlsFiles trusting(Path authority) {
+  public static TlsFiles trusting(Path caFile) {
     return new TlsFiles(
-        Optional.of(authority), Optional.empty(), Optional.empty(), Optional.empty());
+        Optional.of(caFile), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /// Returns a copy that presents this certificate.

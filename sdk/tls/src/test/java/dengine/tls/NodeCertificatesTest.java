@@ -47,12 +47,12 @@ final class NodeCertificatesTest {
       """;
 
   @TempDir Path directory;
-  private CertificateAuthority authority;
+  private CertificateAuthority ca;
 
   @BeforeEach
-  void createAuthority() throws IOException {
-    authority = CertificateAuthority.create("test", YEAR);
-    authority.own().write(file("ca.crt"), file("ca.key"));
+  void createCa() throws IOException {
+    ca = CertificateAuthority.create("test", YEAR);
+    ca.own().write(file("ca.crt"), file("ca.key"));
   }
 
   private Path file(String name) {
@@ -60,7 +60,7 @@ final class NodeCertificatesTest {
   }
 
   private TlsFiles node(String name, String peerName) throws IOException {
-    authority
+    ca
         .node(name, List.of("localhost", "127.0.0.1", "::1"), peerName, YEAR)
         .write(file(name + ".crt"), file(name + ".key"));
     return TlsFiles.trusting(file("ca.crt")).withIdentity(file(name + ".crt"), file(name + ".key"));
@@ -86,7 +86,7 @@ final class NodeCertificatesTest {
     CertificateAuthority company = CertificateAuthority.create("company", YEAR);
     company.own().write(file("company.crt"), file("company.key"));
     company.client("root", YEAR).write(file("stranger.crt"), file("stranger.key"));
-    authority.client("alice", YEAR).write(file("alice.crt"), file("alice.key"));
+    ca.client("alice", YEAR).write(file("alice.crt"), file("alice.key"));
     NodeTls settings =
         NodeTls.required(node("node", NodeTls.PEER_NAME)).withPeerAuthority(file("company.crt"));
     try (NodeCertificates node = new NodeCertificates(settings, NEVER);
@@ -182,7 +182,7 @@ final class NodeCertificatesTest {
   @Test
   void newCertificateIsTakenUpAndAWrongOneIsNot() throws IOException {
     TlsFiles files = node("node", NodeTls.PEER_NAME);
-    authority
+    ca
         .node("next", List.of("localhost"), NodeTls.PEER_NAME, Duration.ofDays(30))
         .write(file("next.crt"), file("next.key"));
     Reloaded<Instant> expires =

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class PrivateKeysTest {
 
-  private static final int DAMAGES = 500;
+  private static final int CORRUPTIONS = 500;
 
   @TempDir Path directory;
 
@@ -139,30 +139,31 @@ final class PrivateKeysTest {
         .withMessageContaining("no such file");
   }
 
-  /// Any damage is either harmless or named; it is never another exception.
+  /// Any corruption is either harmless or reported with the file name. It never causes another kind
+  /// of exception.
   @Test
   void damagedKeysAreRefusedWithTheirFile() throws Exception {
     String text = older(curve("secp256r1"));
     SplittableRandom random = new SplittableRandom(1);
 
-    int refused = 0;
-    for (int i = 0; i < DAMAGES; i++) {
-      StringBuilder damaged = new StringBuilder(text);
+    int rejected = 0;
+    for (int i = 0; i < CORRUPTIONS; i++) {
+      StringBuilder corrupt = new StringBuilder(text);
       for (int change = 0; change < 1 + random.nextInt(3); change++) {
-        damaged.setCharAt(random.nextInt(text.length()), (char) (32 + random.nextInt(95)));
+        corrupt.setCharAt(random.nextInt(text.length()), (char) (32 + random.nextInt(95)));
       }
       try {
-        read(damaged.toString());
+        read(corrupt.toString());
       } catch (TlsFileException named) {
-        refused++;
+        rejected++;
         assertThat(named).hasMessageContaining("key.pem");
       }
     }
 
-    assertThat(refused).isGreaterThan(DAMAGES / 4);
+    assertThat(rejected).isGreaterThan(CORRUPTIONS / 4);
   }
 
-  /// Encodings may differ in what they say beside the number.
+  /// Encodings may differ in what they contain apart from the private value.
   private static Consumer<PrivateKey> same(PrivateKey key) {
     return found -> {
       if (key instanceof ECPrivateKey curve) {

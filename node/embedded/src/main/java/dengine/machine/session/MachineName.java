@@ -63,7 +63,7 @@ public final class MachineName {
         : Optional.empty();
   }
 
-  /// Refuses data that another kind of state machine wrote. Any machine may take over storage that
+  /// Rejects data that another kind of state machine wrote. Any machine may take over storage that
   /// has neither a snapshot nor a command.
   ///
   /// @param where names the storage in the message

@@ -68,7 +68,7 @@ final class SessionTable {
     }
     if (session == null) {
       session = new Session(evictedUpTo);
-      makeRoom();
+      freeCapacity();
       sessions.put(command.session(), session);
     }
     session.lastUsed = index;
@@ -77,7 +77,7 @@ final class SessionTable {
         : Verdict.DUPLICATE;
   }
 
-  private void makeRoom() {
+  private void freeCapacity() {
     if (sessions.size() >= maxSessions) {
       Map.Entry<Long, Session> oldest =
           Collections.min(

@@ -36,7 +36,7 @@ public final class Submitter {
     final Completion completion;
     byte[] command;
     int retries;
-    int attemptsUnderWay = 1;
+    int attemptsInFlight = 1;
 
     /// This node's term when the latest attempt was sent; the maximum until it is sent.
     long attemptTerm = Long.MAX_VALUE;
@@ -97,7 +97,7 @@ public final class Submitter {
     return lastNumber;
   }
 
-  /// The number of times that a command was sent again.
+  /// The number of times that a command was retried.
   public long retried() {
     return retried.sum();
   }
@@ -161,7 +161,7 @@ public final class Submitter {
   /// Adds an attempt. The caller holds the monitor.
   private void retry(Call call) {
     int attempt = ++call.retries;
-    call.attemptsUnderWay++;
+    call.attemptsInFlight++;
     call.attemptTerm = Long.MAX_VALUE;
     retried.increment();
     execution.execute(() -> send(call, attempt));
@@ -174,10 +174,10 @@ public final class Submitter {
     }
     NodeException outcome;
     synchronized (this) {
-      call.attemptsUnderWay--;
+      call.attemptsInFlight--;
       call.mayBeWritten |= failure instanceof NodeException.OutcomeUnknown;
       if (!pending.containsKey(call.number)
-          || (call.attemptsUnderWay > 0 && verdict != Verdict.DUPLICATE)) {
+          || (call.attemptsInFlight > 0 && verdict != Verdict.DUPLICATE)) {
         return;
       }
       outcome = failure == null ? skipped(call, verdict) : failed(call, due, failure);
@@ -203,7 +203,7 @@ public final class Submitter {
               + " that this node received");
     }
     // This node has seen every entry that can hold a copy, and the call is still pending, so no
-    // copy has been applied. Those still under way will expire like this one.
+    // copy has been applied. Those still in flight will expire like this one.
     call.mayBeWritten = false;
     call.command = call.command.clone();
     Envelope.of(call.command).withSince(node().appliedIndex()).writeInto(call.command);

@@ -21,14 +21,14 @@ final class MemorySnapshot extends OutputStream implements StateMachine.View {
 
   @Override
   public void write(int value) {
-    makeRoom();
+    ensureCapacity();
     chunk[used++] = (byte) value;
   }
 
   @Override
   public void write(byte[] bytes, int offset, int length) {
     for (int done = 0; done < length; ) {
-      makeRoom();
+      ensureCapacity();
       int count = Math.min(length - done, CHUNK_BYTES - used);
       System.arraycopy(bytes, offset + done, chunk, used, count);
       used += count;
@@ -36,7 +36,7 @@ final class MemorySnapshot extends OutputStream implements StateMachine.View {
     }
   }
 
-  private void makeRoom() {
+  private void ensureCapacity() {
     if (used == CHUNK_BYTES) {
       full.add(chunk);
       chunk = new byte[CHUNK_BYTES];

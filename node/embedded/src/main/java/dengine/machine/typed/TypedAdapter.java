@@ -50,7 +50,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
 
   private volatile boolean changed;
 
-  /// Answers the questions that do not depend on the state.
+  /// The instance used for calls that do not depend on the state.
   private final M prototype;
 
   private final Codec<C> codec;

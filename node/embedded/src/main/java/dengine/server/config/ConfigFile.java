@@ -72,7 +72,7 @@ final class ConfigFile {
     try {
       parsed = Toml.parse(text);
     } catch (AssertionError ofTheParser) {
-      // With assertions enabled, the parser fails this way on input that it otherwise refuses.
+      // With assertions enabled, the parser fails this way on input that it otherwise rejects.
       problems.add(path + ": is not valid TOML: " + ofTheParser.getMessage());
       return;
     }
@@ -115,13 +115,13 @@ final class ConfigFile {
   }
 
   private void collect(TomlParseResult parsed) {
-    List<String> refused = new ArrayList<>();
+    List<String> rejected = new ArrayList<>();
     List<List<String>> paths = new ArrayList<>(parsed.keyPathSet(true));
     paths.sort((a, b) -> Integer.compare(a.size(), b.size()));
     for (List<String> keys : paths) {
       String key = String.join(".", keys);
       Origin origin = origin(parsed.inputPositionOf(keys));
-      if (refused.stream().anyMatch(parent -> key.startsWith(parent + "."))) {
+      if (rejected.stream().anyMatch(parent -> key.startsWith(parent + "."))) {
         continue;
       }
       if (parsed.isTable(keys)) {
@@ -130,7 +130,7 @@ final class ConfigFile {
               Settings.named(key).isPresent()
                   ? sectionInsteadOfValue(origin, key)
                   : UnknownKeys.sectionMessage(origin, key));
-          refused.add(key);
+          rejected.add(key);
         }
       } else if (Settings.named(key).isPresent()) {
         values.put(key, new RawValue(Objects.requireNonNull(parsed.get(keys)), origin));

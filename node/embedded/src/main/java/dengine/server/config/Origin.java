@@ -27,7 +27,7 @@ public sealed interface Origin {
     }
   }
 
-  /// The program that starts the server, or an option of the command line.
+  /// The application that starts the server, or a command-line option.
   record InProgram(String what) implements Origin {
     @Override
     public String toString() {

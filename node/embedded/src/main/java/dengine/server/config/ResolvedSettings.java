@@ -36,7 +36,7 @@ final class ResolvedSettings {
 
   /// The value given, or the default.
   ///
-  /// @throws IllegalStateException if the setting has neither, which is a defect
+  /// @throws IllegalStateException if the setting has neither, which is a bug
   <T> T get(Setting<T> setting) {
     return optional(setting)
         .orElseThrow(() -> new IllegalStateException(setting.key() + " has no default"));

@@ -114,7 +114,7 @@ final class Settings {
   static final Setting<Path> DB_ROOT_DIR =
       setting(
           "cluster.db_root_dir",
-          ValueTypes.FOLDER,
+          ValueTypes.DIRECTORY,
           Path.of("data"),
           "the data directory, which holds all of the node's files");
 
@@ -433,7 +433,7 @@ final class Settings {
   static final Setting<Path> BACKUP_DIRECTORY =
       optional(
           "backup.directory",
-          ValueTypes.FOLDER,
+          ValueTypes.DIRECTORY,
           "the directory for scheduled backups; without it, none are taken");
   static final Setting<Duration> BACKUP_INTERVAL =
       setting(
@@ -454,7 +454,7 @@ final class Settings {
   static final Setting<Path> AUDIT_FILE =
       optional(
           "security.audit_file",
-          ValueTypes.FOLDER,
+          ValueTypes.DIRECTORY,
           "the audit log file, with one line per call; if unset, no audit log is written");
 
   static final Setting<TlsMode> TLS_MODE =

@@ -33,7 +33,7 @@ final class ValueTypes {
       list("an array of names, or \"name,name\"", ValueType::text, "no name");
 
   /// A directory; a relative path starts at the working directory of the server.
-  static final ValueType<Path> FOLDER =
+  static final ValueType<Path> DIRECTORY =
       new ValueType<>(
           "a path that exists or can be created", ValueTypes::parsePath, ValueType::quoted);
 

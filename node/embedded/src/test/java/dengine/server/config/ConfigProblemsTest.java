@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Every way to get a configuration wrong, and the one line that says so.
 final class ConfigProblemsTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aTypoNamesThePlaceAndTheNearestKey() {
@@ -311,7 +311,7 @@ final class ConfigProblemsTest {
   }
 
   private List<String> problems(String toml) {
-    Path file = folder.resolve("dengine.toml");
+    Path file = directory.resolve("dengine.toml");
     try {
       Files.writeString(file, toml);
     } catch (IOException e) {

@@ -61,7 +61,7 @@ final class LegacyKeysTest {
       monitoring: prometheus_enabled
       """;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   static Stream<String> keys() {
     return KEYS.lines()
@@ -82,7 +82,7 @@ final class LegacyKeysTest {
   void durationsInTheOriginalsFormComeWithAdviceToo() throws IOException {
     Path file =
         Files.writeString(
-            folder.resolve("dengine.toml"),
+            directory.resolve("dengine.toml"),
             "[raft.snapshot]\nsnapshot_cool_down_since_last_check = { secs = 60, nanos = 0 }");
     List<String> problems = new ArrayList<>();
 

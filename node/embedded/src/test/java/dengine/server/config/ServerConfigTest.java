@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ServerConfigTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void automaticUpgradeAndRepairAreOnUnlessTurnedOff() {
@@ -318,6 +318,6 @@ final class ServerConfigTest {
   }
 
   private Path write(String text) throws IOException {
-    return Files.writeString(folder.resolve("dengine.toml"), text);
+    return Files.writeString(directory.resolve("dengine.toml"), text);
   }
 }

@@ -22,7 +22,8 @@ public final class BufferedWatch implements Watch {
   /// Produces the events.
   public interface Source {
 
-    /// There is room again after [#offer] refused an event. Called on the thread that took events.
+    /// Signals that the buffer has capacity again after [#offer] rejected an event. Called on the
+    /// thread that took events.
     void hasRoom();
 
     /// The application closed the watch before [#cancel] was called. Called once at most.
@@ -49,16 +50,16 @@ public final class BufferedWatch implements Watch {
   }
 
   /// Adds an event; called by one thread at a time. A progress event replaces one that still waits,
-  /// and is dropped if there is no room.
+  /// and is dropped if the buffer is full.
   ///
-  /// @return false if there is no room; [Source#hasRoom] is called once there is
+  /// @return false if the buffer is full; [Source#hasRoom] is called once it has capacity again
   public boolean offer(WatchEvent event) {
     boolean taken = buffer.offer(event);
     wake();
     return taken;
   }
 
-  /// Adds the last event, for which there is always room. Any thread; does nothing if the watch has
+  /// Adds the last event, even if the buffer is full. Any thread; does nothing if the watch has
   /// ended already.
   public void cancel(WatchEvent.Canceled last) {
     buffer.end(last);
@@ -97,9 +98,9 @@ public final class BufferedWatch implements Watch {
   }
 
   private void wake() {
-    EventSubscription present = subscription.get();
-    if (present != null) {
-      present.wake();
+    EventSubscription current = subscription.get();
+    if (current != null) {
+      current.wake();
     }
   }
 
@@ -143,7 +144,7 @@ public final class BufferedWatch implements Watch {
   }
 
   void tookOut(EventBuffer.Taken taken) {
-    if (taken.room()) {
+    if (taken.hasCapacity()) {
       source.hasRoom();
     }
   }

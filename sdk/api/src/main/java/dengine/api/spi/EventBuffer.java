@@ -23,9 +23,9 @@ final class EventBuffer {
   /// The result of taking an event.
   ///
   /// @param event null if there is none now
-  /// @param room whether to call [BufferedWatch.Source#hasRoom]
+  /// @param hasCapacity whether to call [BufferedWatch.Source#hasRoom]
   /// @param over whether no event will follow
-  record Taken(@Nullable WatchEvent event, boolean room, boolean over) {}
+  record Taken(@Nullable WatchEvent event, boolean hasCapacity, boolean over) {}
 
   private final int capacity;
   private final long maxBytes;
@@ -33,7 +33,7 @@ final class EventBuffer {
   private final Condition changed = lock.newCondition();
   private final ArrayDeque<WatchEvent> waiting = new ArrayDeque<>(FEW);
   private long bytes;
-  private boolean refused;
+  private boolean rejected;
 
   /// No event is added any more.
   private boolean ended;
@@ -41,17 +41,17 @@ final class EventBuffer {
   /// No event is taken any more.
   private boolean over;
 
-  /// @param capacity most events, at least 1
-  /// @param maxBytes most bytes; a single event may always enter
+  /// @param capacity the maximum number of events, at least 1
+  /// @param maxBytes the maximum total size; a single event is always accepted
   EventBuffer(int capacity, long maxBytes) {
     this.capacity = capacity;
     this.maxBytes = maxBytes;
   }
 
-  /// Adds an event. A progress event replaces one that still waits, and is dropped if there is no
-  /// room.
+  /// Adds an event. A progress event replaces one that still waits, and is dropped if the buffer is
+  /// full.
   ///
-  /// @return false if there is no room
+  /// @return false if the buffer is full
   boolean offer(WatchEvent event) {
     lock.lock();
     try {
@@ -65,7 +65,7 @@ final class EventBuffer {
       }
       long size = size(event);
       if (waiting.size() >= capacity || (!waiting.isEmpty() && bytes + size > maxBytes)) {
-        refused |= !progress;
+        rejected |= !progress;
         return progress;
       }
       waiting.add(event);
@@ -130,11 +130,11 @@ final class EventBuffer {
       bytes -= size(event);
     }
     // Not for each event: the source refills half of the buffer at a time.
-    boolean room = refused && waiting.size() <= capacity / 2 && !ended;
-    if (room) {
-      refused = false;
+    boolean hasCapacity = rejected && waiting.size() <= capacity / 2 && !ended;
+    if (hasCapacity) {
+      rejected = false;
     }
-    return new Taken(event, room, over);
+    return new Taken(event, hasCapacity, over);
   }
 
   /// Whether no event is taken any more.

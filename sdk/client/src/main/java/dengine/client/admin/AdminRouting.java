@@ -66,7 +66,7 @@ public final class AdminRouting {
     T ask(AdminBlockingStub server, long deadline);
   }
 
-  /// Makes a call that changes nothing, and retries it until a server answers.
+  /// Makes a call that changes nothing, and retries it until a server responds.
   <T> T read(Duration timeout, Function<AdminBlockingStub, T> question) {
     return call(timeout, false, (server, end) -> question.apply(within(server, end, PROBE_NANOS)));
   }
@@ -82,18 +82,18 @@ public final class AdminRouting {
     return call(timeout, false, (server, end) -> question.apply(server));
   }
 
-  private AdminBlockingStub within(AdminBlockingStub server, long end, long most) {
-    long left = Math.max(1, Math.min(most, end - loop.nanoTime()));
+  private AdminBlockingStub within(AdminBlockingStub server, long end, long maxNanos) {
+    long left = Math.max(1, Math.min(maxNanos, end - loop.nanoTime()));
     return server.withDeadlineAfter(left, TimeUnit.NANOSECONDS);
   }
 
-  /// First asks the server for the members. This finds the leader, which has the newest answers;
-  /// and if the server cannot be reached, it is clear that the call itself was not sent.
+  /// First asks the server for the members. This finds the leader, which has the latest state.
+  /// Also, if the server cannot be reached, it is clear that the call itself was not sent.
   private <T> T call(Duration timeout, boolean change, Question<T> question) {
     Attempts attempts = new Attempts(timeout);
     while (true) {
       ManagedChannel channel = null;
-      boolean answered = false;
+      boolean responded = false;
       boolean late = false;
       try {
         String address = attempts.next();
@@ -103,7 +103,7 @@ public final class AdminRouting {
         Membership known =
             within(server, attempts.end, PROBE_NANOS)
                 .listMembers(ListMembersRequest.getDefaultInstance());
-        answered = true;
+        responded = true;
         if (attempts.shouldAskAnother(known)) {
           continue;
         }
@@ -112,7 +112,7 @@ public final class AdminRouting {
           return question.ask(server, attempts.end);
         }
       } catch (StatusRuntimeException ended) {
-        attempts.failed(WireErrors.toException(ended, change && answered));
+        attempts.failed(WireErrors.toException(ended, change && responded));
       } catch (ClusterUnavailableException
           | RateLimitedException
           | PermissionDeniedException unreachable) {
@@ -129,10 +129,10 @@ public final class AdminRouting {
     }
   }
 
-  /// Checks that a server belongs to the same cluster as the first one that answered: a change must
-  /// not reach another cluster by mistake.
+  /// Checks that a server belongs to the same cluster as the first one that responded: a change
+  /// must not reach another cluster by mistake.
   ///
-  /// @throws ClusterUnavailableException if it does not, or does not answer
+  /// @throws ClusterUnavailableException if it does not, or does not respond
   void requireSameCluster(ManagedChannel channel, String address, long end) {
     long clusterId;
     try {
@@ -246,7 +246,7 @@ public final class AdminRouting {
     private final Duration timeout;
     private final long end;
 
-    /// Servers asked in the present round.
+    /// Servers asked in the current round.
     private final Set<String> tried = new HashSet<>();
 
     private int failures;
@@ -254,7 +254,7 @@ public final class AdminRouting {
     private String hinted = "";
     private boolean immediately;
 
-    private boolean signedInAgain;
+    private boolean reauthenticated;
 
     /// Whether the leader was looked for.
     private boolean searched;
@@ -333,20 +333,20 @@ public final class AdminRouting {
             ? failure
             : new ClosedException("the client");
       }
-      if (failure instanceof PermissionDeniedException refusal
-          && refusal.isSignInNeeded()
-          && !signedInAgain) {
-        signedInAgain = true; // the next connection does
+      if (failure instanceof PermissionDeniedException rejection
+          && rejection.isSignInNeeded()
+          && !reauthenticated) {
+        reauthenticated = true; // the next connection authenticates again
         return;
       }
-      if (failure instanceof NotLeaderException refusal) {
-        hinted = locate(refusal.leaderId().orElse(0), refusal.leaderAddress().orElse(""));
+      if (failure instanceof NotLeaderException rejection) {
+        hinted = locate(rejection.leaderId().orElse(0), rejection.leaderAddress().orElse(""));
         // Two servers that name each other as leader must not be asked in turn without a pause.
         immediately = failures == 1 && !hinted.isEmpty();
         return;
       }
-      if (failure instanceof MembershipChangeRefusedException refusal
-          && refusal.reason() == Reason.CHANGE_IN_PROGRESS) {
+      if (failure instanceof MembershipChangeRefusedException rejection
+          && rejection.reason() == Reason.CHANGE_IN_PROGRESS) {
         // The same server knows first when the other change is over.
         hinted = current;
         return;
@@ -357,8 +357,8 @@ public final class AdminRouting {
       }
     }
 
-    /// Whether the answer to another attempt might come too late. After a refusal it is certain
-    /// that the change was not made; a late retry would turn that into an unknown outcome.
+    /// Whether the response to another attempt might arrive too late. After a rejection it is
+    /// certain that the change was not made; a late retry would turn that into an unknown outcome.
     boolean isTooLateToRetry() {
       long least = Math.min(MIN_RESPONSE_NANOS, timeout.toNanos() / 4);
       return failures > 0 && end - loop.nanoTime() < least;
@@ -378,11 +378,11 @@ public final class AdminRouting {
     }
 
     private RejectedException expired() {
-      if (last instanceof MembershipChangeRefusedException refusal) {
-        return refusal;
+      if (last instanceof MembershipChangeRefusedException rejection) {
+        return rejection;
       }
-      return last instanceof RateLimitedException refusal
-          ? refusal
+      return last instanceof RateLimitedException rejection
+          ? rejection
           : new ClusterUnavailableException(
               "no server completed the request within "
                   + timeout.toMillis()

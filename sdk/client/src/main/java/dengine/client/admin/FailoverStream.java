@@ -37,7 +37,7 @@ final class FailoverStream<M> implements Admin.Watching {
     /// @param leave ends the stream on this server, and continues on another one
     void onMessage(M message, Runnable leave);
 
-    /// No server answers.
+    /// No server responds.
     default void onUnreachable() {}
 
     /// The stream or the client was closed. Any thread; may be called twice.

@@ -65,13 +65,13 @@ public record GrpcLifecycle(
   @Override
   public NodeState await(Predicate<? super NodeState> wanted, Duration timeout) {
     servers.requireOtherThread();
-    CompletableFuture<NodeState> answer = new CompletableFuture<>();
+    CompletableFuture<NodeState> result = new CompletableFuture<>();
     Admin.Watching watching =
         watch(
-            now -> answerIf(wanted, now, answer),
-            () -> answer.completeExceptionally(new ClosedException("the client")));
+            now -> completeIf(wanted, now, result),
+            () -> result.completeExceptionally(new ClosedException("the client")));
     try {
-      return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       throw new ClusterUnavailableException(
           "no node reached the awaited state within " + timeout.toMillis() + " ms", e);
@@ -87,14 +87,14 @@ public record GrpcLifecycle(
     }
   }
 
-  private static void answerIf(
-      Predicate<? super NodeState> wanted, NodeState now, CompletableFuture<NodeState> answer) {
+  private static void completeIf(
+      Predicate<? super NodeState> wanted, NodeState now, CompletableFuture<NodeState> result) {
     try {
       if (wanted.test(now)) {
-        answer.complete(now);
+        result.complete(now);
       }
     } catch (RuntimeException e) {
-      answer.completeExceptionally(e);
+      result.completeExceptionally(e);
     }
   }
 

@@ -72,10 +72,10 @@ final class SnapshotDownload {
         requireSame(part.getEnd().getSha256());
         return AdminMessages.snapshot(part.getEnd().getSnapshot());
       }
-      byte[] piece = part.getPiece().toByteArray();
-      digest.update(piece);
-      bytes += piece.length;
-      out.write(piece);
+      byte[] chunk = part.getPiece().toByteArray();
+      digest.update(chunk);
+      bytes += chunk.length;
+      out.write(chunk);
     }
   }
 

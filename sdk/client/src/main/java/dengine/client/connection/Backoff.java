@@ -8,7 +8,7 @@ public record Backoff(long firstMillis, long maxMillis) {
 
   /// The delay before the next attempt, in nanoseconds.
   public long nanos(int failures, ClientLoop loop) {
-    long most = Math.min(firstMillis << Math.min(failures, 20), maxMillis) * 1_000_000;
-    return most / 2 + loop.random(most / 2 + 1);
+    long ceiling = Math.min(firstMillis << Math.min(failures, 20), maxMillis) * 1_000_000;
+    return ceiling / 2 + loop.random(ceiling / 2 + 1);
   }
 }

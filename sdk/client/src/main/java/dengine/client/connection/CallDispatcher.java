@@ -41,7 +41,8 @@ public final class CallDispatcher {
 
   private static final long CLOSE_MILLIS = 1000;
 
-  /// Longest wait for the end of the session. It ends by itself, so it is not worth more.
+  /// The maximum time to wait for the session to end. The session expires automatically, so a
+  /// longer wait is not worthwhile.
   private static final Duration FAREWELL = Duration.ofMillis(250);
 
   private static final Backoff RETRY = new Backoff(5, 40);
@@ -57,15 +58,15 @@ public final class CallDispatcher {
   private final AtomicInteger pending = new AtomicInteger();
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /// Calls that no server can take at present, or that wait for a retry.
+  /// Calls that no server can currently take, or that wait for a retry.
   private final Deque<PendingCall<?>> waiting = new ArrayDeque<>();
 
-  /// Writes that wait for a number, oldest first. Apart from the others, because each answer lets
-  /// only a few of them go on.
-  private final Deque<PendingCall<?>> unnumbered = new ArrayDeque<>();
+  /// Writes that wait for a number, oldest first. They are queued separately from the other calls,
+  /// because each response lets only a few of them proceed.
+  private final Deque<PendingCall<?>> awaitingNumber = new ArrayDeque<>();
 
   /// Why the session has not begun yet, for the writes that wait for it.
-  private @Nullable RejectedException sessionRefusal;
+  private @Nullable RejectedException sessionRejection;
 
   private @Nullable Future<?> retry;
   private long retryAt;
@@ -90,7 +91,7 @@ public final class CallDispatcher {
 
   /// Starts a call; any thread.
   public <T> CompletableFuture<T> submit(ClientCommand<T> command, Duration timeout) {
-    ClientCommand<T> permitted = options.numbered() ? command : command.doneBefore(null);
+    ClientCommand<T> permitted = options.deduplicated() ? command : command.doneBefore(null);
     PendingCall<T> call = new PendingCall<>(permitted, timeout, loop.nanoTime());
     call.counted = true;
     int calls = pending.incrementAndGet();
@@ -127,7 +128,7 @@ public final class CallDispatcher {
         Duration.ofMillis(10));
   }
 
-  /// Whether this is the loop's thread, which receives answers and so must not wait for one.
+  /// Whether this is the loop's thread, which receives responses and so must not wait for one.
   public boolean isOwnThread() {
     return loop.runsHere();
   }
@@ -172,7 +173,7 @@ public final class CallDispatcher {
   private void route(PendingCall<?> call) {
     Endpoint endpoint = pick(call).orElse(null);
     if (endpoint == null) {
-      Optional<RejectedException> denied = routing.refusal();
+      Optional<RejectedException> denied = routing.rejection();
       if (denied.isPresent()) {
         fail(call, denied.get());
       } else {
@@ -180,16 +181,16 @@ public final class CallDispatcher {
       }
       return;
     }
-    Optional<InvalidRequestException> refusal = endpoint.refusal(call);
-    if (refusal.isPresent()) {
-      fail(call, refusal.get());
-    } else if (options.numbered() && !options.unary() && numbers.holdsBack(call)) {
+    Optional<InvalidRequestException> sizeError = endpoint.sizeError(call);
+    if (sizeError.isPresent()) {
+      fail(call, sizeError.get());
+    } else if (options.deduplicated() && !options.unary() && numbers.holdsBack(call)) {
       call.heldBack = true;
       waiting.add(call);
     } else if (numbers.number(call)) {
       endpoint.send(call);
     } else {
-      unnumbered.add(call);
+      awaitingNumber.add(call);
     }
   }
 
@@ -197,7 +198,7 @@ public final class CallDispatcher {
     boolean spreads =
         options.spread()
             && !options.unary()
-            && call.refusals == 0
+            && call.rejections == 0
             && call.command.isLinearizableRead();
     Optional<Endpoint> follower = spreads ? routing.nextFollower() : Optional.empty();
     call.spread = follower.isPresent();
@@ -205,8 +206,8 @@ public final class CallDispatcher {
   }
 
   private void flushAll() {
-    while (!unnumbered.isEmpty() && numbers.hasRoom()) {
-      PendingCall<?> call = unnumbered.remove();
+    while (!awaitingNumber.isEmpty() && numbers.hasCapacity()) {
+      PendingCall<?> call = awaitingNumber.remove();
       if (call.result.isDone()) {
         release(call);
       } else {
@@ -218,9 +219,10 @@ public final class CallDispatcher {
     }
   }
 
-  /// The number up to which the client has the answers of all writes of this one's session.
-  long answered(PendingCall<?> write) {
-    return numbers.answered(write);
+  /// The sequence number up to which all writes in the given write's session have received a
+  /// response.
+  long acknowledged(PendingCall<?> write) {
+    return numbers.acknowledged(write);
   }
 
   /// Whether the server that sent this welcome belongs to the client's cluster.
@@ -238,8 +240,8 @@ public final class CallDispatcher {
   /// The caller cancelled the call before it was sent.
   void abandoned(PendingCall<?> call) {
     release(call);
-    if (!unnumbered.isEmpty()) {
-      retryBy(loop.nanoTime()); // it may have made room, and no answer may follow
+    if (!awaitingNumber.isEmpty()) {
+      retryBy(loop.nanoTime()); // this may have freed capacity, and there may be no response
     }
   }
 
@@ -248,14 +250,14 @@ public final class CallDispatcher {
     flushAll();
   }
 
-  /// The server answered a call.
+  /// The server responded to a call.
   void replied(Endpoint endpoint, PendingCall<?> call, Reply reply) {
     DEngineException failure =
         reply.hasFailure()
             ? WireErrors.toException(reply.getFailure(), call.command.isWrite())
             : null;
     if (numbers.begins(call.command)) {
-      sessionRefusal = failure instanceof RejectedException refusal ? refusal : null;
+      sessionRejection = failure instanceof RejectedException rejection ? rejection : null;
     }
     if (failure != null) {
       failed(endpoint, call, failure);
@@ -284,7 +286,7 @@ public final class CallDispatcher {
     call.result.complete(value);
   }
 
-  /// Rule A1: a call that was certainly not executed may be sent again, and so may a numbered
+  /// Rule A1: a call that was certainly not executed may be retried, and so may a deduplicated
   /// write, which the cluster executes once. Anything else is the caller's decision.
   private void failed(Endpoint endpoint, PendingCall<?> call, DEngineException failure) {
     if (call.spread
@@ -292,44 +294,44 @@ public final class CallDispatcher {
             || failure instanceof ClusterUnavailableException)) {
       routing.leaveOut(endpoint);
     }
-    if (failure instanceof NotLeaderException refusal) {
+    if (failure instanceof NotLeaderException rejection) {
       boolean elsewhere =
           routing.followHint(
-              endpoint, refusal.leaderId().orElse(0), refusal.leaderAddress().orElse(""));
-      call.refused(refusal);
-      if (elsewhere && call.refusals == 1) {
+              endpoint, rejection.leaderId().orElse(0), rejection.leaderAddress().orElse(""));
+      call.rejected(rejection);
+      if (elsewhere && call.rejections == 1) {
         route(call);
       } else {
         tryLater(call, Duration.ZERO);
       }
-    } else if (failure instanceof RateLimitedException refusal
+    } else if (failure instanceof RateLimitedException rejection
         && !(failure instanceof QuotaExceededException)) {
-      call.refused(refusal);
-      tryLater(call, refusal.retryAfter());
+      call.rejected(rejection);
+      tryLater(call, rejection.retryAfter());
     } else if (numbers.begins(call.command) && numbers.givesUp(failure)) {
       // Such as by a cluster with members of an earlier release, which serves all else.
       fail(call, failure);
-    } else if (failure instanceof ClusterUnavailableException refusal) {
+    } else if (failure instanceof ClusterUnavailableException rejection) {
       routing.avoid(endpoint);
-      call.refused(refusal);
+      call.rejected(rejection);
       tryLater(call, Duration.ZERO);
-    } else if (failure instanceof PermissionDeniedException refusal && refusal.isSignInNeeded()) {
-      // The server ends the session now. If the user cannot sign in for another one, the call
+    } else if (failure instanceof PermissionDeniedException rejection && rejection.isSignInNeeded()) {
+      // The server ends the session now. If the user cannot authenticate for a new one, the call
       // fails.
-      call.refused(refusal);
+      call.rejected(rejection);
       tryLater(call, Duration.ZERO);
     } else if (failure instanceof NotFoundException missing && missing.isSession()) {
       sessionEnded(endpoint, call);
     } else if (!succeededBefore(call, failure)) {
-      refused(endpoint, call, failure);
+      retryOrFail(endpoint, call, failure);
     }
   }
 
-  /// Ends a call with success if this refusal shows that an earlier attempt took effect.
-  private <T> boolean succeededBefore(PendingCall<T> call, DEngineException refusal) {
+  /// Completes a call successfully if this rejection shows that an earlier attempt took effect.
+  private <T> boolean succeededBefore(PendingCall<T> call, DEngineException rejection) {
     var doneBefore = call.command.doneBefore();
     Optional<T> result =
-        call.sentBefore && doneBefore != null ? doneBefore.apply(refusal) : Optional.empty();
+        call.sentBefore && doneBefore != null ? doneBefore.apply(rejection) : Optional.empty();
     if (result.isPresent()) {
       release(call);
       call.result.complete(result.get());
@@ -348,13 +350,14 @@ public final class CallDispatcher {
     endpoint.takeOutgoing().forEach(this::route); // writes among them wait for the next session
   }
 
-  /// Nothing is to be gained by another attempt, except by one of a write that may be sent again.
-  private void refused(Endpoint endpoint, PendingCall<?> call, DEngineException failure) {
+  /// Fails the call, because another attempt would not help. The exception is a retryable write
+  /// whose outcome is unknown.
+  private void retryOrFail(Endpoint endpoint, PendingCall<?> call, DEngineException failure) {
     if (!(failure instanceof RejectedException)) {
       routing.avoid(endpoint);
-      if (call.command.isWrite() && call.mayBeSentAgain() && !call.mayHaveLostReads()) {
+      if (call.command.isWrite() && call.isRetryable() && !call.mayHaveLostReads()) {
         call.sentBefore = true;
-        call.refusals++;
+        call.rejections++;
         call.unknownOutcomes++;
         tryLater(call, Duration.ZERO);
         return;
@@ -364,7 +367,7 @@ public final class CallDispatcher {
   }
 
   private void tryLater(PendingCall<?> call, Duration atLeast) {
-    long pause = RETRY.nanos(call.refusals, loop);
+    long pause = RETRY.nanos(call.rejections, loop);
     call.notBefore = loop.nanoTime() + Math.max(pause, atLeast.toNanos());
     waiting.add(call);
     retryBy(call.notBefore);
@@ -424,7 +427,7 @@ public final class CallDispatcher {
     routing.avoid(endpoint);
     List<PendingCall<?>> movable = new ArrayList<>(unsent);
     for (PendingCall<?> call : sent) {
-      if (call.mayBeSentAgain()) {
+      if (call.isRetryable()) {
         call.sentBefore |= call.command.isWrite();
         movable.add(call);
       } else {
@@ -432,7 +435,7 @@ public final class CallDispatcher {
       }
     }
     reroute(movable);
-    if (routing.refusal().isPresent()) {
+    if (routing.rejection().isPresent()) {
       routeWaiting();
     }
   }
@@ -458,7 +461,7 @@ public final class CallDispatcher {
   private void sweep() {
     sweep = null;
     long now = loop.nanoTime();
-    long next = PendingCall.sweep(unnumbered, now, call -> fail(call, call.expiredWithoutNumber()));
+    long next = PendingCall.sweep(awaitingNumber, now, call -> fail(call, call.expiredWithoutNumber()));
     for (Endpoint endpoint : routing.all()) {
       next = Math.min(next, endpoint.sweep(now, this::expire));
     }
@@ -474,15 +477,15 @@ public final class CallDispatcher {
   }
 
   private void expireWaiting(PendingCall<?> call) {
-    if (sessionRefusal != null && call.heldBack && call.refusals == 0) {
-      call.refused(sessionRefusal);
+    if (sessionRejection != null && call.heldBack && call.rejections == 0) {
+      call.rejected(sessionRejection);
     }
     expire(call);
   }
 
   private void fail(PendingCall<?> call, DEngineException failure) {
     release(call);
-    // What refuses this attempt says nothing about an earlier one.
+    // The rejection of this attempt says nothing about an earlier one.
     call.result.completeExceptionally(
         call.sentBefore && failure instanceof RejectedException
             ? new OutcomeUnknownException(
@@ -565,8 +568,8 @@ public final class CallDispatcher {
     for (Endpoint endpoint : all) {
       endpoint.close().forEach(call -> fail(call, PendingCall.closed()));
     }
-    waiting.addAll(unnumbered);
-    unnumbered.clear();
+    waiting.addAll(awaitingNumber);
+    awaitingNumber.clear();
     waiting.forEach(call -> fail(call, PendingCall.closed()));
     waiting.clear();
     failSubmitted();

@@ -54,17 +54,17 @@ public record ClientCommand<T>(
     this(kind, message, reader, null);
   }
 
-  /// Which nodes may answer a command, and whether it may be sent again.
+  /// Which nodes may serve a command, and whether it may be retried.
   enum Kind {
     /// A write. Only the leader takes it, and it must not take effect twice (rule A1).
     WRITE,
-    /// A read that only the leader answers; may be sent again.
+    /// A read that only the leader serves; may be retried.
     LEADER_READ,
-    /// A read that any node answers; may be sent again.
+    /// A read that any node serves; may be retried.
     ANY_READ
   }
 
-  /// This read, with an answer that is at least as new as a revision.
+  /// Returns a copy of this read whose result must be at least as recent as the given revision.
   ///
   /// @param revision 0 for any
   public ClientCommand<T> atLeast(long revision) {
@@ -129,14 +129,14 @@ public record ClientCommand<T>(
         || message.hasCompact();
   }
 
-  /// Whether a follower can answer it after asking the leader.
+  /// Whether a follower can serve it after asking the leader.
   boolean isLinearizableRead() {
     ReadConsistencyPolicy linearizable = wire(ReadPolicy.LINEARIZABLE);
     return switch (message.getOperationCase()) {
       case GET -> message.getGet().getPolicy() == linearizable;
       case GET_MANY -> message.getGetMany().getPolicy() == linearizable;
       case SCAN -> message.getScan().getPolicy() == linearizable;
-      // Each node has a history of its own, so the past is read at one of them.
+      // Each node has its own history, so historical reads all go to one node.
       case QUERY ->
           message.getQuery().getPolicy() == linearizable && message.getQuery().getRevision() == 0;
       default -> false;

@@ -7,14 +7,14 @@ import java.time.Duration;
 /// @param deadline the timeout for each call, including retries
 /// @param unary whether commands travel as unary calls of the original's service instead of the
 ///     session stream; slower, for comparison
-/// @param numbered whether writes are deduplicated, so that they can be retried
+/// @param deduplicated whether writes are deduplicated, so that they can be retried
 /// @param spread whether linearizable reads go to all servers in turn
 /// @param maxInFlight the maximum number of calls in flight
 /// @param maxInFlightBytes the maximum total size of those calls; a single call may always start
 public record ClientOptions(
     Duration deadline,
     boolean unary,
-    boolean numbered,
+    boolean deduplicated,
     boolean spread,
     int maxInFlight,
     long maxInFlightBytes) {

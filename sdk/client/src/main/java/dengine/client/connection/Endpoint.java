@@ -117,7 +117,7 @@ final class Endpoint {
     return ready;
   }
 
-  /// Whether the server takes commands and has no overdue answer.
+  /// Whether the server takes commands and has no overdue response.
   boolean isHealthy() {
     return ready && !suspect;
   }
@@ -126,7 +126,7 @@ final class Endpoint {
   /// sent. The server checks everything else, because it knows all of its limits. If a value alone
   /// is too large, the error names the limit of values, which is the one that the caller has to
   /// keep.
-  Optional<InvalidRequestException> refusal(PendingCall<?> call) {
+  Optional<InvalidRequestException> sizeError(PendingCall<?> call) {
     if (call.size <= maxRequestBytes) {
       return Optional.empty();
     }
@@ -159,11 +159,11 @@ final class Endpoint {
   /// Sends the queued calls, as many as the connection and the server's limit allow. All that were
   /// queued since the last flush go in one message.
   void flush() {
-    SessionStream present = session;
-    if (present == null || !ready) {
+    SessionStream current = session;
+    if (current == null || !ready) {
       return;
     }
-    while (!outgoing.isEmpty() && inFlight.size() < maxInFlight && present.canSend()) {
+    while (!outgoing.isEmpty() && inFlight.size() < maxInFlight && current.canSend()) {
       long now = loop.nanoTime();
       int bytes = 0;
       while (fits(bytes)) {
@@ -172,10 +172,10 @@ final class Endpoint {
           owner.abandoned(call);
         } else {
           bytes += call.size;
-          present.add(number(call), now);
+          current.add(number(call), now);
         }
       }
-      present.send();
+      current.send();
     }
   }
 
@@ -213,9 +213,9 @@ final class Endpoint {
     }
   }
 
-  /// Closes the connection for good.
+  /// Closes the connection permanently.
   ///
-  /// @return the calls that had no answer
+  /// @return the calls that received no response
   List<PendingCall<?>> close() {
     closed = true;
     List<PendingCall<?>> left = takeSent(call -> true);
@@ -230,16 +230,17 @@ final class Endpoint {
     Loops.cancel(retry);
     retry = null;
     stopTicks();
-    SessionStream present = session;
-    if (present != null) {
+    SessionStream current = session;
+    if (current != null) {
       session = null;
-      present.close();
+      current.close();
     }
   }
 
-  /// The number up to which the client has the answers of all writes of this one's session.
-  long answered(PendingCall<?> write) {
-    return owner.answered(write);
+  /// The sequence number up to which all writes in the given write's session have received a
+  /// response.
+  long acknowledged(PendingCall<?> write) {
+    return owner.acknowledged(write);
   }
 
   /// The server accepted the session.
@@ -264,7 +265,7 @@ final class Endpoint {
   }
 
   /// The server sent a message, with or without replies.
-  void answered(SessionStream from, SessionResponse response) {
+  void received(SessionStream from, SessionResponse response) {
     if (from != session) {
       return;
     }
@@ -280,14 +281,14 @@ final class Endpoint {
     owner.messageHandled();
   }
 
-  /// The connection has room for more messages.
+  /// The connection has capacity for more messages.
   void writable(SessionStream from) {
     if (from == session) {
       flush();
     }
   }
 
-  /// The server has not answered a ping for too long.
+  /// The server has not responded to a ping for too long.
   void silent(SessionStream from) {
     if (from == session && !suspect) {
       suspect = true;
@@ -297,10 +298,10 @@ final class Endpoint {
     }
   }
 
-  /// The server does not let this client in, and will not until somebody changes that.
+  /// The server rejects this client, and will keep doing so until somebody intervenes.
   ///
   /// @param error creates the exception for each call that fails because of it
-  void refused(SessionStream from, String why, Supplier<RejectedException> error) {
+  void rejected(SessionStream from, String why, Supplier<RejectedException> error) {
     broken(from, why, error);
   }
 
@@ -317,8 +318,8 @@ final class Endpoint {
     }
   }
 
-  /// The server ended the session gracefully: it never began the commands that it has not
-  /// answered.
+  /// The server ended the session gracefully: it never started the commands that it has not
+  /// responded to.
   void ended(SessionStream from, String why) {
     if (from == session && !closed) {
       reconnectLater(why);

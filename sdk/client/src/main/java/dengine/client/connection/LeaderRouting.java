@@ -29,7 +29,8 @@ public final class LeaderRouting {
 
   private static final int MAX_ERRORS = 5;
 
-  /// For how long no server of the old cluster may answer before its successor counts.
+  /// How long all servers of the old cluster must be silent before the client accepts its
+  /// successor.
   private static final long REPLACED_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /// For how long a server gets no linearizable reads after it has failed one.
@@ -108,7 +109,7 @@ public final class LeaderRouting {
     }
   }
 
-  /// Why servers cannot be reached at present, as text; empty if all can.
+  /// Why servers currently cannot be reached, as text; empty if all can.
   String connectionErrors() {
     return endpoints.stream()
         .filter(endpoint -> !endpoint.isReady() && !endpoint.lastFailure().isEmpty())
@@ -117,8 +118,8 @@ public final class LeaderRouting {
         .collect(Collectors.joining("; "));
   }
 
-  /// Why the servers do not let this client in. Empty if one does, or may still do so.
-  Optional<RejectedException> refusal() {
+  /// Why the servers reject this client. Empty if one accepts it, or may still do so.
+  Optional<RejectedException> rejection() {
     return endpoints.stream().anyMatch(one -> one.isReady() || one.lastFailure().isEmpty())
         ? Optional.empty()
         : endpoints.stream().flatMap(one -> one.rejection().stream()).findFirst();
@@ -154,13 +155,13 @@ public final class LeaderRouting {
     return Optional.empty();
   }
 
-  /// This server could not answer a linearizable read: it is cut off, behind, or of an earlier
+  /// This server could not serve a linearizable read: it is cut off, behind, or of an earlier
   /// release.
   void leaveOut(Endpoint endpoint) {
     endpoint.readsFrom = loop.nanoTime() + LEFT_OUT_NANOS;
   }
 
-  /// The next server in turn, preferably one without overdue answers.
+  /// The next server in turn, preferably one without overdue responses.
   private Optional<Endpoint> anyReady() {
     Endpoint fallback = null;
     for (int i = 0; i < endpoints.size(); i++) {
@@ -176,11 +177,12 @@ public final class LeaderRouting {
     return Optional.ofNullable(fallback);
   }
 
-  /// Whether a server belongs to the same cluster as the first one that answered. A list of
+  /// Whether a server belongs to the same cluster as the first one that responded. A list of
   /// addresses that mixes clusters must not spread one application's data over both.
   ///
-  /// A cluster that was restored from a backup is a new one at the old addresses. The client goes
-  /// over to it when its servers say so, and none of the old cluster has answered for a while.
+  /// A cluster that was restored from a backup is a new one at the old addresses. The client
+  /// switches to it when its servers say so, and no server of the old cluster has responded for a
+  /// while.
   public boolean isSameCluster(String address, long itsClusterId) {
     if (clusterId == 0 || (clusterId != itsClusterId && isReplaced(address))) {
       clusterId = itsClusterId;
@@ -246,7 +248,7 @@ public final class LeaderRouting {
     }
   }
 
-  /// Uses the hint at the leader in a server's refusal.
+  /// Follows the leader hint in a server's rejection.
   ///
   /// @return whether it names another server that can take the call now
   boolean followHint(Endpoint from, int leaderId, String leaderAddress) {
@@ -263,14 +265,14 @@ public final class LeaderRouting {
 
   /// Runs a query on the loop; any thread.
   public <T> CompletableFuture<T> query(Function<LeaderRouting, T> question) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
-    if (!Loops.submit(loop, () -> answer.complete(question.apply(this)))) {
-      answer.completeExceptionally(PendingCall.closed());
+    CompletableFuture<T> result = new CompletableFuture<>();
+    if (!Loops.submit(loop, () -> result.complete(question.apply(this)))) {
+      result.completeExceptionally(PendingCall.closed());
     }
-    return answer;
+    return result;
   }
 
-  /// The addresses of the servers: the leader first if it is known, then those that answer, then
+  /// The addresses of the servers: the leader first if it is known, then those that respond, then
   /// the others.
   public List<String> addressesByPreference() {
     return endpoints.stream()
@@ -286,7 +288,7 @@ public final class LeaderRouting {
     return endpoint.isReady() ? 2 : 3;
   }
 
-  /// The address for clients of the leader that a refusal names; empty if unknown.
+  /// The client address of the leader that a rejection names; empty if unknown.
   public String leaderAddress(int leaderId, String leaderAddress) {
     return findOrAdd(leaderId, leaderAddress).map(endpoint -> endpoint.address).orElse("");
   }

@@ -29,8 +29,8 @@ final class MemberDiscovery {
     this.question = question;
   }
 
-  /// Starts the rounds, once. Called when the first server is connected: before, no server could
-  /// answer.
+  /// Starts the rounds, once. Called when the first server is connected, because no server could
+  /// respond before that.
   void start() {
     if (!started) {
       started = true;
@@ -43,12 +43,12 @@ final class MemberDiscovery {
   }
 
   private void ask() {
-    var ignored = question.get().whenComplete(this::answered);
+    var ignored = question.get().whenComplete(this::onResponse);
   }
 
-  /// Called while the answer is being handled, perhaps within a loop over the servers: the list of
-  /// servers must change only afterwards.
-  private void answered(@Nullable List<Member> members, @Nullable Throwable failure) {
+  /// Called while the response is being handled, perhaps within a loop over the servers: the list
+  /// of servers must change only afterwards.
+  private void onResponse(@Nullable List<Member> members, @Nullable Throwable failure) {
     if (failure instanceof ClosedException) {
       return;
     }

@@ -33,7 +33,7 @@ public final class NettyLoop implements ClientLoop {
   private final Duration connectTimeout;
   private final @Nullable ClientTls tls;
   private final String serverName;
-  private @Nullable SignIn signIn;
+  private @Nullable TokenAuthenticator authenticator;
   private final ThreadFactory names = new DefaultThreadFactory("dengine-client", true);
   private final List<Thread> threads = new CopyOnWriteArrayList<>();
   private final EventLoopGroup group;
@@ -41,7 +41,7 @@ public final class NettyLoop implements ClientLoop {
 
   /// With a class that Netty 4.1 has too: many applications bring that version along.
   ///
-  /// @param tls null to connect in the clear; closed with this loop
+  /// @param tls null to connect in plaintext; closed with this loop
   /// @param serverName what certificates of servers must be for; empty for the host that is dialled
   @SuppressWarnings("deprecation")
   public NettyLoop(Duration connectTimeout, @Nullable ClientTls tls, String serverName) {
@@ -95,19 +95,19 @@ public final class NettyLoop implements ClientLoop {
         address,
         attempt,
         found -> {
-          SignIn asked = signIn;
-          if (asked == null) {
+          TokenAuthenticator current = authenticator;
+          if (current == null) {
             dialled.accept(channel(found, address));
           } else {
-            asked.prepare(address, channel(found, address), dialled, failed);
+            current.prepare(address, channel(found, address), dialled, failed);
           }
         },
         failed);
   }
 
-  /// Signs a user in at every server.
-  public void signIn(String user, Callable<char[]> password) {
-    signIn = new SignIn(user, password, this);
+  /// Authenticates as the given user with every server.
+  public void authenticate(String user, Callable<char[]> password) {
+    authenticator = new TokenAuthenticator(user, password, this);
   }
 
   private ManagedChannel channel(InetSocketAddress target, String address) {
@@ -124,8 +124,8 @@ public final class NettyLoop implements ClientLoop {
   }
 
   private NettyChannelBuilder secured(NettyChannelBuilder channel, String address) {
-    if (signIn != null) {
-      channel.intercept(signIn.at(address));
+    if (authenticator != null) {
+      channel.intercept(authenticator.at(address));
     }
     if (tls == null) {
       return channel.usePlaintext();
@@ -140,9 +140,9 @@ public final class NettyLoop implements ClientLoop {
       tls.close();
     }
     // The loop leaves connections open if it is told to end while it runs a task.
-    SignIn asked = signIn;
-    if (asked != null && !loop.isShuttingDown()) {
-      loop.execute(asked::close);
+    TokenAuthenticator current = authenticator;
+    if (current != null && !loop.isShuttingDown()) {
+      loop.execute(current::close);
     }
     Future<?> unused = group.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
     if (runsHere()) {

@@ -35,10 +35,10 @@ final class PendingCall<T> {
   /// Id of the command in its session.
   long id;
 
-  /// Number of refused attempts.
-  int refusals;
+  /// Number of rejected attempts.
+  int rejections;
 
-  /// Number of attempts that a server has answered with an unknown outcome.
+  /// Number of attempts for which a server reported an unknown outcome.
   int unknownOutcomes;
 
   /// Whether it has had to wait for a session.
@@ -47,16 +47,16 @@ final class PendingCall<T> {
   /// Whether it counts for the limits of the client: all do but those about its session.
   boolean counted;
 
-  /// When it may be sent again, by [dengine.client.ClientLoop#nanoTime].
+  /// When it may be retried, by [dengine.client.ClientLoop#nanoTime].
   long notBefore;
 
-  /// Whether it was sent and not answered.
+  /// Whether it was sent and has not received a response.
   boolean sent;
 
   /// Whether an attempt was sent whose outcome is unknown.
   boolean sentBefore;
 
-  /// Whether this attempt is a linearizable read that a follower may answer.
+  /// Whether this attempt is a linearizable read that a follower may serve.
   boolean spread;
 
   /// Whether it has its result.
@@ -67,7 +67,7 @@ final class PendingCall<T> {
 
   long number;
 
-  private @Nullable RejectedException lastRefusal;
+  private @Nullable RejectedException lastRejection;
 
   PendingCall(ClientCommand<T> command, Duration timeout, long now) {
     this.command = command;
@@ -98,7 +98,7 @@ final class PendingCall<T> {
   }
 
   /// Whether another attempt does no harm although this one may have been carried out.
-  boolean mayBeSentAgain() {
+  boolean isRetryable() {
     return session != 0 || !command.isWrite() || command.isIdempotent();
   }
 
@@ -112,13 +112,13 @@ final class PendingCall<T> {
   /// way, and too large to be remembered.
   boolean movesOnSuspicion() {
     return !counted
-        || (mayBeSentAgain()
+        || (isRetryable()
             && TransactionCommand.readsNothing(command.message().getTransaction()));
   }
 
-  void refused(RejectedException why) {
-    refusals++;
-    lastRefusal = why;
+  void rejected(RejectedException why) {
+    rejections++;
+    lastRejection = why;
     sent = false;
   }
 
@@ -132,17 +132,17 @@ final class PendingCall<T> {
           ? new OutcomeUnknownException("the write was sent, but no response arrived" + within)
           : new ClusterUnavailableException("the read got no response" + within);
     }
-    RejectedException refusal = lastRefusal;
-    if (refusal instanceof RateLimitedException) {
-      return refusal;
+    RejectedException rejection = lastRejection;
+    if (rejection instanceof RateLimitedException) {
+      return rejection;
     }
-    if (refusal == null && heldBack) {
+    if (rejection == null && heldBack) {
       return new ClusterUnavailableException(
           "the write was not sent: no majority of the nodes confirmed this client's session"
               + within
               + (connectionErrors.isEmpty() ? "" : " (" + connectionErrors + ")"));
     }
-    return refusal == null
+    return rejection == null
         ? new ClusterUnavailableException(
             "no node could be reached"
                 + within
@@ -150,8 +150,8 @@ final class PendingCall<T> {
                     ? ": still connecting; the client or server may be overloaded"
                     : " (" + connectionErrors + ")"))
         : new ClusterUnavailableException(
-            "no node accepted the call" + within + "; last error: " + refusal.getMessage(),
-            refusal);
+            "no node accepted the call" + within + "; last error: " + rejection.getMessage(),
+            rejection);
   }
 
   /// The error for a write whose deadline passes while it waits for a number.

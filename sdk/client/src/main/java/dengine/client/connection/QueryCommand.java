@@ -101,21 +101,21 @@ public final class QueryCommand {
     if (request instanceof LeaseRequest.Revoke) {
       return plain(request)
           .doneBefore(
-              refusal ->
-                  refusal instanceof NotFoundException ? Optional.of(List.of()) : Optional.empty());
+              rejection ->
+                  rejection instanceof NotFoundException ? Optional.of(List.of()) : Optional.empty());
     }
     return plain(request);
   }
 
   /// Only this call knows the number, so a lease that has it is that of an earlier attempt.
   private static ClientCommand<List<LeaseStatus>> grant(long id, Duration timeToLive) {
-    // This refusal has no code of its own.
+    // This rejection has no error code of its own.
     String exists = "there is a lease " + Long.toHexString(id) + " already";
     Duration granted = Duration.ofMillis(Math.max(1, timeToLive.toMillis()));
     return plain(new LeaseRequest.Grant(id, timeToLive))
         .doneBefore(
-            refusal ->
-                String.valueOf(refusal.getMessage()).contains(exists)
+            rejection ->
+                String.valueOf(rejection.getMessage()).contains(exists)
                     ? Optional.of(List.of(new LeaseStatus(id, granted, granted, List.of())))
                     : Optional.empty());
   }

@@ -31,16 +31,16 @@ final class SessionStream {
   /// Longest time that a follower gets for a linearizable read.
   private static final int FOLLOWER_MILLIS = 500;
 
-  /// Silence before a ping is sent to a server that has calls to answer.
+  /// How long a server with calls in flight may be silent before it is pinged.
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /// A tick that comes later than this shows that this process was stopped, not the server.
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-  /// Looking up a name and signing in, which takes a busy server a while.
+  /// The time limit for resolving a name and authenticating, which is slow on a busy server.
   private static final long LONGEST_DIAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /// A server that has calls to answer and is silent this long after a ping is avoided, and its
+  /// A server that has calls in flight and is silent this long after a ping is avoided, and its
   /// reads go to another one.
   private static final Duration SUSPICION = Duration.ofMillis(400);
 
@@ -62,7 +62,7 @@ final class SessionStream {
   private long tickedAt;
   private boolean owing;
 
-  /// When the last unanswered ping was sent; 0 if there is none.
+  /// When the last ping that is still awaiting a response was sent; 0 if there is none.
   private long askedAt;
 
   private long pings;
@@ -97,19 +97,19 @@ final class SessionStream {
     }
     channel = fresh;
     heardAt = loop.nanoTime();
-    unaryCalls = options.unary() ? new UnaryCalls(fresh, this::unaryAnswer) : null;
+    unaryCalls = options.unary() ? new UnaryCalls(fresh, this::onUnaryReply) : null;
     ClientCall<SessionRequest, SessionResponse> started =
         fresh.newCall(
             SessionGrpc.getOpenMethod(), CallOptions.DEFAULT.withOnReadyThreshold(BATCH_BYTES));
     call = started;
-    started.start(new Answers(), new Metadata());
+    started.start(new ResponseListener(), new Metadata());
     started.request(Integer.MAX_VALUE);
   }
 
-  /// Whether the connection has room for another message.
+  /// Whether the connection has capacity for another message.
   boolean canSend() {
-    ClientCall<SessionRequest, SessionResponse> present = call;
-    return welcomed && !closed && present != null && present.isReady();
+    ClientCall<SessionRequest, SessionResponse> current = call;
+    return welcomed && !closed && current != null && current.isReady();
   }
 
   /// Adds a call to the next message.
@@ -120,7 +120,7 @@ final class SessionStream {
       Command.Builder command =
           next.command.message().toBuilder().setId(next.id).setTimeoutMs(millis);
       if (next.session != 0) {
-        command.setSession(next.session).setNumber(next.number).setAnswered(owner.answered(next));
+        command.setSession(next.session).setNumber(next.number).setAnswered(owner.acknowledged(next));
       }
       if (next.spread) {
         // A follower that is cut off waits for all the time it gets: the leader needs some too.
@@ -132,17 +132,17 @@ final class SessionStream {
 
   /// Sends the message, unless it is empty.
   void send() {
-    ClientCall<SessionRequest, SessionResponse> present = call;
-    if (present != null && !closed && batch.getCommandsCount() > 0) {
-      present.sendMessage(batch.build());
+    ClientCall<SessionRequest, SessionResponse> current = call;
+    if (current != null && !closed && batch.getCommandsCount() > 0) {
+      current.sendMessage(batch.build());
       batch = SessionRequest.newBuilder();
     }
   }
 
-  /// Checks that a server which has calls to answer is still alive. A connection whose other end
+  /// Checks that a server which has calls in flight is still alive. A connection whose other end
   /// vanished would otherwise look healthy until TCP gives up.
   ///
-  /// @param owes whether calls wait for an answer
+  /// @param owes whether any calls are waiting for a response
   void tick(boolean owes) {
     if (closed) {
       return;
@@ -157,13 +157,13 @@ final class SessionStream {
       return;
     }
     if (owes && !owing) {
-      // Silence counts from when there was something to answer.
+      // Silence is measured from the moment that a response is first expected.
       heardAt = now;
     }
     owing = owes;
     if (!welcomed) {
-      long most = channel == null ? LONGEST_DIAL_NANOS : ClientOptions.CONNECT_TIMEOUT.toNanos();
-      if (now - heardAt > most) {
+      long timeout = channel == null ? LONGEST_DIAL_NANOS : ClientOptions.CONNECT_TIMEOUT.toNanos();
+      if (now - heardAt > timeout) {
         owner.lost(
             this, "not accepted within " + TimeUnit.NANOSECONDS.toMillis(now - heardAt) + " ms");
       }
@@ -190,18 +190,18 @@ final class SessionStream {
   }
 
   private void ping() {
-    ClientCall<SessionRequest, SessionResponse> present = call;
-    if (present != null) {
-      present.sendMessage(SessionRequest.newBuilder().setPing(++pings).build());
+    ClientCall<SessionRequest, SessionResponse> current = call;
+    if (current != null) {
+      current.sendMessage(SessionRequest.newBuilder().setPing(++pings).build());
     }
   }
 
   /// Ends the stream at once, without calling the owner.
   void close() {
     closed = true;
-    ManagedChannel present = channel;
-    if (present != null) {
-      present.shutdownNow();
+    ManagedChannel current = channel;
+    if (current != null) {
+      current.shutdownNow();
     }
   }
 
@@ -209,11 +209,11 @@ final class SessionStream {
   ///
   /// @return whether it did
   boolean awaitClosed(long millis) throws InterruptedException {
-    ManagedChannel present = channel;
-    return present == null || present.awaitTermination(millis, TimeUnit.MILLISECONDS);
+    ManagedChannel current = channel;
+    return current == null || current.awaitTermination(millis, TimeUnit.MILLISECONDS);
   }
 
-  private void unaryAnswer(Reply reply) {
+  private void onUnaryReply(Reply reply) {
     onLoop(() -> heard(SessionResponse.newBuilder().addReplies(reply).build()));
   }
 
@@ -227,7 +227,7 @@ final class SessionStream {
       welcomed = true;
       owner.welcomed(this, response.getWelcome());
     }
-    owner.answered(this, response);
+    owner.received(this, response);
   }
 
   /// Runs a step on the loop.
@@ -241,7 +241,7 @@ final class SessionStream {
     return accepted;
   }
 
-  private final class Answers extends ClientCall.Listener<SessionResponse> {
+  private final class ResponseListener extends ClientCall.Listener<SessionResponse> {
 
     @Override
     public void onReady() {
@@ -272,12 +272,12 @@ final class SessionStream {
             } else if (tlsProblem(status).isEmpty()
                 && (status.getCode() == Status.Code.PERMISSION_DENIED
                     || status.getCode() == Status.Code.UNAUTHENTICATED)) {
-              owner.refused(
+              owner.rejected(
                   SessionStream.this, why, () -> new PermissionDeniedException(why, true));
             } else if (status.getCode() == Status.Code.UNIMPLEMENTED
                 && WireErrors.failure(status.asRuntimeException(trailers)) != null) {
               // The cluster runs an application's state machine, so it will never serve keys.
-              owner.refused(SessionStream.this, why, () -> new InvalidRequestException(why));
+              owner.rejected(SessionStream.this, why, () -> new InvalidRequestException(why));
             } else {
               owner.lost(SessionStream.this, reason(status));
             }

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 /// stream per call, which costs several times as much as a command in a session. For comparison.
 ///
 /// @param channel the connection to the server
-/// @param answer called with each reply, on any thread
-record UnaryCalls(Channel channel, Consumer<Reply> answer) {
+/// @param onReply called with each reply, on any thread
+record UnaryCalls(Channel channel, Consumer<Reply> onReply) {
 
   private static final long MILLIS_PER_SECOND = 1000;
 
@@ -161,12 +161,12 @@ record UnaryCalls(Channel channel, Consumer<Reply> answer) {
                     ? body.apply(response)
                     : Reply.newBuilder()
                         .setFailure(inBody(response.getError(), response.getMetadata()));
-            answer.accept(reply.setId(id).build());
+            onReply.accept(reply.setId(id).build());
           }
 
           @Override
           public void onError(Throwable failure) {
-            answer.accept(Reply.newBuilder().setId(id).setFailure(failure(failure)).build());
+            onReply.accept(Reply.newBuilder().setId(id).setFailure(failure(failure)).build());
           }
 
           @Override

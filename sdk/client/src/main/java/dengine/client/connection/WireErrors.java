@@ -88,7 +88,7 @@ public final class WireErrors {
     if (failure != null) {
       return toException(failure, change);
     }
-    // The reason of a failed connection, such as a refused one, is in the cause only.
+    // The reason of a failed connection, such as "Connection refused", is in the cause only.
     String cause = status.getCause() == null ? "" : " (" + status.getCause().getMessage() + ")";
     String message = status.getCode() + " " + status.getDescription() + cause;
     return switch (status.getCode()) {

@@ -25,17 +25,19 @@ import org.jspecify.annotations.Nullable;
 /// if the cluster rejects a session. Owned by the client's event loop.
 final class WriteNumbers {
 
-  /// Longer than any client waits for an answer.
+  /// Longer than any client waits for a response.
   private static final Duration LIFETIME = Duration.ofMinutes(5);
 
-  /// Most numbers from the oldest write without an answer to the newest: fewer than the cluster
-  /// remembers.
+  /// The maximum span of sequence numbers from the oldest write without a response to the newest
+  /// write. It is smaller than the span that the cluster remembers.
   static final int MAX_UNACKNOWLEDGED = 4000;
 
-  /// After a cluster has refused a session, such as one with members of an earlier release.
+  /// The pause after a cluster has rejected a session, for example because it has members of an
+  /// earlier release.
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /// Attempts to begin a session whose answers may be lost before it counts as refused.
+  /// How many attempts to begin a session may go without a response before the session counts as
+  /// rejected.
   private static final int MAX_ATTEMPTS = 5;
 
   /// They take about a third of a second.
@@ -45,18 +47,19 @@ final class WriteNumbers {
   private final Function<ClientCommand<List<LeaseStatus>>, CompletableFuture<List<LeaseStatus>>>
       submit;
 
-  /// The writes with numbers, oldest first. All before the first one have their answers.
+  /// The writes with numbers, oldest first. All writes before the first one have received a
+  /// response.
   private final Deque<PendingCall<?>> open = new ArrayDeque<>();
 
   private long session;
   private long last;
-  private long answered;
+  private long acknowledged;
   private final Runnable whenSettled;
   private int attempts;
   private int unavailable;
-  private boolean refused;
+  private boolean rejected;
 
-  /// The command that begins a session; null unless one is under way.
+  /// The command that begins a session; null unless one is in flight.
   private @Nullable ClientCommand<List<LeaseStatus>> beginning;
 
   private long notBefore;
@@ -78,13 +81,14 @@ final class WriteNumbers {
     return command.equals(beginning);
   }
 
-  /// Whether this answer ends an attempt to begin a session. A cluster is unavailable for a moment
-  /// while its leader changes, and for good while it has members that know no leases.
+  /// Whether this response ends an attempt to begin a session. A cluster is unavailable for a
+  /// moment while its leader changes, and indefinitely while it has members that do not support
+  /// leases.
   boolean givesUp(DEngineException failure) {
     if (failure instanceof ClusterUnavailableException && ++unavailable < MAX_UNAVAILABLE) {
       return false;
     }
-    refused = failure instanceof RejectedException;
+    rejected = failure instanceof RejectedException;
     return true;
   }
 
@@ -106,12 +110,12 @@ final class WriteNumbers {
 
   /// Gives a write its number before it is sent for the first time, if there is a session.
   ///
-  /// @return false if it has to wait until there is room
+  /// @return false if it has to wait until there is capacity
   boolean number(PendingCall<?> call) {
     if (session == 0 || !needsNumber(call)) {
       return true;
     }
-    if (!hasRoom()) {
+    if (!hasCapacity()) {
       return false;
     }
     call.session = session;
@@ -120,10 +124,10 @@ final class WriteNumbers {
     return true;
   }
 
-  /// Whether the next write need not wait for the answer to the oldest one.
-  boolean hasRoom() {
-    forgetAnswered();
-    return last - answered < MAX_UNACKNOWLEDGED;
+  /// Whether the next write need not wait for the response to the oldest one.
+  boolean hasCapacity() {
+    forgetAcknowledged();
+    return last - acknowledged < MAX_UNACKNOWLEDGED;
   }
 
   private static boolean needsNumber(PendingCall<?> call) {
@@ -145,45 +149,45 @@ final class WriteNumbers {
 
   private void begun(@Nullable List<LeaseStatus> leases, @Nullable Throwable failure) {
     beginning = null;
-    boolean unanswered =
+    boolean noResponse =
         failure instanceof OutcomeUnknownException
             || failure instanceof ClusterUnavailableException;
     if (leases != null && !leases.isEmpty()) {
       session = leases.get(0).id();
       last = 0;
-      answered = 0;
+      acknowledged = 0;
       attempts = 0;
       unavailable = 0;
       open.clear();
-    } else if (refused || !unanswered || ++attempts >= MAX_ATTEMPTS) {
+    } else if (rejected || !noResponse || ++attempts >= MAX_ATTEMPTS) {
       notBefore = loop.nanoTime() + PAUSE_NANOS;
       attempts = 0;
     }
-    refused = false;
+    rejected = false;
     whenSettled.run();
   }
 
-  private void forgetAnswered() {
+  private void forgetAcknowledged() {
     PendingCall<?> oldest = open.peek();
     while (oldest != null && (oldest.ended || oldest.session != session)) {
       open.remove();
       oldest = open.peek();
     }
-    answered = oldest == null ? last : oldest.number - 1;
+    acknowledged = oldest == null ? last : oldest.number - 1;
   }
 
-  /// The number up to which all writes of a session have their answers.
-  long answered(PendingCall<?> call) {
+  /// The number up to which all writes of a session have received a response.
+  long acknowledged(PendingCall<?> call) {
     if (call.session != session) {
       return 0;
     }
-    forgetAnswered();
-    return Math.min(answered, call.number - 1);
+    forgetAcknowledged();
+    return Math.min(acknowledged, call.number - 1);
   }
 
   /// The command that ends the session; empty if there is none, or a write still has a number.
   Optional<ClientCommand<List<LeaseStatus>>> ending() {
-    forgetAnswered();
+    forgetAcknowledged();
     return session == 0 || !open.isEmpty()
         ? Optional.empty()
         : Optional.of(QueryCommand.of(new LeaseRequest.Revoke(session)));
@@ -191,7 +195,7 @@ final class WriteNumbers {
 
   /// The cluster has forgotten the session of a write, and did not apply the write.
   ///
-  /// @return the error if an earlier attempt may have been applied; null if the write can go on
+  /// @return the error if an earlier attempt may have been applied; null if the write can continue
   ///     in another session
   @Nullable DEngineException sessionEnded(PendingCall<?> call) {
     if (call.session == session) {

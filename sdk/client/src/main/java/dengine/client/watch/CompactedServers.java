@@ -10,12 +10,12 @@ import java.util.Set;
 /// needs, and which do not respond.
 final class CompactedServers {
 
-  /// A server that did not answer so often is ignored: otherwise the application would never learn
-  /// that its watch cannot continue.
-  private static final int MAX_UNANSWERED = 3;
+  /// A server that has failed to respond this many times is ignored: otherwise the application
+  /// would never learn that its watch cannot continue.
+  private static final int MAX_MISSED_RESPONSES = 3;
 
   private final Set<String> addresses = new HashSet<>();
-  private final Map<String, Integer> unanswered = new HashMap<>();
+  private final Map<String, Integer> missedResponses = new HashMap<>();
   private long oldest;
   private String message = "";
 
@@ -25,7 +25,7 @@ final class CompactedServers {
   /// @param why its message
   void compacted(String address, long itsOldest, String why) {
     if (addresses.isEmpty()) {
-      unanswered.clear(); // after an outage, the other servers may be back too
+      missedResponses.clear(); // after an outage, the other servers may be back too
     }
     if (addresses.isEmpty() || itsOldest <= oldest) {
       oldest = itsOldest;
@@ -34,9 +34,9 @@ final class CompactedServers {
     addresses.add(address);
   }
 
-  /// A server did not answer.
-  void unanswered(String address) {
-    unanswered.merge(address, 1, Integer::sum);
+  /// A server did not respond.
+  void noResponse(String address) {
+    missedResponses.merge(address, 1, Integer::sum);
   }
 
   /// Whether any server has compacted the history.
@@ -51,7 +51,7 @@ final class CompactedServers {
             .allMatch(
                 server ->
                     addresses.contains(server)
-                        || unanswered.getOrDefault(server, 0) >= MAX_UNANSWERED);
+                        || missedResponses.getOrDefault(server, 0) >= MAX_MISSED_RESPONSES);
   }
 
   /// The oldest revision that any server has.
@@ -67,6 +67,6 @@ final class CompactedServers {
   /// A server has the history.
   void clear() {
     addresses.clear();
-    unanswered.clear();
+    missedResponses.clear();
   }
 }

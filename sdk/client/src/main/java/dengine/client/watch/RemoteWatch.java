@@ -60,7 +60,7 @@ final class RemoteWatch implements BufferedWatch.Source {
   private final Duration deadline;
 
   /// For the caller; null once it is complete: the future holds the application's handle, which
-  /// must be collectable while this watch goes on.
+  /// must be collectable while this watch is running.
   private @Nullable CompletableFuture<Watch> begun;
   private final WatchCursor cursor = new WatchCursor();
   private final CompactedServers compacted = new CompactedServers();
@@ -77,11 +77,11 @@ final class RemoteWatch implements BufferedWatch.Source {
   /// Whether the buffer is full, and the stream closed until the application takes events.
   private boolean paused;
 
-  /// Whether events were lost or refused since the last progress, because the application was too
+  /// Whether events were lost or rejected since the last progress, because the application was too
   /// slow.
   private boolean overflowed;
 
-  /// Whether a server has ended the watch because of missing rights.
+  /// Whether a server has ended the watch because of missing permissions.
   private boolean forbidden;
 
   /// Servers that did not let the watch begin again. One that is cut off may know old rules.
@@ -113,12 +113,12 @@ final class RemoteWatch implements BufferedWatch.Source {
   }
 
   private void expire() {
-    WatchStream present = stream;
-    if (watch == null && !over && present != null) {
-      owner.failed(present.address);
+    WatchStream current = stream;
+    if (watch == null && !over && current != null) {
+      owner.failed(current.address);
     }
     if (watch == null && !over && compacted.isAnyCompacted()) {
-      endCompacted(); // the other servers did not answer in time
+      endCompacted(); // the other servers did not respond in time
     } else if (watch == null && !over) {
       fail(
           last instanceof RateLimitedException
@@ -164,7 +164,7 @@ final class RemoteWatch implements BufferedWatch.Source {
     beginTimeouts++;
   }
 
-  /// A message of the present stream.
+  /// A message of the current stream.
   void onMessage(WatchStream from, WatchKeysResponse message) {
     if (from != stream || over) {
       return;
@@ -209,8 +209,8 @@ final class RemoteWatch implements BufferedWatch.Source {
     forbidden = false;
     deniedBy.clear();
     compacted.clear();
-    BufferedWatch present = watch;
-    if (present != null && clusterId != first.getClusterId()) {
+    BufferedWatch current = watch;
+    if (current != null && clusterId != first.getClusterId()) {
       cancel(
           Reason.COMPACTED,
           0,
@@ -219,7 +219,7 @@ final class RemoteWatch implements BufferedWatch.Source {
       return;
     }
     clusterId = first.getClusterId();
-    if (present != null) {
+    if (current != null) {
       return;
     }
     cursor.begin(first.getRevision());
@@ -235,11 +235,11 @@ final class RemoteWatch implements BufferedWatch.Source {
   }
 
   private void offer(WatchEvent.Change change) {
-    BufferedWatch present = watch;
-    if (present == null || !cursor.isNew(change)) {
+    BufferedWatch current = watch;
+    if (current == null || !cursor.isNew(change)) {
       return;
     }
-    if (present.offer(change)) {
+    if (current.offer(change)) {
       cursor.delivered(change);
     } else {
       paused = true;
@@ -249,10 +249,10 @@ final class RemoteWatch implements BufferedWatch.Source {
   }
 
   private void onProgress(long revision) {
-    BufferedWatch present = watch;
-    if (present != null && cursor.progress(revision)) {
+    BufferedWatch current = watch;
+    if (current != null && cursor.progress(revision)) {
       overflowed = false;
-      present.offer(new WatchEvent.Progress(revision));
+      current.offer(new WatchEvent.Progress(revision));
     }
   }
 
@@ -260,8 +260,8 @@ final class RemoteWatch implements BufferedWatch.Source {
   /// in its history; after a compaction another server may have them.
   private void onCanceled(WatchStream from, Canceled end) {
     if (end.getReason() == Canceled.Reason.REASON_FORBIDDEN) {
-      // The watch may have begun before its user had signed in, or had another password. If the
-      // right is gone, the next server says so.
+      // The watch may have begun before its user had authenticated, or while the user had a
+      // different password. If the permission was revoked, the next server says so.
       forbidden = true;
       retryLater(new PermissionDeniedException(end.getMessage()));
       return;
@@ -293,7 +293,7 @@ final class RemoteWatch implements BufferedWatch.Source {
     }
   }
 
-  /// The present stream broke.
+  /// The current stream broke.
   void onError(WatchStream from, StatusRuntimeException status) {
     if (from != stream || over) {
       return;
@@ -311,7 +311,7 @@ final class RemoteWatch implements BufferedWatch.Source {
       }
     }
     owner.failed(from.address);
-    compacted.unanswered(from.address);
+    compacted.noResponse(from.address);
     if (compacted.isNoneLeft(owner.servers())) {
       endCompacted();
       return;
@@ -363,10 +363,10 @@ final class RemoteWatch implements BufferedWatch.Source {
   }
 
   private void closeStream() {
-    WatchStream present = stream;
-    if (present != null) {
+    WatchStream current = stream;
+    if (current != null) {
       stream = null;
-      present.close();
+      current.close();
     }
   }
 

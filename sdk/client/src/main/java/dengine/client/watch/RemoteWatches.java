@@ -119,7 +119,7 @@ public final class RemoteWatches {
     List<SharedChannel> open = channels.computeIfAbsent(address, ignored -> new ArrayList<>());
     SharedChannel shared =
         open.stream()
-            .filter(SharedChannel::hasRoom)
+            .filter(SharedChannel::hasCapacity)
             .findFirst()
             .orElseGet(() -> dial(open, address));
     shared.join(user);

@@ -32,16 +32,16 @@ final class SharedChannel {
     this.address = address;
   }
 
-  boolean hasRoom() {
+  boolean hasCapacity() {
     return users < MAX_USERS;
   }
 
   /// Adds a watch.
   void join(Waiter user) {
     users++;
-    ManagedChannel present = channel;
-    if (present != null) {
-      user.opened.accept(present);
+    ManagedChannel current = channel;
+    if (current != null) {
+      user.opened.accept(current);
     } else {
       waiting.add(user);
     }
@@ -80,9 +80,9 @@ final class SharedChannel {
   private void close() {
     closed = true;
     waiting.clear();
-    ManagedChannel present = channel;
-    if (present != null) {
-      present.shutdownNow();
+    ManagedChannel current = channel;
+    if (current != null) {
+      current.shutdownNow();
     }
   }
 }

@@ -76,9 +76,9 @@ final class WatchStream implements StreamObserver<WatchKeysResponse> {
     }
     closed = true;
     Loops.cancel(beginTimeout);
-    ClientCall<?, ?> present = call;
-    if (present != null) {
-      present.cancel("the watch no longer needs this stream", null);
+    ClientCall<?, ?> current = call;
+    if (current != null) {
+      current.cancel("the watch no longer needs this stream", null);
     }
     SharedChannel taken = channel;
     if (taken != null) {

@@ -46,7 +46,7 @@ public class InterleavedSessionTest {
         new DiallingLoop(channel) {
           @Override
           public void close() {
-            // After the last of the client's steps, before the loop refuses more.
+            // After the last of the client's steps, before the loop rejects further ones.
             ModelThreads.run(threads, this::lookUp);
             super.close();
           }

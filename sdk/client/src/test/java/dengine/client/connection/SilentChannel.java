@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// A channel without a server. It records the commands of a session and never answers them.
+/// A channel without a server. It records the commands of a session and never responds to them.
 final class SilentChannel extends ManagedChannel {
 
   final List<Command> commands = new ArrayList<>();

@@ -35,20 +35,21 @@ import org.jspecify.annotations.Nullable;
 /// so a rejection only affects calls to the server that sent it.
 ///
 /// Its state changes on the client's event loop, but any thread may make a call.
-final class SignIn {
+final class TokenAuthenticator {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
   private static final long LONGEST_SECONDS = 10;
 
-  /// After a refusal the same password is not tried again for so long: the servers would take this
-  /// client for one that guesses.
+  /// How long to wait after a rejection before trying the same password again. Otherwise the
+  /// servers would suspect this client of guessing passwords.
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /// The same while the servers have too many to sign in, or the password cannot be read.
+  /// How long to wait if the servers have too many authentication requests, or if the password
+  /// cannot be read.
   private static final long SHORT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// @param text empty from servers that ask nobody to sign in
+  /// @param text empty if the servers do not require authentication
   /// @param renewAt when half of its time is over
   private record Token(String text, long renewAt, long expiresAt) {}
 
@@ -63,8 +64,8 @@ final class SignIn {
 
   private boolean closed;
 
-  /// @param password asked at each sign-in, so that a file may have a new one
-  SignIn(String user, Callable<char[]> password, ClientLoop loop) {
+  /// @param password called for each authentication, so that a changed password file takes effect
+  TokenAuthenticator(String user, Callable<char[]> password, ClientLoop loop) {
     this.user = user;
     this.password = password;
     this.loop = loop;
@@ -81,8 +82,8 @@ final class SignIn {
 
   /// Makes a channel ready for calls.
   ///
-  /// @param ready gets it once the user has signed in or was refused
-  /// @param failed gets the reason if the server gave no answer; the channel is closed then
+  /// @param ready receives the channel once the user has been authenticated or rejected
+  /// @param failed receives the reason if the server did not respond; the channel is then closed
   void prepare(
       String address,
       ManagedChannel channel,
@@ -103,24 +104,24 @@ final class SignIn {
   /// What one server says of the user.
   private final class Server implements ClientInterceptor {
 
-    /// Why it does not let the user in; empty while that is not known.
-    private volatile String refusal = "";
+    /// Why it rejects the user; empty while that is not known.
+    private volatile String rejection = "";
 
     /// The token that it did not accept.
     private volatile @Nullable Token rejected;
 
     private String failure = "";
     private long pausedUntil = System.nanoTime();
-    private boolean signingIn;
+    private boolean authenticating;
 
-    private boolean accepts(@Nullable Token present) {
-      return present != null
-          && !present.equals(rejected)
-          && System.nanoTime() - present.expiresAt < 0;
+    private boolean accepts(@Nullable Token current) {
+      return current != null
+          && !current.equals(rejected)
+          && System.nanoTime() - current.expiresAt < 0;
     }
 
-    private boolean isDue(@Nullable Token present) {
-      return present == null || !accepts(present) || System.nanoTime() - present.renewAt >= 0;
+    private boolean isDue(@Nullable Token current) {
+      return current == null || !accepts(current) || System.nanoTime() - current.renewAt >= 0;
     }
 
     void prepare(ManagedChannel channel, Consumer<ManagedChannel> ready, Consumer<String> failed) {
@@ -131,14 +132,14 @@ final class SignIn {
         decide(channel, ready, failed);
       } else {
         preparing.add(channel);
-        signIn(channel, () -> decide(channel, ready, failed));
+        authenticate(channel, () -> decide(channel, ready, failed));
       }
     }
 
     private void decide(
         ManagedChannel channel, Consumer<ManagedChannel> ready, Consumer<String> failed) {
       preparing.remove(channel);
-      if (accepts(token) || !refusal.isEmpty()) {
+      if (accepts(token) || !rejection.isEmpty()) {
         ready.accept(channel);
       } else {
         channel.shutdownNow();
@@ -146,7 +147,7 @@ final class SignIn {
       }
     }
 
-    private void signIn(Channel channel, Runnable done) {
+    private void authenticate(Channel channel, Runnable done) {
       SignInRequest request;
       try {
         request =
@@ -155,12 +156,12 @@ final class SignIn {
                 .setPassword(new String(password.call()))
                 .build();
       } catch (Exception unreadable) {
-        refusal = "cannot read the password for user " + user + ": " + unreadable.getMessage();
+        rejection = "cannot read the password for user " + user + ": " + unreadable.getMessage();
         pausedUntil = System.nanoTime() + SHORT_PAUSE_NANOS;
         done.run();
         return;
       }
-      signingIn = true;
+      authenticating = true;
       ClientCalls.asyncUnaryCall(
           channel.newCall(
               AuthGrpc.getSignInMethod(),
@@ -168,8 +169,8 @@ final class SignIn {
           request,
           new StreamObserver<SignInResponse>() {
             @Override
-            public void onNext(SignInResponse answer) {
-              onLoop(() -> succeeded(answer), done);
+            public void onNext(SignInResponse response) {
+              onLoop(() -> succeeded(response), done);
             }
 
             @Override
@@ -186,17 +187,17 @@ final class SignIn {
       Loops.submit(
           loop,
           () -> {
-            signingIn = false;
+            authenticating = false;
             outcome.run();
             done.run();
           });
     }
 
-    private void succeeded(SignInResponse answer) {
+    private void succeeded(SignInResponse response) {
       long now = System.nanoTime();
-      long valid = TimeUnit.MILLISECONDS.toNanos(answer.getValidMs());
-      refusal = "";
-      token = new Token(answer.getToken(), now + valid / 2, now + valid);
+      long valid = TimeUnit.MILLISECONDS.toNanos(response.getValidMs());
+      rejection = "";
+      token = new Token(response.getToken(), now + valid / 2, now + valid);
     }
 
     private void failed(Status status) {
@@ -207,22 +208,22 @@ final class SignIn {
       }
       failure = "authentication of user " + user + " failed: " + status.getDescription();
       switch (status.getCode()) {
-        case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> {} // another server may answer
+        case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> {} // another server may respond
         case RESOURCE_EXHAUSTED -> pausedUntil = System.nanoTime() + SHORT_PAUSE_NANOS;
         default -> {
-          refusal = failure;
+          rejection = failure;
           pausedUntil = System.nanoTime() + PAUSE_NANOS;
         }
       }
     }
 
-    /// Signs in again over a channel that is in use.
+    /// Authenticates again over a channel that is in use.
     private void renew(Channel channel) {
       Loops.submit(
           loop,
           () -> {
-            if (!signingIn && isDue(token) && System.nanoTime() - pausedUntil >= 0) {
-              signIn(channel, () -> {});
+            if (!authenticating && isDue(token) && System.nanoTime() - pausedUntil >= 0) {
+              authenticate(channel, () -> {});
             }
           });
     }
@@ -236,28 +237,28 @@ final class SignIn {
       return new CheckedForwardingClientCall<>(next.newCall(method, options)) {
         @Override
         protected void checkedStart(Listener<R> listener, Metadata headers) {
-          Token present = token;
-          if (!accepts(present) && !refusal.isEmpty()) {
-            throw Status.PERMISSION_DENIED.withDescription(refusal).asRuntimeException();
+          Token current = token;
+          if (!accepts(current) && !rejection.isEmpty()) {
+            throw Status.PERMISSION_DENIED.withDescription(rejection).asRuntimeException();
           }
-          if (present != null && !present.text.isEmpty()) {
-            headers.put(AUTHORIZATION, "Bearer " + present.text);
+          if (current != null && !current.text.isEmpty()) {
+            headers.put(AUTHORIZATION, "Bearer " + current.text);
           }
-          if (isDue(present)) {
+          if (isDue(current)) {
             renew(next);
           }
-          delegate().start(new Answer<>(listener, method, present, next), headers);
+          delegate().start(new ResponseListener<>(listener, method, current, next), headers);
         }
       };
     }
 
-    private final class Answer<R> extends SimpleForwardingClientCallListener<R> {
+    private final class ResponseListener<R> extends SimpleForwardingClientCallListener<R> {
 
       private final boolean stream;
       private final @Nullable Token used;
       private final Channel channel;
 
-      Answer(
+      ResponseListener(
           ClientCall.Listener<R> listener,
           MethodDescriptor<?, R> method,
           @Nullable Token used,
@@ -276,7 +277,7 @@ final class SignIn {
         }
         rejected = used;
         renew(channel);
-        // Streams are opened again, and the user signs in before that.
+        // Streams are reopened, and the user authenticates before that.
         super.onClose(
             stream
                 ? Status.UNAVAILABLE.withDescription("the user must authenticate again")
