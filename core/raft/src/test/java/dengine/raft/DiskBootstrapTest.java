@@ -103,8 +103,8 @@ final class DiskBootstrapTest {
     assertThat(s.elects(3).raft(3).roleChange().role()).isEqualTo(RoleChange.Kind.LEADER);
   }
 
-  /// The others may found the cluster with the list that it confirms, and it would have written
-  /// down another one.
+  /// The others may bootstrap the cluster with the list that it confirms, while it would have
+  /// persisted a different one.
   @Test
   void aFounderConfirmsNoOtherListWhileItWritesOneDown() {
     Scenario s = newDisks();

@@ -12,7 +12,8 @@ import java.util.random.RandomGenerator;
 /// in nanoseconds.
 ///
 /// @param spares nodes that may join
-/// @param tellsDisksApart whether nodes have incarnations, found their cluster, and may lose a disk
+/// @param tellsDisksApart whether nodes have incarnations, bootstrap their cluster, and may lose a
+///     disk
 record Knobs(
     Membership membership,
     RaftOptions options,

@@ -216,7 +216,7 @@ public final class SimulatedDisk {
     restored = Optional.empty();
   }
 
-  /// The members that are to found a cluster from a backup, and have not done so yet.
+  /// The members that are to bootstrap a cluster from a backup, and have not done so yet.
   Optional<Membership> restored() {
     return restored;
   }
