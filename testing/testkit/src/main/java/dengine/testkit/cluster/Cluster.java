@@ -264,11 +264,11 @@ public final class Cluster implements AutoCloseable {
   ///
   /// @throws IllegalStateException if the node is not running
   public EmbeddedNode node(int node) {
-    Running present = running.get(node);
-    if (present == null) {
+    Running current = running.get(node);
+    if (current == null) {
       throw new IllegalStateException("node " + node + " is not running");
     }
-    return present.engine();
+    return current.engine();
   }
 
   /// Starts a node from the data in its directory.
@@ -341,9 +341,9 @@ public final class Cluster implements AutoCloseable {
   public Optional<Integer> leader() {
     TreeMap<Long, Integer> byTerm = new TreeMap<>();
     running.forEach(
-        (node, present) -> {
-          if (present.engine().isLeader()) {
-            byTerm.put(present.engine().node().role().term(), node);
+        (node, current) -> {
+          if (current.engine().isLeader()) {
+            byTerm.put(current.engine().node().role().term(), node);
           }
         });
     return Optional.ofNullable(byTerm.lastEntry()).map(Map.Entry::getValue);
@@ -361,7 +361,7 @@ public final class Cluster implements AutoCloseable {
         "convergence",
         () ->
             running.values().stream()
-                    .map(present -> present.engine().node().appliedIndex())
+                    .map(current -> current.engine().node().appliedIndex())
                     .distinct()
                     .count()
                 == 1);
@@ -380,8 +380,8 @@ public final class Cluster implements AutoCloseable {
       if (engine != null) {
         try {
           return request.apply(engine.client());
-        } catch (RejectedException refused) {
-          last = refused;
+        } catch (RejectedException rejected) {
+          last = rejected;
         } catch (ClosedException | EngineStoppedException e) {
           // Stopped between the choice and the call. If it was in flight, its outcome is unknown.
           throw e;

@@ -55,27 +55,27 @@ final class MemoryTransport implements Transport {
 
   /// @param sender how full the state of the sender is
   boolean received(int from, Message message, Capacity sender) {
-    Receiver present = receiver;
-    if (closed || present == null) {
+    Receiver current = receiver;
+    if (closed || current == null) {
       return false;
     }
-    present.capacity(from, sender);
-    present.received(from, message);
+    current.capacity(from, sender);
+    current.received(from, message);
     return true;
   }
 
   /// Reports the capacity of a peer that can be reached.
   void connected(int peer, MemoryTransport its) {
-    Receiver present = receiver;
-    if (!closed && !its.closed && present != null) {
-      present.capacity(peer, its.capacity());
+    Receiver current = receiver;
+    if (!closed && !its.closed && current != null) {
+      current.capacity(peer, its.capacity());
     }
   }
 
   void unreachable(int peer) {
-    Receiver present = receiver;
-    if (!closed && present != null) {
-      present.unreachable(peer);
+    Receiver current = receiver;
+    if (!closed && current != null) {
+      current.unreachable(peer);
     }
   }
 }

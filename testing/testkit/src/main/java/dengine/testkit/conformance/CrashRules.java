@@ -76,7 +76,7 @@ final class CrashRules {
     }
   }
 
-  /// The log must be one of these, and go on.
+  /// The log must match one of these states and accept further writes.
   static void found(Place place, List<ExpectedLogState> possible, long compacted, String when) {
     try (StorageEngine engine = place.open(NODE)) {
       List<String> differences = new ArrayList<>();
@@ -109,7 +109,7 @@ final class CrashRules {
   }
 
   private void aPowerCutTakesNoIdentityBack() throws Exception {
-    Membership founders = Membership.of(1, 2, 3);
+    Membership initialMembers = Membership.of(1, 2, 3);
     for (int seed = 1; seed <= STORIES; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
@@ -120,10 +120,10 @@ final class CrashRules {
             RuleAssertions.same(Optional.of(NODE), after.meta().identity(), "the identity");
             RuleAssertions.same(INCARNATION, after.meta().incarnation(), "the incarnation");
           }
-          engine.meta().found(founders);
+          engine.meta().found(initialMembers);
           try (StorageEngine after = place.afterPowerCut(random).open(NODE)) {
             RuleAssertions.same(
-                Optional.of(founders), after.meta().founders(), "the initial membership");
+                Optional.of(initialMembers), after.meta().founders(), "the initial membership");
           }
         }
       }

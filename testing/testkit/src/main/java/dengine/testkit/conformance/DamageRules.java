@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 /// Conformance rules for corrupt data and disk failures.
 final class DamageRules {
 
-  private static final int DAMAGES = 120;
+  private static final int CORRUPTIONS = 120;
 
   private final StorageSubject subject;
 
@@ -25,8 +25,8 @@ final class DamageRules {
     this.subject = subject;
   }
 
-  List<Check> afterDamage() {
-    return List.of(new Check("damageIsRefusedOrHarmless", this::damageIsRefusedOrHarmless));
+  List<Check> afterCorruption() {
+    return List.of(new Check("damageIsRefusedOrHarmless", this::corruptionIsRejectedOrHarmless));
   }
 
   List<Check> afterFailure() {
@@ -35,11 +35,11 @@ final class DamageRules {
         new Check("aFailedSyncIsFinal", () -> failureIsFinal(true)));
   }
 
-  /// Damage to the last batch may remove the end of the log: it looks like a write that was
-  /// interrupted. Everything else is as it was, or is refused.
-  private void damageIsRefusedOrHarmless() throws Exception {
-    int refused = 0;
-    for (int seed = 1; seed <= DAMAGES; seed++) {
+  /// Corruption in the last batch may remove the end of the log, because it looks like an
+  /// interrupted write. All other data must be either unchanged or rejected.
+  private void corruptionIsRejectedOrHarmless() throws Exception {
+    int rejected = 0;
+    for (int seed = 1; seed <= CORRUPTIONS; seed++) {
       try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
         Place place = subject.place(temporaryDirectories.directory());
         StorageScenario story = new StorageScenario(place, seed % 4);
@@ -55,15 +55,15 @@ final class DamageRules {
         story.force();
         story.close();
         place.damage(new SplittableRandom(seed));
-        refused += look(place, possible, snapshot, state) ? 1 : 0;
+        rejected += look(place, possible, snapshot, state) ? 1 : 0;
       } catch (AssertionError e) {
         throw new AssertionError("corruption scenario " + seed + ": " + e.getMessage(), e);
       }
     }
-    RuleAssertions.holds(refused > 0, "none of " + DAMAGES + " flipped bits was detected");
+    RuleAssertions.holds(rejected > 0, "none of " + CORRUPTIONS + " flipped bits was detected");
   }
 
-  /// @return whether anything was refused
+  /// @return whether anything was rejected
   private static boolean look(
       Place place, List<ExpectedLogState> possible, Snapshot snapshot, byte[] state)
       throws IOException {
@@ -94,7 +94,7 @@ final class DamageRules {
         story.append();
       }
       place.failNext();
-      RuleAssertions.refused(
+      RuleAssertions.rejected(
           "writing to a disk that fails",
           () -> {
             if (!sync) {
@@ -103,7 +103,7 @@ final class DamageRules {
             story.log().force();
           });
       for (int i = 0; i < 2; i++) {
-        RuleAssertions.refused("a sync after a failure", () -> story.log().force());
+        RuleAssertions.rejected("a sync after a failure", () -> story.log().force());
       }
       List<ExpectedLogState> possible = story.possible();
       try {

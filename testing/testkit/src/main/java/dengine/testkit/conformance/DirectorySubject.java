@@ -26,7 +26,7 @@ record DirectorySubject(Opener opener, boolean supportsParts) implements Storage
     return new Directory(directory, opener);
   }
 
-  /// @param path its copies lie in it, in a folder that no engine is opened on
+  /// @param path holds its own copies too, in a subdirectory that no engine is opened on
   private record Directory(Path path, Opener opener) implements Place {
 
     @Override

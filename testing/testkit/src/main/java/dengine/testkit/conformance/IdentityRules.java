@@ -25,10 +25,10 @@ final class IdentityRules {
     return List.of(
         new Check("aNewPlaceIsNobodys", this::aNewPlaceIsNobodys),
         new Check("anIdentityIsFoundAgain", this::anIdentityIsFoundAgain),
-        new Check("foundersAreFoundAgain", this::foundersAreFoundAgain),
+        new Check("foundersAreFoundAgain", this::initialMembersSurviveReopening),
         new Check("anIdentityIsGivenOnce", this::anIdentityIsGivenOnce),
-        new Check("dataOfSomebodyElseIsRefused", this::dataOfSomebodyElseIsRefused),
-        new Check("aPlaceInUseIsRefused", this::aPlaceInUseIsRefused));
+        new Check("dataOfSomebodyElseIsRefused", this::dataOfAnotherNodeOrClusterIsRejected),
+        new Check("aPlaceInUseIsRefused", this::storageInUseIsRejected));
   }
 
   private void aNewPlaceIsNobodys() throws Exception {
@@ -60,21 +60,21 @@ final class IdentityRules {
     }
   }
 
-  private void foundersAreFoundAgain() throws Exception {
-    Membership founders =
+  private void initialMembersSurviveReopening() throws Exception {
+    Membership initialMembers =
         Membership.of(1, 2, 3)
             .withDetails(Map.of(2, new Membership.Member("two:9081", 99, false, 0)));
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
       Place place = subject.place(temporaryDirectories.directory());
       try (StorageEngine engine = place.open(NODE)) {
         engine.meta().establish(NODE, INCARNATION);
-        engine.meta().found(founders);
+        engine.meta().found(initialMembers);
         RuleAssertions.same(
-            Optional.of(founders), engine.meta().founders(), "the initial membership");
+            Optional.of(initialMembers), engine.meta().founders(), "the initial membership");
       }
       try (StorageEngine engine = place.open(NODE)) {
         RuleAssertions.same(
-            Optional.of(founders), engine.meta().founders(), "the initial membership");
+            Optional.of(initialMembers), engine.meta().founders(), "the initial membership");
         RuleAssertions.same(Optional.of(NODE), engine.meta().identity(), "the identity");
         RuleAssertions.same(INCARNATION, engine.meta().incarnation(), "the incarnation");
       }
@@ -86,16 +86,16 @@ final class IdentityRules {
       Place place = subject.place(temporaryDirectories.directory());
       try (StorageEngine engine = place.open(NODE)) {
         engine.meta().establish(NODE, INCARNATION);
-        RuleAssertions.refused("a second identity", () -> engine.meta().establish(NODE, 5));
+        RuleAssertions.rejected("a second identity", () -> engine.meta().establish(NODE, 5));
       }
       try (StorageEngine engine = place.open(NODE)) {
-        RuleAssertions.refused("a second identity", () -> engine.meta().establish(NODE, 5));
+        RuleAssertions.rejected("a second identity", () -> engine.meta().establish(NODE, 5));
         RuleAssertions.same(INCARNATION, engine.meta().incarnation(), "the incarnation");
       }
     }
   }
 
-  private void dataOfSomebodyElseIsRefused() throws Exception {
+  private void dataOfAnotherNodeOrClusterIsRejected() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
       Place place = subject.place(temporaryDirectories.directory());
       try (StorageEngine engine = place.open(NODE)) {
@@ -103,18 +103,18 @@ final class IdentityRules {
       }
       Identity otherNode = new Identity(NODE.clusterId(), 2);
       Identity otherCluster = new Identity(NODE.clusterId() + 1, NODE.nodeId());
-      RuleAssertions.refused("the data of another node", () -> place.open(otherNode).close());
-      RuleAssertions.refused("the data of another cluster", () -> place.open(otherCluster).close());
+      RuleAssertions.rejected("the data of another node", () -> place.open(otherNode).close());
+      RuleAssertions.rejected("the data of another cluster", () -> place.open(otherCluster).close());
       place.open(NODE).close();
     }
   }
 
-  private void aPlaceInUseIsRefused() throws Exception {
+  private void storageInUseIsRejected() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
       Place place = subject.place(temporaryDirectories.directory());
       try (StorageEngine engine = place.open(NODE)) {
         engine.meta().establish(NODE, INCARNATION);
-        RuleAssertions.refused("opening storage that is in use", () -> place.open(NODE).close());
+        RuleAssertions.rejected("opening storage that is in use", () -> place.open(NODE).close());
       }
       place.open(NODE).close();
     }

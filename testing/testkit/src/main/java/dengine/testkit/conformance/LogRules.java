@@ -33,7 +33,7 @@ final class LogRules {
         new Check("aNewLogIsEmpty", this::aNewLogIsEmpty),
         new Check("entriesAreReadAsTheyWereAppended", this::entriesAreReadAsTheyWere),
         new Check("aReadEndsAtItsLimitButNotBeforeOneEntry", this::aReadEndsAtItsLimit),
-        new Check("aRangeThatIsNotInTheLogIsRefused", this::aRangeOutsideIsRefused),
+        new Check("aRangeThatIsNotInTheLogIsRefused", this::aRangeOutsideTheLogIsRejected),
         new Check("aTruncatedTailIsGone", this::aTruncatedTailIsGone),
         new Check("aLogThatIsResetGoesOnBehindTheSnapshot", this::aResetLogGoesOn),
         new Check("compactionKeepsWhatIsBehind", this::compactionKeepsWhatIsBehind),
@@ -88,17 +88,17 @@ final class LogRules {
     }
   }
 
-  private void aRangeOutsideIsRefused() throws Exception {
+  private void aRangeOutsideTheLogIsRejected() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories();
         StorageScenario story =
             new StorageScenario(subject.place(temporaryDirectories.directory()), 1)) {
       story
           .log()
           .append(List.of(start(1, List.of(new Entry(1, 1, 1, Entry.Kind.NOOP, new byte[0])))));
-      RuleAssertions.refused("a read past the end of the log", () -> all(story.log(), 2, 2));
-      RuleAssertions.refused("a read of an index before the first", () -> all(story.log(), 0, 1));
+      RuleAssertions.rejected("a read past the end of the log", () -> all(story.log(), 2, 2));
+      RuleAssertions.rejected("a read of an index before the first", () -> all(story.log(), 0, 1));
       story.reset();
-      RuleAssertions.refused(
+      RuleAssertions.rejected(
           "a read of an entry replaced by a snapshot", () -> all(story.log(), 1, 1));
     }
   }
@@ -117,7 +117,7 @@ final class LogRules {
           .append(List.of(new Persist(2, Optional.of(new HardState(2, 0)), 2, List.of(other))));
       RuleAssertions.same(
           List.of(first, other), all(story.log(), 1, 2), "a log whose tail was replaced");
-      RuleAssertions.refused("a read of a truncated entry", () -> all(story.log(), 3, 3));
+      RuleAssertions.rejected("a read of a truncated entry", () -> all(story.log(), 3, 3));
     }
   }
 

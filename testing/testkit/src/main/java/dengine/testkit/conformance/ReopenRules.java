@@ -46,7 +46,7 @@ final class ReopenRules<M extends StateMachine> {
         try (M machine = subject.open(directory)) {
           commandLog.apply(machine, 0, end, new SplittableRandom(end));
         }
-        goesOn(temporaryDirectories, directory, end, new byte[0], 0);
+        resumes(temporaryDirectories, directory, end, new byte[0], 0);
       }
     }
   }
@@ -57,7 +57,7 @@ final class ReopenRules<M extends StateMachine> {
         Path directory = temporaryDirectories.directory();
         try (M machine = subject.open(directory)) {
           commandLog.apply(machine, 0, end, new SplittableRandom(end));
-          goesOn(temporaryDirectories, temporaryDirectories.copyOf(directory), end, new byte[0], 0);
+          resumes(temporaryDirectories, temporaryDirectories.copyOf(directory), end, new byte[0], 0);
         }
       }
     }
@@ -72,14 +72,15 @@ final class ReopenRules<M extends StateMachine> {
       try (M machine = subject.open(directory)) {
         commandLog.applyEach(machine, 0, 60);
         commandLog.restore(machine, new ByteArrayInputStream(snapshot), 120);
-        goesOn(temporaryDirectories, temporaryDirectories.copyOf(directory), 120, snapshot, 120);
+        resumes(temporaryDirectories, temporaryDirectories.copyOf(directory), 120, snapshot, 120);
         commandLog.applyEach(machine, 120, 150);
-        goesOn(temporaryDirectories, temporaryDirectories.copyOf(directory), 150, snapshot, 120);
+        resumes(temporaryDirectories, temporaryDirectories.copyOf(directory), 150, snapshot, 120);
       }
     }
   }
 
-  /// Of that entry, or nothing: a wrong one has the engine build again what was right.
+  /// The machine must report the term and time of its last applied entry, or 0. A wrong value makes
+  /// the engine rebuild a state that was correct.
   private void saysTermAndTime() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
       Path directory = temporaryDirectories.directory();
@@ -96,13 +97,13 @@ final class ReopenRules<M extends StateMachine> {
     }
   }
 
-  private static void saysOrKeepsNone(long said, long right, String what) {
+  private static void saysOrKeepsNone(long said, long expected, String what) {
     RuleAssertions.holds(
-        said == 0 || said == right,
-        what + " is " + said + ", but the entry at appliedIndex has " + right);
+        said == 0 || said == expected,
+        what + " is " + said + ", but the entry at appliedIndex has " + expected);
   }
 
-  /// Refusing its own would cost a rebuild at every start.
+  /// A machine that rejected its own state would be rebuilt at every start.
   private void tellsItsOwn() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories()) {
       Path directory = temporaryDirectories.directory();
@@ -128,15 +129,15 @@ final class ReopenRules<M extends StateMachine> {
         if (!machine.discard()) {
           return;
         }
-        goesOn(temporaryDirectories, temporaryDirectories.copyOf(directory), 0, new byte[0], 0);
+        resumes(temporaryDirectories, temporaryDirectories.copyOf(directory), 0, new byte[0], 0);
         commandLog.apply(machine, 0, 40, new SplittableRandom(10));
-        goesOn(temporaryDirectories, temporaryDirectories.copyOf(directory), 40, new byte[0], 0);
+        resumes(temporaryDirectories, temporaryDirectories.copyOf(directory), 40, new byte[0], 0);
       }
     }
   }
 
   /// As the engine begins: the newest snapshot if the machine is behind it, then the log.
-  private void goesOn(
+  private void resumes(
       TemporaryDirectories temporaryDirectories,
       Path directory,
       long applied,

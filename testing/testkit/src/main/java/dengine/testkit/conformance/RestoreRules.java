@@ -41,7 +41,7 @@ final class RestoreRules<M extends StateMachine> {
                 new Check("readersSeeTheOldStateOrTheNewOne", this::readersSeeOldOrNew),
                 new Check("aSnapshotThatEndsEarlyIsRefused", this::endsEarly),
                 new Check("aSnapshotThatCannotBeReadIsRefused", this::cannotBeRead),
-                new Check("aDamagedSnapshotDoesNotEndTheProcess", this::damaged)));
+                new Check("aDamagedSnapshotDoesNotEndTheProcess", this::corruptSnapshot)));
     if (subject.writesEqualStatesEqually()) {
       checks.add(new Check("equalStatesAreWrittenEqually", this::equalStatesAreWrittenEqually));
     }
@@ -128,7 +128,7 @@ final class RestoreRules<M extends StateMachine> {
       byte[] snapshot = snapshot(source);
       int length = snapshot.length;
       for (int cut : new int[] {0, 1, length / 4, length / 2, length * 3 / 4, length - 1}) {
-        refusedByOneThatGoesOn(
+        assertRestoreIsRejected(
             temporaryDirectories,
             "the first " + cut + " of " + length + " bytes of a snapshot",
             new ByteArrayInputStream(Arrays.copyOf(snapshot, Math.min(cut, length - 1))));
@@ -145,13 +145,13 @@ final class RestoreRules<M extends StateMachine> {
               () -> {
                 throw new IOException("read failed");
               });
-      refusedByOneThatGoesOn(
+      assertRestoreIsRejected(
           temporaryDirectories, "a snapshot that cannot be read to its end", broken);
     }
   }
 
   /// Afterwards the machine holds what it held, or fails at every use: never something else.
-  private void refusedByOneThatGoesOn(
+  private void assertRestoreIsRejected(
       TemporaryDirectories temporaryDirectories, String what, InputStream snapshot)
       throws Exception {
     try (M machine = subject.open(temporaryDirectories.directory())) {
@@ -170,19 +170,19 @@ final class RestoreRules<M extends StateMachine> {
 
   /// The storage engine has verified what it hands out, so this is the last line only: a length
   /// that is nonsense must not ask for all of the memory.
-  private void damaged() throws Exception {
+  private void corruptSnapshot() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories();
         M source = subject.open(temporaryDirectories.directory())) {
       byte[] snapshot = snapshot(source);
       SplittableRandom random = new SplittableRandom(41);
       for (int i = 0; i < 64; i++) {
-        byte[] damaged = snapshot.clone();
-        int place = i < 32 ? Math.min(i, damaged.length - 1) : random.nextInt(damaged.length);
-        damaged[place] ^= (byte) (i % 2 == 0 ? 0x7f : 1 << random.nextInt(8));
+        byte[] corrupt = snapshot.clone();
+        int place = i < 32 ? Math.min(i, corrupt.length - 1) : random.nextInt(corrupt.length);
+        corrupt[place] ^= (byte) (i % 2 == 0 ? 0x7f : 1 << random.nextInt(8));
         try (M machine = subject.open(temporaryDirectories.directory())) {
-          restore(machine, damaged);
+          restore(machine, corrupt);
         } catch (IOException | RuntimeException e) {
-          // Refused, as it should be.
+          // Rejected, as expected.
         } catch (Error e) {
           throw new AssertionError("corrupting snapshot byte " + place + " caused " + e, e);
         }
@@ -213,7 +213,7 @@ final class RestoreRules<M extends StateMachine> {
     }
   }
 
-  /// Gives bytes out piece by piece; something happens in the middle.
+  /// Returns its bytes in chunks, and runs an action halfway through.
   private static final class Halting extends InputStream {
     private final ByteArrayInputStream in;
     private final int length;

@@ -22,8 +22,8 @@ final class RuleAssertions {
     }
   }
 
-  /// Something must be refused, as a storage engine refuses.
-  static StorageException refused(String what, Conformance.Body body) throws Exception {
+  /// Asserts that `body` is rejected with a [StorageException].
+  static StorageException rejected(String what, Conformance.Body body) throws Exception {
     try {
       body.run();
     } catch (StorageException e) {

@@ -145,7 +145,7 @@ final class SnapshotFileRules {
         StorageEngine engine = open(subject.place(temporaryDirectories.directory()))) {
       StorageScenario.finish(engine.snapshots(), point(5), bytes(10));
       Position other = new Position(6, 1);
-      RuleAssertions.refused(
+      RuleAssertions.rejected(
           "opening a missing snapshot", () -> engine.snapshots().open(other).close());
     }
   }

@@ -28,7 +28,7 @@ public final class StorageEngineConformance {
   /// Returns the suite for this storage engine.
   public static Conformance of(StorageSubject subject) {
     CrashRules crashes = new CrashRules(subject);
-    DamageRules damages = new DamageRules(subject);
+    DamageRules corruption = new DamageRules(subject);
     StoredPartRules parts = new StoredPartRules(subject);
     List<Check> afterPowerCut = new ArrayList<>(crashes.afterPowerCut());
     if (subject.supportsParts()) {
@@ -38,8 +38,8 @@ public final class StorageEngineConformance {
         Map.of(
             Ability.KILL, crashes.afterKill(),
             Ability.POWER_CUT, afterPowerCut,
-            Ability.DAMAGE, damages.afterDamage(),
-            Ability.FAILURE, damages.afterFailure());
+            Ability.DAMAGE, corruption.afterCorruption(),
+            Ability.FAILURE, corruption.afterFailure());
     List<Check> checks = new ArrayList<>(new LogRules(subject).checks());
     checks.addAll(new IdentityRules(subject).checks());
     checks.addAll(new SnapshotFileRules(subject).checks());

@@ -124,7 +124,7 @@ final class StorageScenario implements AutoCloseable {
     compacted = upTo.index();
   }
 
-  /// A snapshot from a leader whose log goes on elsewhere.
+  /// A snapshot from a leader whose log continues elsewhere.
   void reset() throws IOException {
     force();
     HardState next = new HardState(now.hardState().term() + 1, 0);

@@ -112,7 +112,7 @@ final class StoredPartRules {
 
   private void aPartMustMatchItsChecksum(Place place, StorageEngine engine) throws Exception {
     try (SnapshotStore.WritingParts writing = create(engine, 5)) {
-      RuleAssertions.refused(
+      RuleAssertions.rejected(
           "a part with the wrong content",
           () -> writing.add(part(0, OLD), out -> out.write(new byte[OLD.length])));
     }
@@ -162,7 +162,7 @@ final class StoredPartRules {
       throws Exception {
     Sent sent = sent(OLD, NEW);
     sent.bytes[sent.bytes.length - 1] ^= 1;
-    RuleAssertions.refused("a corrupt part", () -> sent.transferTo(receiver));
+    RuleAssertions.rejected("a corrupt part", () -> sent.transferTo(receiver));
     RuleAssertions.same(List.of(), receiver.snapshots().list(), "the list of snapshots");
     sent.bytes[sent.bytes.length - 1] ^= 1;
     sent.transferTo(receiver);

@@ -20,7 +20,7 @@ import java.util.List;
 final class TransferRules {
 
   private static final Identity RECEIVER = new Identity(NODE.clusterId(), 2);
-  private static final int PIECE = 100_000;
+  private static final int CHUNK_BYTES = 100_000;
   private static final int STATE = 1_234_567;
 
   private final StorageSubject subject;
@@ -33,10 +33,10 @@ final class TransferRules {
     return List.of(
         new Check("aSnapshotTravels", () -> with(this::aSnapshotTravels)),
         new Check("whatIsReceivedIsNoSnapshotYet", () -> with(this::noSnapshotYet)),
-        new Check("anInterruptedTransferGoesOn", () -> with(this::anInterruptedTransferGoesOn)),
-        new Check("anotherTransferBeginsAnew", () -> with(this::anotherTransferBeginsAnew)),
-        new Check("aDamagedTransferIsRefused", () -> with(this::aDamagedTransferIsRefused)),
-        new Check("aSnapshotWithoutRoomIsRefused", () -> with(this::noRoom)));
+        new Check("anInterruptedTransferGoesOn", () -> with(this::anInterruptedTransferResumes)),
+        new Check("anotherTransferBeginsAnew", () -> with(this::aDifferentTransferStartsFromScratch)),
+        new Check("aDamagedTransferIsRefused", () -> with(this::aCorruptTransferIsRejected)),
+        new Check("aSnapshotWithoutRoomIsRefused", () -> with(this::noFreeSpace)));
   }
 
   /// One node has a snapshot, another one is to get it.
@@ -50,17 +50,17 @@ final class TransferRules {
       return engine;
     }
 
-    /// Sends pieces up to an offset.
+    /// Sends chunks up to an offset.
     void send(Receiving receiving, long upTo) {
       try (SnapshotStore.Reading reading = from.open(snapshot.point().position())) {
         while (receiving.received() < upTo) {
           long offset = receiving.received();
-          byte[] piece = reading.read(offset, (int) Math.min(PIECE, upTo - offset));
+          byte[] chunk = reading.read(offset, (int) Math.min(CHUNK_BYTES, upTo - offset));
           RuleAssertions.holds(
-              piece.length > 0, "no data was read at offset " + offset + " of " + snapshot);
-          receiving.write(offset, piece);
+              chunk.length > 0, "no data was read at offset " + offset + " of " + snapshot);
+          receiving.write(offset, chunk);
           RuleAssertions.same(
-              offset + piece.length, receiving.received(), "the received byte count");
+              offset + chunk.length, receiving.received(), "the received byte count");
         }
       }
     }
@@ -122,8 +122,8 @@ final class TransferRules {
     }
   }
 
-  /// The last block, as the engine cuts the file, may be sent again; most of it may not.
-  private void anInterruptedTransferGoesOn(Nodes nodes) throws Exception {
+  /// The last block (as the engine splits the file) may be resent, but not most of the data.
+  private void anInterruptedTransferResumes(Nodes nodes) throws Exception {
     long half = nodes.snapshot.bytes() / 2;
     try (StorageEngine engine = nodes.start();
         Receiving receiving = engine.snapshots().receive(nodes.snapshot)) {
@@ -152,13 +152,13 @@ final class TransferRules {
         "a transfer interrupted after " + sent + " bytes resumes at offset " + received);
   }
 
-  private void anotherTransferBeginsAnew(Nodes nodes) {
+  private void aDifferentTransferStartsFromScratch(Nodes nodes) {
     Snapshot one = nodes.snapshot;
     Snapshot other =
         new Snapshot(one.point(), one.bytes(), one.fingerprint() + 1, one.createdMillis());
     try (StorageEngine engine = nodes.start()) {
       try (Receiving receiving = engine.snapshots().receive(one)) {
-        nodes.send(receiving, PIECE);
+        nodes.send(receiving, CHUNK_BYTES);
       }
       try (Receiving receiving = engine.snapshots().receive(other)) {
         RuleAssertions.same(0L, receiving.received(), "the resume offset for a different snapshot");
@@ -169,7 +169,7 @@ final class TransferRules {
     }
   }
 
-  private void aDamagedTransferIsRefused(Nodes nodes) throws Exception {
+  private void aCorruptTransferIsRejected(Nodes nodes) throws Exception {
     long length = nodes.snapshot.bytes();
     for (long place : new long[] {0, 7, 40, length / 2, length - 9, length - 1}) {
       try (StorageEngine engine = nodes.start()) {
@@ -179,7 +179,7 @@ final class TransferRules {
           byte[] all = reading.read(0, (int) length);
           all[(int) place] ^= 4;
           StorageException e =
-              RuleAssertions.refused(
+              RuleAssertions.rejected(
                   "a file with a corrupt byte at offset " + place,
                   () -> {
                     receiving.write(0, all);
@@ -194,7 +194,7 @@ final class TransferRules {
     }
   }
 
-  private void noRoom(Nodes nodes) {
+  private void noFreeSpace(Nodes nodes) {
     Snapshot one = nodes.snapshot;
     Snapshot huge = new Snapshot(one.point(), 1L << 60, one.fingerprint(), one.createdMillis());
     try (StorageEngine engine = nodes.start()) {

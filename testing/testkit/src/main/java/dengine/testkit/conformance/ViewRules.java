@@ -118,7 +118,8 @@ final class ViewRules<M extends StateMachine> {
     }
   }
 
-  /// A full disk: the node goes on without this snapshot, which must not be taken for one.
+  /// Simulates a full disk. The node continues without this snapshot, which must not be mistaken
+  /// for a complete one.
   private void aViewSaysThatItCannotBeWritten() throws Exception {
     try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories();
         M machine = subject.open(temporaryDirectories.directory())) {

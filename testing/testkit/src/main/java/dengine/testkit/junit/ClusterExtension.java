@@ -57,7 +57,7 @@ final class ClusterExtension
         awaitAll(cluster);
         return new Started(directory, cluster, hasKeys(wanted) ? connect(cluster) : null, wanted);
       } catch (RuntimeException | Error failure) {
-        // It would go on beside all other tests of this JVM.
+        // It would keep running alongside all other tests in this JVM.
         if (cluster != null) {
           cluster.close();
         }

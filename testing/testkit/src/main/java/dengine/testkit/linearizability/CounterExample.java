@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 
 /// Shrinks a non-linearizable history of one key to a counterexample, and formats it.
 ///
-/// Only steps that cannot make a right history wrong are taken: forgetting what happened after some
-/// moment, and leaving out reads.
+/// Only takes steps that cannot make a valid history invalid: dropping everything after some point
+/// in time, and leaving out reads.
 final class CounterExample {
 
   /// How many reads to try to leave out; each costs one search.
@@ -51,7 +51,7 @@ final class CounterExample {
     return text.toString();
   }
 
-  /// The shortest beginning that is wrong. Every beginning of a right history is right, so halving
+  /// The shortest invalid prefix. Every prefix of a valid history is valid, so a binary search
   /// finds it.
   private List<RegisterOperation> upToFirstFault(List<RegisterOperation> operations) {
     List<Long> ends =
@@ -126,10 +126,10 @@ final class CounterExample {
                   .formatted(names.nameOf(operation.expected()), names.nameOf(operation.value()));
           case READ -> "read " + names.nameOf(operation.value());
         };
-    String answer =
+    String response =
         operation.optional() ? "outcome unknown" : operation.source().answer().toString();
     return "%12.3f ..%s ms  client %-3d %-40s %s"
         .formatted(
-            (operation.invoked() - origin) / 1e6, end, operation.source().client(), what, answer);
+            (operation.invoked() - origin) / 1e6, end, operation.source().client(), what, response);
   }
 }

@@ -20,7 +20,7 @@ public final class History {
   public Pending invoke(int client, Call call) {
     Pending pending = new Pending(client, call);
     begun.add(pending);
-    // Taken after the entry exists: making room for it must not count as part of the call.
+    // Taken after the entry exists: allocating it must not count as part of the call.
     pending.invoked = System.nanoTime();
     return pending;
   }

@@ -75,11 +75,11 @@ final class KeyHistories {
   }
 
   private void addSwap(Operation operation, Call.CompareAndSwap swap) {
-    boolean refused = operation.answer() instanceof Answer.Swapped swapped && !swapped.succeeded();
+    boolean swapFailed = operation.answer() instanceof Answer.Swapped swapped && !swapped.succeeded();
     put(
         operation,
         swap.key(),
-        refused ? Kind.REFUSED_SWAP : Kind.SWAP,
+        swapFailed ? Kind.REFUSED_SWAP : Kind.SWAP,
         number(swap.value()),
         number(swap.expected()));
   }

@@ -54,7 +54,7 @@ final class KeyTimeline {
     return versions.containsKey(revision);
   }
 
-  /// Whether a write with unknown outcome may have removed the key without a trace in any answer.
+  /// Whether a write with unknown outcome may have removed the key without any response showing it.
   boolean mayBeDeletedUnseen() {
     return unseen.stream().anyMatch(operation -> operation.call() instanceof Call.Delete);
   }
@@ -108,19 +108,19 @@ final class KeyTimeline {
 
   /// What is wrong with a record that a read showed.
   Optional<String> faultOf(KeyValue seen) {
-    Version right = versions.get(seen.modRevision());
-    if (right == null) {
+    Version expected = versions.get(seen.modRevision());
+    if (expected == null) {
       return Optional.of("no client wrote this at revision " + seen.modRevision());
     }
-    if (!right.value().equals(Optional.of(seen.value()))) {
-      return Optional.of("at revision %d it became %s".formatted(seen.modRevision(), right));
+    if (!expected.value().equals(Optional.of(seen.value()))) {
+      return Optional.of("at revision %d it became %s".formatted(seen.modRevision(), expected));
     }
     if (unseen.isEmpty()) {
-      boolean same = right.created() == seen.createRevision() && right.version() == seen.version();
-      return same ? Optional.empty() : Optional.of("it should be " + right);
+      boolean same = expected.created() == seen.createRevision() && expected.version() == seen.version();
+      return same ? Optional.empty() : Optional.of("it should be " + expected);
     }
-    // An unseen write may have added to the version or begun the key anew; what is left must still
-    // fit.
+    // An unseen write may have increased the version or recreated the key. The remaining fields
+    // must still be consistent.
     boolean first = seen.version() == 1;
     boolean possible =
         seen.version() >= 1

@@ -9,11 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks that an operation invoked after another has returned is not ordered before it.
 ///
-/// One pass over calls and returns in the order of time. `floor` is the smallest revision that the
-/// store must have reached because of what has ended so far. A write must lie above the floor at
-/// its call, a coherent read at or above it. A get does not say which revision it saw, only what it
-/// found: it gets the smallest revision from the floor on at which that was right. Choosing the
-/// smallest leaves most room to all others, so a fault found this way is one under every choice.
+/// Makes one pass over calls and returns in time order. `floor` is the smallest revision that the
+/// store must have reached, given the operations that have completed so far. A write must be above
+/// the floor at its call, and a coherent read at or above it. A get does not report which revision
+/// it saw, only what it found, so it is assigned the smallest revision at or above the floor at
+/// which that result was correct. The smallest revision constrains the other operations least, so a
+/// violation found this way is a violation under every choice.
 final class RealTimeOrder {
 
   private record Moment(long time, boolean isReturn, int index) {}
@@ -102,8 +103,8 @@ final class RealTimeOrder {
     return keyTimeline
         .at(floor)
         .map(
-            right ->
-                " although since revision %d key %s was %s".formatted(right.revision(), key, right))
+            expected ->
+                " although since revision %d key %s was %s".formatted(expected.revision(), key, expected))
         .orElse("");
   }
 

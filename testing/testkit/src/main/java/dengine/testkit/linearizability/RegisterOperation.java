@@ -24,7 +24,8 @@ record RegisterOperation(
     READ
   }
 
-  /// The state after this operation, or [#IMPOSSIBLE] if its answer does not fit the state before.
+  /// The state after this operation, or [#IMPOSSIBLE] if its response is inconsistent with the
+  /// previous state.
   int after(int state) {
     return switch (kind) {
       case WRITE -> value;

@@ -19,9 +19,10 @@ import java.util.function.BooleanSupplier;
 /// next operation must need it. An explanation with the fewest such operations, each as late as can
 /// be, has that form; nothing is missed.
 ///
-/// What never changes the state, a read or a refused swap, is placed as soon as it may be and fits,
-/// without a choice: any explanation that places it later is one with it placed here. And no value
-/// is overwritten that an operation still to be placed needs and that no other one stores.
+/// An operation that never changes the state (a read or a failed swap) is placed as soon as it is
+/// allowed and fits, without branching: any linearization that places it later is also valid with
+/// it placed here. Also, a value is never overwritten if an unplaced operation needs it and no
+/// other operation stores it.
 final class RegisterSearch {
 
   enum Outcome {
@@ -123,8 +124,8 @@ final class RegisterSearch {
       if (candidate > HEAD && isCall(candidate)) {
         candidate = tryRequired(candidate) ? next[HEAD] : next[candidate];
       } else {
-        // All required candidates have failed here; a negative number says where to go on with the
-        // others.
+        // All required candidates have failed here. A negative number says where to continue with
+        // the others.
         int firstHelper = candidate < HEAD ? -1 - candidate : 0;
         if (placeOptionalFrom(firstHelper)) {
           candidate = next[HEAD];

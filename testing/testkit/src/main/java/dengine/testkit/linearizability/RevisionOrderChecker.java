@@ -41,12 +41,12 @@ public final class RevisionOrderChecker {
     operations.forEach(timelines::addWrite);
     operations.forEach(timelines::resolveBySight);
     timelines.replay();
-    operations.forEach(this::checkAnswer);
+    operations.forEach(this::checkResponse);
     new RealTimeOrder(timelines, violations).check(operations);
     return violations.verdict(operations.stream().filter(o -> !o.unknown()).count());
   }
 
-  private void checkAnswer(Operation operation) {
+  private void checkResponse(Operation operation) {
     switch (operation.answer()) {
       case Answer.Found found -> {
         Bytes key = ((Call.Get) operation.call()).key();
@@ -61,7 +61,7 @@ public final class RevisionOrderChecker {
       case Answer.Scanned page -> checkScan(operation, (Call.Scan) operation.call(), page);
       case Answer.Swapped swapped -> {
         if (!swapped.succeeded()) {
-          checkRefusal(operation, (Call.CompareAndSwap) operation.call(), swapped.revision());
+          checkFailedSwap(operation, (Call.CompareAndSwap) operation.call(), swapped.revision());
         }
       }
       case Answer.Written unused -> {}
@@ -96,18 +96,18 @@ public final class RevisionOrderChecker {
   /// A read that saw a key at a known revision.
   private void checkSight(Operation operation, Bytes key, long revision, Optional<KeyValue> seen) {
     KeyTimeline keyTimeline = timelines.of(key);
-    Optional<KeyTimeline.Version> right =
+    Optional<KeyTimeline.Version> expected =
         keyTimeline.at(revision).filter(KeyTimeline.Version::present);
     if (seen.isPresent()) {
       checkRecord(operation, key, seen.get());
     }
     long seenAt = seen.map(KeyValue::modRevision).orElse(0L);
-    long rightAt = right.map(KeyTimeline.Version::revision).orElse(0L);
+    long expectedAt = expected.map(KeyTimeline.Version::revision).orElse(0L);
     boolean deletedUnseen = seen.isEmpty() && keyTimeline.mayBeDeletedUnseen();
-    if (seenAt != rightAt && !deletedUnseen) {
+    if (seenAt != expectedAt && !deletedUnseen) {
       violations.add(
           "at revision %d key %s is %s"
-              .formatted(revision, key, right.map(Object::toString).orElse("absent")),
+              .formatted(revision, key, expected.map(Object::toString).orElse("absent")),
           operation);
     }
   }
@@ -123,7 +123,7 @@ public final class RevisionOrderChecker {
         .ifPresent(fault -> violations.add("key " + key + ": " + fault, operation));
   }
 
-  private void checkRefusal(Operation operation, Call.CompareAndSwap swap, long revision) {
+  private void checkFailedSwap(Operation operation, Call.CompareAndSwap swap, long revision) {
     KeyTimeline keyTimeline = timelines.of(swap.key());
     Optional<Bytes> value = keyTimeline.at(revision).flatMap(KeyTimeline.Version::value);
     if (value.equals(swap.expected()) && keyTimeline.unseen().isEmpty()) {

@@ -29,7 +29,7 @@ final class Timelines {
     return byKey.computeIfAbsent(key, unused -> new KeyTimeline());
   }
 
-  /// The revision at which a write took effect, if its answer or a read told.
+  /// The revision at which a write took effect, if its response or a read revealed it.
   Optional<Long> revisionOf(Operation write) {
     return switch (write.answer()) {
       case Answer.Written written -> Optional.of(written.revision());

@@ -56,28 +56,28 @@ final class VisitedStates {
     packed[0] = ((long) before << 32) | state;
     Point point = new Point(packed);
     long[] known = optionalSets.get(point);
-    long[] present = placed.optional();
+    long[] current = placed.optional();
     if (known == null) {
-      optionalSets.put(point, present.clone());
-    } else if (containsSubset(known, present)) {
+      optionalSets.put(point, current.clone());
+    } else if (containsSubset(known, current)) {
       return false;
     } else {
-      long[] more = Arrays.copyOf(known, known.length + present.length);
-      System.arraycopy(present, 0, more, known.length, present.length);
+      long[] more = Arrays.copyOf(known, known.length + current.length);
+      System.arraycopy(current, 0, more, known.length, current.length);
       optionalSets.put(point, more);
     }
     size++;
     return true;
   }
 
-  private static boolean containsSubset(long[] known, long[] present) {
-    if (present.length == 0) {
+  private static boolean containsSubset(long[] known, long[] current) {
+    if (current.length == 0) {
       return true;
     }
-    for (int start = 0; start < known.length; start += present.length) {
+    for (int start = 0; start < known.length; start += current.length) {
       boolean subset = true;
-      for (int i = 0; i < present.length && subset; i++) {
-        subset = (known[start + i] & ~present[i]) == 0;
+      for (int i = 0; i < current.length && subset; i++) {
+        subset = (known[start + i] & ~current[i]) == 0;
       }
       if (subset) {
         return true;

@@ -49,7 +49,7 @@ final class AppliedCommands {
   }
 
   /// The state that a user read, with its index and the state machine's version.
-  record Seen(long index, int version, @Nullable Object answer) {}
+  record Seen(long index, int version, @Nullable Object result) {}
 
   private final InvariantChecker checker;
   private final UnaryOperator<@Nullable Object> comparable;
@@ -186,10 +186,10 @@ final class AppliedCommands {
       Seen seen = reads.get(next);
       useVersion(machine, seen.version);
       Object there = read.apply(machine);
-      if (!Objects.deepEquals(seen.answer, there)) {
+      if (!Objects.deepEquals(seen.result, there)) {
         throw new Violation(
             "a read at index %d returned %s, but a replay returned %s"
-                .formatted(index, seen.answer, there));
+                .formatted(index, seen.result, there));
       }
       next++;
     }

@@ -12,16 +12,16 @@ import java.util.TreeMap;
 /// Statistics summed over many runs. Thread-safe.
 final class BatchStatistics {
 
-  /// Rare things that a thousand runs must have brought about, beside each fault; one that never
-  /// happens is not tested.
+  /// Rare events that must occur within a thousand runs, in addition to every kind of fault. An
+  /// event that never occurs is not tested.
   static final List<String> MARKS =
       List.of(
-          "answered over the wire",
+          "served over the wire",
           "asked to take over",
           "compacted revision not read",
           "crash in recovery",
-          "damaged disk refused",
-          "different backups refused",
+          "corrupt disk rejected",
+          "different backups rejected",
           "disk wiped",
           "handed over",
           "history compacted automatically",
@@ -59,14 +59,14 @@ final class BatchStatistics {
           "rolling restart",
           "single file received",
           "snapshot received",
-          "snapshot refused for lack of room",
+          "snapshot rejected for lack of space",
           "snapshot rotten",
           "snapshot taken",
           "started without a state",
           "stopped itself",
           "stopped when asked",
           "three voters reduced to one",
-          "told that it is no member any more",
+          "told that it is no longer a member",
           "touch rejected by the quota",
           "transfer continued after a restart of the sender",
           "transfer continued by another sender",
@@ -86,7 +86,7 @@ final class BatchStatistics {
   private long seeds;
   private double clusterSeconds;
   private double nodeSeconds;
-  private long answered;
+  private long successes;
   private long unknown;
   private long looks;
   private long elections;
@@ -96,7 +96,7 @@ final class BatchStatistics {
     seeds++;
     clusterSeconds += outcome.nanos() / 1e9;
     nodeSeconds += outcome.nanos() / 1e9 * outcome.nodes();
-    answered += outcome.answered();
+    successes += outcome.successes();
     unknown += outcome.unknown();
     looks += outcome.looks();
     elections += outcome.elections();
@@ -120,8 +120,8 @@ final class BatchStatistics {
     return elections;
   }
 
-  synchronized long answered() {
-    return answered;
+  synchronized long successes() {
+    return successes;
   }
 
   synchronized long looks() {
@@ -168,7 +168,7 @@ final class BatchStatistics {
         clusterSeconds / seconds,
         nodeSeconds / seconds,
         elections,
-        answered,
+        successes,
         unknown,
         looks,
         undecided,

@@ -215,7 +215,7 @@ public final class ClusterSimulation<M extends StateMachine> {
         batchStatistics.seeds(),
         batchStatistics.clusterSeconds(),
         batchStatistics.elections(),
-        batchStatistics.answered(),
+        batchStatistics.successes(),
         batchStatistics.unknown(),
         batchStatistics.marks());
   }

@@ -78,10 +78,10 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   private boolean over;
   private boolean judged;
   private long serials;
-  private long answered;
+  private long successes;
   private long unknown;
 
-  /// Index up to which answers were given.
+  /// The index up to which responses were returned.
   private long floor;
 
   /// @param nodeMachines creates the state machine of a starting node
@@ -195,8 +195,8 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   }
 
   @Override
-  public long answered() {
-    return answered;
+  public long successes() {
+    return successes;
   }
 
   @Override
@@ -252,7 +252,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     void propose() {
       long serial = ++serials;
       ClusterSimulation.Command generated = ofMachine.commands().apply(random);
-      byte[] command = RecordingStateMachine.numbered(serial, generated.bytes());
+      byte[] command = RecordingStateMachine.withSerial(serial, generated.bytes());
       Completion completion =
           (result, failure) -> {
             // The outcome must be true even if the user has stopped waiting for it.
@@ -367,13 +367,13 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     }
 
     private void ended(@Nullable NodeException failure, BooleanSupplier success) {
-      // The answer of a dead process is lost.
+      // The response from a dead process is lost.
       if (ended || process == null || !process.isAlive()) {
         return;
       }
       if (failure == null) {
         served = success.getAsBoolean();
-        answered++;
+        successes++;
       } else if (failure instanceof NodeException.Refused refused) {
         guess(refused.refusal());
       } else {

@@ -45,7 +45,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
     this.lastIndex = machine.appliedIndex();
   }
 
-  static byte[] numbered(long serial, byte[] command) {
+  static byte[] withSerial(long serial, byte[] command) {
     return ByteBuffer.allocate(SERIAL_BYTES + command.length).putLong(serial).put(command).array();
   }
 

@@ -40,7 +40,7 @@ final class Simulation {
       long items,
       long nanos,
       int elections,
-      long answered,
+      long successes,
       long unknown,
       long looks,
       boolean decided,
@@ -120,7 +120,7 @@ final class Simulation {
         scheduler.done(),
         scheduler.now(),
         checker.elections(),
-        workload.answered(),
+        workload.successes(),
         workload.unknown(),
         checker.looks(),
         workload.isDecided(),
@@ -128,7 +128,7 @@ final class Simulation {
         coverage.counts());
   }
 
-  /// A second, shorter run with the same founders and faults, whose members do not change.
+  /// A second, shorter run with the same initial members and faults, and no membership changes.
   private void runRestored(SystemUnderTest restored) {
     RunPlan shorter = plan.horizon(plan.horizon() / 4).without(FaultKind.CHANGES);
     Outcome outcome = new Simulation(shorter, restored).run();
@@ -143,7 +143,7 @@ final class Simulation {
     faultInjector.begin();
     scheduler.runUntil(plan.horizon() * parameters.electionTimeout());
     faultInjector.end();
-    // Membership changes under way are decided before any machine is left broken for good.
+    // Membership changes in flight are decided before any machine is left permanently broken.
     scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
     healing = true;
     requireProgressWhileFaultsPersist();
@@ -244,7 +244,7 @@ final class Simulation {
 
   /// Once no node is behind, entries older than the newest snapshot and the retained ones are
   /// deleted, or will be with the next snapshot. A node that was interrupted needs one more
-  /// snapshot for that, so clients go on meanwhile.
+  /// snapshot for that, so clients keep running in the meantime.
   private void awaitShortLogs() {
     long often = parameters.snapshots().policy().maxEntries();
     long end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();

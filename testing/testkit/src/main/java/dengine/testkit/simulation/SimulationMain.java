@@ -143,8 +143,8 @@ public final class SimulationMain {
     }
   }
 
-  /// Each planted bug must be found; says after how many seeds, by what it does to users or states,
-  /// and with promises compared with the platter.
+  /// Checks that every injected bug is found. Prints how many seeds that took, both by its effects
+  /// on clients or states and with disk checks.
   private boolean hunt() throws InterruptedException {
     RunPlan harmless = plan.with(PlantedBug.ONLY_THE_WRAPPING);
     Optional<SimulationBatch.Failure> wrapping = campaign(harmless);

@@ -99,7 +99,7 @@ final class EveryNodeServesTest {
     }
   }
 
-  /// Each count that was confirmed is there, and none that was refused.
+  /// Every acknowledged increment is present, and no rejected one is.
   @Test
   @Tag("slow")
   void nothingIsLostOrDoneTwiceWhileLeadersDie() throws Exception {

@@ -75,8 +75,8 @@ final class LockTrapsTest {
             new Class<?>[] {type},
             (unused, called, arguments) -> {
               try {
-                Object answer = called.invoke(real, arguments);
-                return called.getName().equals(method) ? change.apply(answer) : answer;
+                Object result = called.invoke(real, arguments);
+                return called.getName().equals(method) ? change.apply(result) : result;
               } catch (InvocationTargetException e) {
                 throw e.getCause();
               }
@@ -87,7 +87,7 @@ final class LockTrapsTest {
     return InterceptedClient.of(
         real,
         method,
-        call -> call.get().whenComplete((answer, failure) -> calls.incrementAndGet()));
+        call -> call.get().whenComplete((result, failure) -> calls.incrementAndGet()));
   }
 
   private Client withAsync(String method, Function<Object, Object> change) {
@@ -134,9 +134,9 @@ final class LockTrapsTest {
     Client failingOnce =
         withAsync(
             "replace",
-            answer ->
+            result ->
                 renewals.incrementAndGet() > 1
-                    ? answer
+                    ? result
                     : new CompletableFuture<Swap>().orTimeout(50, TimeUnit.MILLISECONDS));
 
     try (Holding held = lock(failingOnce).withTimeToLive(Duration.ofSeconds(6)).lock()) {
@@ -159,11 +159,11 @@ final class LockTrapsTest {
         new Leases(
             withAsync(
                     "lease",
-                    answer -> ((CompletableFuture<?>) answer).thenCompose(unused -> granted))
+                    result -> ((CompletableFuture<?>) result).thenCompose(unused -> granted))
                 .async());
-    Client unanswered = withAsync("lease", unused -> new CompletableFuture<>());
+    Client unresponsive = withAsync("lease", unused -> new CompletableFuture<>());
     KeptLease lease =
-        KeptLease.of(changing(Client.class, unanswered, "leases", unused -> leases), id);
+        KeptLease.of(changing(Client.class, unresponsive, "leases", unused -> leases), id);
     CountDownLatch lost = new CountDownLatch(1);
     lease.onLost(lost::countDown);
     lost.await();

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients of the original ask any node who leads when they `refresh`, and do not repeat a call
-/// that this leader refuses.
+/// Clients of the original ask any node for the leader when they `refresh`, and do not retry a call
+/// that this leader rejects.
 @Timeout(120)
 final class NamedLeaderTest {
 
@@ -30,7 +30,7 @@ final class NamedLeaderTest {
       int next = old % 3 + 1;
       EmbeddedEngine follower = cluster.engine(next % 3 + 1);
       Set<Integer> all = Set.copyOf(cluster.nodes());
-      // The follower hears of the new leader this long before its answer lets that commit.
+      // The follower learns of the new leader this long before its response lets the leader commit.
       cluster.network().between(all, all, new MemoryNetwork.Condition(false, 0, ONE_WAY, ONE_WAY));
 
       CompletableFuture<Void> transfer =

@@ -65,12 +65,12 @@ final class RangesTest {
     withEachClient(
         client -> {
           KeyRange keys = KeyRange.of("kb", "kd");
-          try (Watch present = client.watchRange(keys)) {
+          try (Watch current = client.watchRange(keys)) {
             long revision = putAll(client, "a", "ka", "kb", "kc/1", "kd", "z");
 
             assertThat(client.deleteRange(KeyRange.prefix("k"))).isEqualTo(4);
 
-            assertThat(next(present, 4)).containsExactly("kb", "kc/1", "kb", "kc/1");
+            assertThat(next(current, 4)).containsExactly("kb", "kc/1", "kb", "kc/1");
             try (Watch past =
                 client.watchRange(
                     KeyRange.from(Bytes.of("kd")), WatchOptions.DEFAULT.from(revision))) {

@@ -30,14 +30,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Recipes when answers are lost, threads are interrupted, and histories are short.
+/// Tests recipes when responses are lost, threads are interrupted, and histories are short.
 @Timeout(60)
 @Tag("slow")
 final class RecipeFaultsTest {
 
   @TempDir Path directory;
 
-  /// Passes calls on; the answer to the first `lost` calls of this method is lost.
+  /// Forwards calls, but loses the responses to the first `lost` calls of this method.
   private static Client losing(Client real, String method, int lost, AtomicInteger calls) {
     return (Client)
         Proxy.newProxyInstance(
@@ -45,11 +45,11 @@ final class RecipeFaultsTest {
             new Class<?>[] {Client.class},
             (unused, called, arguments) -> {
               try {
-                Object answer = called.invoke(real, arguments);
+                Object result = called.invoke(real, arguments);
                 if (called.getName().equals(method) && calls.incrementAndGet() <= lost) {
-                  throw new OutcomeUnknownException("the answer was lost");
+                  throw new OutcomeUnknownException("the response was lost");
                 }
-                return answer;
+                return result;
               } catch (InvocationTargetException e) {
                 throw e.getCause();
               }
@@ -75,7 +75,7 @@ final class RecipeFaultsTest {
       try {
         assertThat(down.get(3, TimeUnit.SECONDS)).isFalse();
       } catch (java.util.concurrent.TimeoutException e) {
-        throw new AssertionError("await(100 ms) goes on after 3 s; reads so far: " + gets);
+        throw new AssertionError("await(100 ms) is still waiting after 3 s; reads so far: " + gets);
       } finally {
         cluster.engine(1).client().delete("/barriers/b");
       }
@@ -206,7 +206,7 @@ final class RecipeFaultsTest {
       cluster.awaitLeader();
       Client real = cluster.engine(1).client();
       AtomicInteger joins = new AtomicInteger();
-      Client refusing =
+      Client rejecting =
           before(
               real,
               "putIfAbsent",
@@ -217,7 +217,7 @@ final class RecipeFaultsTest {
               });
       Client losing =
           before(
-              refusing,
+              rejecting,
               "scan",
               () -> {
                 if (joins.get() == 1) {

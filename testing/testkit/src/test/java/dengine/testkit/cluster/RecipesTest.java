@@ -167,12 +167,12 @@ final class RecipesTest {
     }
   }
 
-  /// A holder may lose the lock while leaders die, but never believes to have it beside another
-  /// one.
+  /// A holder may lose the lock while leaders die, but two holders never believe that they have it
+  /// at the same time.
   @Test
   @Tag("slow")
   void noTwoBelieveToHoldALockWhileLeadersDie() throws Exception {
-    AtomicReference<Holding> present = new AtomicReference<>();
+    AtomicReference<Holding> current = new AtomicReference<>();
     AtomicInteger turns = new AtomicInteger();
     AtomicBoolean ended = new AtomicBoolean();
     List<Future<?>> work = new ArrayList<>();
@@ -182,7 +182,7 @@ final class RecipesTest {
           threads.submit(
               () -> {
                 while (!ended.get()) {
-                  takeTurn(node, present, turns);
+                  takeTurn(node, current, turns);
                 }
               }));
     }
@@ -201,14 +201,14 @@ final class RecipesTest {
     }
   }
 
-  private void takeTurn(int node, AtomicReference<Holding> present, AtomicInteger turns) {
+  private void takeTurn(int node, AtomicReference<Holding> current, AtomicInteger turns) {
     try (Holding held = DistributedLock.of(on(node), "l").withTimeToLive(SHORT).lock()) {
-      Holding before = present.getAndSet(held);
+      Holding before = current.getAndSet(held);
       assertThat(before == null || !before.isHeld() || !held.isHeld())
           .as("%s and %s", before, held)
           .isTrue();
       turns.incrementAndGet();
-      present.compareAndSet(held, null);
+      current.compareAndSet(held, null);
     } catch (DEngineException | IllegalStateException down) {
       Cluster.await("the node to start again", () -> cluster.isRunning(node));
     }
@@ -328,7 +328,7 @@ final class RecipesTest {
       second.close();
       assertThat(registry.instances("billing")).containsExactly(one);
       first.close();
-      on(1).put("/services/billing/c", "10.0.0.3:80"); // by a program without this class
+      on(1).put("/services/billing/c", "10.0.0.3:80"); // by an application without this class
       assertThat(registry.instances("billing"))
           .containsExactly(new ServiceInstance("c", "10.0.0.3:80"));
     }

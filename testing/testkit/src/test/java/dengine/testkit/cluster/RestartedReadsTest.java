@@ -64,8 +64,8 @@ final class RestartedReadsTest {
   }
 
   /// Returns false, without a read, if the snapshot happens not to cover the log.
-  private static boolean readsAlone(Path folder) {
-    try (Cluster cluster = Cluster.of(3).start(folder)) {
+  private static boolean readsAlone(Path dataDirectory) {
+    try (Cluster cluster = Cluster.of(3).start(dataDirectory)) {
       IdempotentCalls.overwrite(cluster, KEY.text(), 1);
       Cluster.await("the key on node 1", () -> read(cluster.engine(1).client()).isPresent());
       cluster.isolate(1);

@@ -50,7 +50,7 @@ class RottenSnapshotTest {
       cluster.awaitConvergence();
       assertThat(cluster.leader()).contains(leader);
       cluster.engine(leader).admin().createSnapshot();
-      damage(leader, suffix);
+      corrupt(leader, suffix);
 
       cluster
           .network()
@@ -63,7 +63,7 @@ class RottenSnapshotTest {
     }
   }
 
-  private void damage(int node, String suffix) throws IOException {
+  private void corrupt(int node, String suffix) throws IOException {
     Path snapshot;
     try (Stream<Path> files = Files.list(directory.resolve("node-" + node))) {
       snapshot = files.filter(file -> file.toString().endsWith(suffix)).findFirst().orElseThrow();

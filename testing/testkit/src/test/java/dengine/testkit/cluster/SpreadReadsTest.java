@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Linearizable reads that follower servers answer.
+/// Tests linearizable reads that followers serve.
 @Timeout(120)
 @Tag("slow")
 final class SpreadReadsTest {
@@ -35,7 +35,7 @@ final class SpreadReadsTest {
       cluster.isolate(cut);
 
       Cluster.await(
-          "a read that the follower has tried to answer",
+          "a read that the follower has tried to serve",
           () -> {
             readOwnWrites(client);
             return follower.failedCalls().unavailable() > before;

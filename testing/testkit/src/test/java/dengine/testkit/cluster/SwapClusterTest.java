@@ -120,14 +120,14 @@ class SwapClusterTest {
 
         cluster.crash(leader);
 
-        assertThat(inFlight).as("answered, or ended by its node's death").isDone();
+        assertThat(inFlight).as("completed, or ended by its node's death").isDone();
         Optional<String> after = value(cluster);
         assertThat(after).isIn(before, Optional.of(value));
         if (!inFlight.isCompletedExceptionally()) {
           assertThat(after).as("it was acknowledged").contains(value);
         }
         assertThat(swap(cluster, after, "chain-" + round)).isTrue();
-        assertThat(swap(cluster, after, "nobody's")).as("the chain went on").isFalse();
+        assertThat(swap(cluster, after, "nobody's")).as("the chain continued").isFalse();
         cluster.start(leader);
       }
       assertThat(text(cluster)).isEqualTo("chain-2");

@@ -88,11 +88,11 @@ final class PlantedMachineMistakesTest {
   Stream<DynamicTest> everyMistakeIsFoundByItsRule() {
     return FOUND_BY.entrySet().stream()
         .map(
-            planted ->
+            injected ->
                 DynamicTest.dynamicTest(
-                    planted.getKey().name(),
+                    injected.getKey().name(),
                     () ->
-                        assertThat(breaks(planted.getValue(), new Subject(planted.getKey(), true)))
+                        assertThat(breaks(injected.getValue(), new Subject(injected.getKey(), true)))
                             .isTrue()));
   }
 

@@ -110,7 +110,7 @@ final class PlantedStorageMistakesTest {
 
     @Override
     public void damage(RandomGenerator random) {
-      disk.damaged = random.nextInt(disk.records.size());
+      disk.corruptRecord = random.nextInt(disk.records.size());
     }
 
     @Override
@@ -132,14 +132,14 @@ final class PlantedStorageMistakesTest {
   Stream<DynamicTest> everyMistakeIsFoundByItsRule() {
     return FOUND_BY.entrySet().stream()
         .map(
-            planted ->
+            injected ->
                 DynamicTest.dynamicTest(
-                    planted.getKey().name(),
+                    injected.getKey().name(),
                     () ->
                         assertThat(
                                 Broken.rule(
-                                    planted.getValue(),
-                                    StorageEngineConformance.of(new Subject(planted.getKey()))))
+                                    injected.getValue(),
+                                    StorageEngineConformance.of(new Subject(injected.getKey()))))
                             .isTrue()));
   }
 

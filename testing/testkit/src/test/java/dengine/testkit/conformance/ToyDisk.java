@@ -19,7 +19,7 @@ final class ToyDisk {
 
   record Established(Identity identity, long incarnation) implements Happening {}
 
-  record Founded(Membership founders) implements Happening {}
+  record Founded(Membership initialMembers) implements Happening {}
 
   record Changed(Persist change) implements Happening {}
 
@@ -35,7 +35,7 @@ final class ToyDisk {
 
   final List<Happening> records = new ArrayList<>();
   int durable;
-  int damaged = -1;
+  int corruptRecord = -1;
   boolean failsNext;
   boolean inUse;
 
@@ -61,7 +61,7 @@ final class ToyDisk {
   private void maybeFail(String what) {
     if (failsNext) {
       failsNext = false;
-      throw new StorageException.IoFailure(what, PATH, new IOException("planted"));
+      throw new StorageException.IoFailure(what, PATH, new IOException("injected"));
     }
   }
 }

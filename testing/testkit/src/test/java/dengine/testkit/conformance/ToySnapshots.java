@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// The snapshots of a [ToyStorage].
 final class ToySnapshots implements SnapshotStore {
 
-  private static final long ROOM = 1L << 40;
+  private static final long CAPACITY_BYTES = 1L << 40;
 
   private final ToyStorage storage;
   private final List<ToyDisk.Finished> finished = new ArrayList<>();
@@ -160,14 +160,14 @@ final class ToySnapshots implements SnapshotStore {
 
   @Override
   public Receiving receive(Snapshot wanted) {
-    if (wanted.bytes() > ROOM && !wrong(Mistake.PROMISES_ROOM)) {
+    if (wanted.bytes() > CAPACITY_BYTES && !wrong(Mistake.PROMISES_ROOM)) {
       throw new StorageException.DiskFull(ToyDisk.PATH, wanted.bytes(), new IOException("full"));
     }
     ToyDisk.Arriving before = partial;
-    boolean goesOn =
+    boolean resumes =
         (before != null && before.wanted().equals(wanted)) || wrong(Mistake.MIXES_TRANSFERS);
     ByteArrayOutputStream got = new ByteArrayOutputStream();
-    if (before != null && goesOn && !wrong(Mistake.BEGINS_TRANSFERS_ANEW)) {
+    if (before != null && resumes && !wrong(Mistake.BEGINS_TRANSFERS_ANEW)) {
       got.writeBytes(before.bytes());
     }
     partial = null;

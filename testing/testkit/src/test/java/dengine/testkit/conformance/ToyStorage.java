@@ -68,7 +68,7 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
   private volatile ExpectedLogState log = ExpectedLogState.NEW;
   private Optional<Identity> identity = Optional.empty();
   private long incarnation;
-  private Optional<Membership> founders = Optional.empty();
+  private Optional<Membership> initialMembers = Optional.empty();
   private @Nullable StorageException failure;
 
   ToyStorage(ToyDisk disk, Identity expected, Mistake mistake) {
@@ -77,12 +77,12 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     if (disk.inUse && mistake != Mistake.TAKES_NO_LOCK) {
       throw new StorageException.Locked(ToyDisk.PATH);
     }
-    if (disk.damaged >= 0 && mistake != Mistake.SERVES_DAMAGE) {
-      throw new StorageException.Corrupt(ToyDisk.PATH, disk.damaged, "planted");
+    if (disk.corruptRecord >= 0 && mistake != Mistake.SERVES_DAMAGE) {
+      throw new StorageException.Corrupt(ToyDisk.PATH, disk.corruptRecord, "injected");
     }
     snapshots = new ToySnapshots(this);
     for (int i = 0; i < disk.records.size(); i++) {
-      replay(disk.records.get(i), i == disk.damaged);
+      replay(disk.records.get(i), i == disk.corruptRecord);
     }
     if (mistake == Mistake.TAKES_WHOEVER_OPENS) {
       identity = Optional.of(expected);
@@ -97,17 +97,17 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     recovered = found();
   }
 
-  private void replay(ToyDisk.Happening record, boolean damaged) {
+  private void replay(ToyDisk.Happening record, boolean corrupt) {
     switch (record) {
       case ToyDisk.Established(Identity id, long number) -> {
         identity = Optional.of(id);
         incarnation = mistake == Mistake.DRAWS_INCARNATIONS_ANEW ? number + 1 : number;
       }
       case ToyDisk.Founded(Membership members) ->
-          founders = mistake == Mistake.FORGETS_FOUNDERS ? Optional.empty() : Optional.of(members);
+          initialMembers = mistake == Mistake.FORGETS_FOUNDERS ? Optional.empty() : Optional.of(members);
       case ToyDisk.Changed(Persist change) -> {
         boolean ignored = mistake == Mistake.FORGETS_RESETS && change.reset().isPresent();
-        if (!damaged && !ignored) {
+        if (!corrupt && !ignored) {
           log = log.after(change);
         }
       }
@@ -265,7 +265,7 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
 
   @Override
   public Optional<Membership> founders() {
-    return founders;
+    return initialMembers;
   }
 
   @Override
@@ -281,7 +281,7 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
   @Override
   public void found(Membership members) {
     write(new ToyDisk.Founded(members), true);
-    founders = Optional.of(members);
+    initialMembers = Optional.of(members);
   }
 
   @Override

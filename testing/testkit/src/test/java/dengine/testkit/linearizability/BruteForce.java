@@ -58,7 +58,7 @@ final class BruteForce {
     return true;
   }
 
-  /// Carries the call out; whether the answer is what the store would have said.
+  /// Applies the call, and returns whether its response is what the store would have returned.
   private static boolean explains(Operation operation, Map<Bytes, Bytes> store) {
     return switch (operation.call()) {
       case Call.Put put -> {
@@ -81,13 +81,13 @@ final class BruteForce {
           !(operation.answer() instanceof Answer.Found found)
               || same(store, get.key(), found.record());
       case Call.GetMany many -> {
-        boolean right = true;
+        boolean correct = true;
         if (operation.answer() instanceof Answer.FoundMany found) {
           for (int i = 0; i < many.keys().size(); i++) {
-            right &= same(store, many.keys().get(i), found.records().get(i));
+            correct &= same(store, many.keys().get(i), found.records().get(i));
           }
         }
-        yield right;
+        yield correct;
       }
       case Call.Scan scan -> {
         Map<Bytes, Bytes> expected = new HashMap<>(store);

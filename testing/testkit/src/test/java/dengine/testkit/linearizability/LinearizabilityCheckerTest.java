@@ -40,13 +40,13 @@ class LinearizabilityCheckerTest {
   }
 
   private void agreesWithBruteForce(RandomHistory shape, int rounds) {
-    int right = 0;
+    int validHistories = 0;
     int wrong = 0;
     for (int round = 0; round < rounds; round++) {
       RandomGenerator random = new Random(SEED + round);
       List<Operation> history = shape.make(random);
-      for (int damages = round % 4; damages > 0; damages--) {
-        history = shape.damaged(history, random);
+      for (int corruptions = round % 4; corruptions > 0; corruptions--) {
+        history = shape.corrupted(history, random);
       }
 
       boolean expected = BruteForce.linearizable(history);
@@ -56,10 +56,10 @@ class LinearizabilityCheckerTest {
           .as("seed %d round %d: %s on %s", SEED, round, verdict, history)
           .isEqualTo(expected);
       assertThat(verdict).isNotInstanceOf(Verdict.Undecided.class);
-      right += expected ? 1 : 0;
+      validHistories += expected ? 1 : 0;
       wrong += expected ? 0 : 1;
     }
-    assertThat(right).as("right histories, seed %d", SEED).isGreaterThan(rounds / 10);
+    assertThat(validHistories).as("valid histories, seed %d", SEED).isGreaterThan(rounds / 10);
     assertThat(wrong).as("wrong histories, seed %d", SEED).isGreaterThan(rounds / 50);
   }
 
@@ -68,7 +68,7 @@ class LinearizabilityCheckerTest {
     RandomHistory shape = new RandomHistory(3, 8, 2, 0, 0.1, true);
     for (int round = 0; round < 3_000; round++) {
       RandomGenerator random = new Random(SEED + round);
-      List<Operation> history = shape.damaged(shape.make(random), random);
+      List<Operation> history = shape.corrupted(shape.make(random), random);
 
       boolean expected = BruteForce.linearizable(history);
       Verdict verdict = checker.check(history);

@@ -22,7 +22,7 @@ class PlantedViolationsTest {
   void aStaleRead() {
     now(put(K, "a"), new Answer.Written(1));
     now(put(K, "b"), new Answer.Written(2));
-    right(new Call.Get(K), found(K, "b", 1, 2, 2));
+    validForBoth(new Call.Get(K), found(K, "b", 1, 2, 2));
 
     wrongForBoth(new Call.Get(K), found(K, "a", 1, 1, 1));
   }
@@ -34,7 +34,7 @@ class PlantedViolationsTest {
     now(put(K, "a"), new Answer.Written(1));
     during(put(K, "b"), new Answer.Written(2));
     now(new Call.Get(K), found(K, "b", 1, 2, 2));
-    right(new Call.Get(K), found(K, "b", 1, 2, 2));
+    validForBoth(new Call.Get(K), found(K, "b", 1, 2, 2));
 
     wrongForBoth(new Call.Get(K), found(K, "a", 1, 1, 1));
   }
@@ -42,7 +42,7 @@ class PlantedViolationsTest {
   @Test
   void aLostUpdate() {
     now(put(K, "a"), new Answer.Written(1));
-    right(new Call.Get(K), found(K, "a", 1, 1, 1));
+    validForBoth(new Call.Get(K), found(K, "a", 1, 1, 1));
 
     wrongForBoth(new Call.Get(K), new Answer.Found(Optional.empty()));
   }
@@ -60,7 +60,7 @@ class PlantedViolationsTest {
     now(put(K, "a"), new Answer.Unknown());
     now(new Call.Get(K), found(K, "a", 1, 1, 1));
     now(put(K, "b"), new Answer.Written(2));
-    right(new Call.Get(K), found(K, "b", 1, 2, 2));
+    validForBoth(new Call.Get(K), found(K, "b", 1, 2, 2));
 
     wrongForBoth(new Call.Get(K), found(K, "a", 1, 3, 3));
   }
@@ -69,7 +69,7 @@ class PlantedViolationsTest {
   void twoSwapsOfTheSameValueThatBothSucceed() {
     now(put(K, "a"), new Answer.Written(1));
     now(swap(K, "a", "b"), new Answer.Swapped(true, 2));
-    right(swap(K, "a", "c"), new Answer.Swapped(false, 3));
+    validForBoth(swap(K, "a", "c"), new Answer.Swapped(false, 3));
 
     wrongForBoth(swap(K, "a", "c"), new Answer.Swapped(true, 3));
   }
@@ -77,7 +77,7 @@ class PlantedViolationsTest {
   @Test
   void aSwapThatIsRefusedWithoutReason() {
     now(put(K, "a"), new Answer.Written(1));
-    right(swap(K, "a", "b"), new Answer.Swapped(true, 2));
+    validForBoth(swap(K, "a", "b"), new Answer.Swapped(true, 2));
 
     wrongForBoth(swap(K, "a", "c"), new Answer.Swapped(false, 2));
   }
@@ -92,7 +92,7 @@ class PlantedViolationsTest {
   @Test
   void aRejectedWriteThatHappened() {
     now(put(K, "a"), new Answer.Rejected());
-    right(new Call.Get(K), new Answer.Found(Optional.empty()));
+    validForBoth(new Call.Get(K), new Answer.Found(Optional.empty()));
 
     wrongForBoth(new Call.Get(K), found(K, "a", 1, 1, 1));
   }
@@ -101,14 +101,14 @@ class PlantedViolationsTest {
   void aDeletedKeyThatComesBack() {
     now(put(K, "a"), new Answer.Written(1));
     now(new Call.Delete(K), new Answer.Written(2));
-    right(new Call.Get(K), new Answer.Found(Optional.empty()));
+    validForBoth(new Call.Get(K), new Answer.Found(Optional.empty()));
 
     wrongForBoth(new Call.Get(K), found(K, "a", 1, 1, 1));
   }
 
   @Test
   void readsOfSeveralKeysThatDisagreeAboutTheOrder() {
-    // All at the same time: each key alone looks right, but no reader can have seen both.
+    // All at the same time: each key alone looks valid, but no reader can have seen both.
     during(put(K, "a"), new Answer.Written(1));
     during(put(L, "b"), new Answer.Written(2));
     Call both = new Call.GetMany(List.of(K, L));
@@ -129,8 +129,8 @@ class PlantedViolationsTest {
     now(put(K, "a"), new Answer.Written(1));
     Call all = new Call.Scan(Bytes.EMPTY);
     KeyValue a = record(K, "a", 1, 1, 1);
-    right(all, new Answer.Scanned(1, List.of(a), Optional.empty()));
-    right(all, new Answer.Scanned(1, List.of(), Optional.of(K)));
+    validForBoth(all, new Answer.Scanned(1, List.of(a), Optional.empty()));
+    validForBoth(all, new Answer.Scanned(1, List.of(), Optional.of(K)));
 
     wrongForBoth(all, new Answer.Scanned(1, List.of(), Optional.empty()));
   }
@@ -152,9 +152,9 @@ class PlantedViolationsTest {
 
     for (KeyValue wrong :
         List.of(record(K, "b", 2, 2, 1), record(K, "b", 1, 2, 3), record(K, "b", 1, 1, 1))) {
-      List<Operation> damaged =
+      List<Operation> corrupted =
           Lies.with(history, at(new Call.Get(K), new Answer.Found(Optional.of(wrong))));
-      assertThat(RevisionOrderChecker.check(damaged)).isInstanceOf(Verdict.Violation.class);
+      assertThat(RevisionOrderChecker.check(corrupted)).isInstanceOf(Verdict.Violation.class);
     }
   }
 
@@ -190,7 +190,7 @@ class PlantedViolationsTest {
     assertThat(RevisionOrderChecker.check(wrong)).isInstanceOf(Verdict.Violation.class);
   }
 
-  private void right(Call call, Answer answer) {
+  private void validForBoth(Call call, Answer answer) {
     List<Operation> twin = Lies.with(history, at(call, answer));
     assertThat(new LinearizabilityChecker().check(twin)).isInstanceOf(Verdict.Valid.class);
     assertThat(RevisionOrderChecker.check(twin)).isInstanceOf(Verdict.Valid.class);
@@ -202,7 +202,7 @@ class PlantedViolationsTest {
     return history;
   }
 
-  /// A call that goes on until the end of the history.
+  /// A call that stays open until the end of the history.
   private void during(Call call, Answer answer) {
     history.add(new Operation(1, clock, 1_000_000, call, answer));
     clock += 10;

@@ -80,16 +80,16 @@ record RandomHistory(
             : value(random.nextInt(values)));
   }
 
-  /// The history with one answer to a get or a swap changed; the same if there is none.
-  List<Operation> damaged(List<Operation> history, RandomGenerator random) {
-    List<Operation> damaged = new ArrayList<>(history);
+  /// The history with one response to a get or a swap changed, or the same history if it has none.
+  List<Operation> corrupted(List<Operation> history, RandomGenerator random) {
+    List<Operation> corrupted = new ArrayList<>(history);
     int start = random.nextInt(history.size());
     for (int i = 0; i < history.size(); i++) {
       int index = (start + i) % history.size();
       Operation operation = history.get(index);
-      Optional<Answer> other = otherAnswer(operation.answer(), history, operation.call(), random);
+      Optional<Answer> other = otherResponse(operation.answer(), history, operation.call(), random);
       if (other.isPresent()) {
-        damaged.set(
+        corrupted.set(
             index,
             new Operation(
                 operation.client(),
@@ -97,13 +97,13 @@ record RandomHistory(
                 operation.returned(),
                 operation.call(),
                 other.get()));
-        return damaged;
+        return corrupted;
       }
     }
-    return damaged;
+    return corrupted;
   }
 
-  private static Optional<Answer> otherAnswer(
+  private static Optional<Answer> otherResponse(
       Answer answer, List<Operation> history, Call call, RandomGenerator random) {
     return switch (answer) {
       case Answer.Swapped swapped ->

@@ -35,7 +35,7 @@ class RevisionOrderCheckerTest {
     int flagged = 0;
     for (int round = 0; round < 6_000; round++) {
       RandomGenerator random = new Random(SEED + round);
-      List<Operation> history = shape.damaged(shape.make(random), random);
+      List<Operation> history = shape.corrupted(shape.make(random), random);
 
       Verdict verdict = RevisionOrderChecker.check(history);
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// A store that is right by construction: one operation after the other, each at a revision of its
-/// own.
+/// A store that is correct by construction: it runs one operation at a time, each at its own
+/// revision.
 final class SimulatedStore {
 
   private final TreeMap<Bytes, KeyValue> records = new TreeMap<>();
@@ -26,8 +26,8 @@ final class SimulatedStore {
         yield new Answer.Written(revision);
       }
       case Call.CompareAndSwap swap -> {
-        Optional<Bytes> present = find(swap.key()).map(KeyValue::value);
-        boolean succeeds = present.equals(swap.expected());
+        Optional<Bytes> current = find(swap.key()).map(KeyValue::value);
+        boolean succeeds = current.equals(swap.expected());
         if (succeeds) {
           store(swap.key(), swap.value());
         } else {

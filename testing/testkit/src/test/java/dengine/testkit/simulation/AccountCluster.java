@@ -260,7 +260,7 @@ final class AccountCluster implements SystemUnderTest.Workload {
   public void judge() {}
 
   @Override
-  public long answered() {
+  public long successes() {
     return deposits;
   }
 

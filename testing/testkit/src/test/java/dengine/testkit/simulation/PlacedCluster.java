@@ -145,7 +145,7 @@ final class PlacedCluster implements SystemUnderTest.Workload {
   }
 
   @Override
-  public long answered() {
+  public long successes() {
     return writes;
   }
 

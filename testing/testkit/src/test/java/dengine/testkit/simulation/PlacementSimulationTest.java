@@ -141,7 +141,7 @@ final class PlacementSimulationTest {
         2000,
         () ->
             cluster.simulated.ids().stream().anyMatch(id -> id > 1 && cluster.machine(id).leads()));
-    cluster.machine(1).goOn();
+    cluster.machine(1).resume();
     cluster.await(300, () -> cluster.leader() > 1);
   }
 
@@ -193,8 +193,8 @@ final class PlacementSimulationTest {
       var cluster = new PlacedCluster(TestSeed.get() + run, priorities);
       cluster.run(5000);
       cluster.machine(cluster.leader()).crash();
-      long before = cluster.answered();
-      total += cluster.await(3000, () -> cluster.answered() > before);
+      long before = cluster.successes();
+      total += cluster.await(3000, () -> cluster.successes() > before);
     }
     return total / runs;
   }

@@ -46,7 +46,7 @@ class PlantedBugTest {
     ENGINE.setLevel(null);
   }
 
-  /// By what it does to clients or to states, or else with promises compared with the platter.
+  /// A bug is found either by its effects on clients or states, or by a disk check.
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,

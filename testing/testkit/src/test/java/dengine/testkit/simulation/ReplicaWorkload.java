@@ -101,7 +101,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
   /// Whether the cluster was still empty when all nodes got the new release, so no hold applies.
   private boolean startsNew;
 
-  private long answered;
+  private long successes;
 
   /// @param upgrades whether releases change, rather than a state going wrong
   ReplicaWorkload(SimulatedCluster cluster, boolean upgrades, Bug bug) {
@@ -147,12 +147,12 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
               .start();
       machine.corrected = false;
       return new Running(node, machine);
-    } catch (StorageException.Inconsistent refused) {
-      if (String.valueOf(refused.getMessage()).startsWith("the cluster version is")) {
-        cluster.coverage().hit("rollback refused");
+    } catch (StorageException.Inconsistent rejected) {
+      if (String.valueOf(rejected.getMessage()).startsWith("the cluster version is")) {
+        cluster.coverage().hit("rollback rejected");
         releases.put(parts.id(), Release.NEW);
       }
-      throw refused;
+      throw rejected;
     }
   }
 
@@ -250,7 +250,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
                 cluster.parameters().deadline(),
                 (unused, failure) -> {
                   if (failure == null) {
-                    answered++;
+                    successes++;
                     onSuccess.run();
                   } else if (String.valueOf(failure.getMessage()).contains("cluster version")) {
                     cluster.coverage().hit("command held back");
@@ -297,7 +297,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
     }
   }
 
-  /// A node whose state has always been right is never blamed, and a held version does not rise.
+  /// A node whose state has always been correct is never blamed, and a held version does not rise.
   private void watch() {
     for (SimulatedMachine machine : cluster.machines().values()) {
       if (machine.running() instanceof Running running) {
@@ -378,7 +378,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
       }
       if (seconds > 60) {
         throw new Violation(
-            "not all nodes are upgraded, right and compared: "
+            "not all nodes are upgraded, correct and compared: "
                 + members()
                     .map(it -> it == null ? "down" : it.machine.fault + " " + it.node.replicas())
                     .toList());
@@ -405,7 +405,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
 
   private void correct(Predicate<Integer> nodes) {
     cluster.ids().stream().filter(nodes).forEach(corrected::add);
-    cluster.checker().check(victim != 0, cluster.anyone(random), "a dispute among right states");
+    cluster.checker().check(victim != 0, cluster.anyone(random), "a dispute among correct states");
     cluster.coverage().hit("dispute left to the operator");
     cluster.machines().values().stream()
         .filter(machine -> nodes.test(machine.id()))
@@ -430,8 +430,8 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
   }
 
   @Override
-  public long answered() {
-    return answered;
+  public long successes() {
+    return successes;
   }
 
   @Override

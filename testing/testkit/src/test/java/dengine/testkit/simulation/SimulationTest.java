@@ -43,22 +43,22 @@ class SimulationTest {
   @Tag("slow")
   void engineStaysRightUnderEveryFault() {
     long elections = 0;
-    long answered = 0;
+    long successes = 0;
     long looks = 0;
     int undecided = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
       Simulation.Outcome outcome = run(seed);
       elections += outcome.elections();
-      answered += outcome.answered();
+      successes += outcome.successes();
       looks += outcome.looks();
       undecided += outcome.decided() ? 0 : 1;
     }
     System.out.printf(
         "simulated %d seeds: %d elections, %d responses, %d disk checks%n",
-        SEEDS, elections, answered, looks);
+        SEEDS, elections, successes, looks);
     // A simulation in which nothing happens would pass too.
     assertThat(elections).isGreaterThan(2L * SEEDS);
-    assertThat(answered).isGreaterThan(100L * SEEDS);
+    assertThat(successes).isGreaterThan(100L * SEEDS);
     assertThat(looks).isGreaterThan(SEEDS);
     assertThat(undecided).isLessThanOrEqualTo(SEEDS / 50);
   }
@@ -86,7 +86,7 @@ class SimulationTest {
   @Test
   @Tag("slow")
   void membersThatTakeTurnsToCatchUpAreNotReportedAsStuck() {
-    assertThat(run(107).answered()).isPositive();
+    assertThat(run(107).successes()).isPositive();
   }
 
   private static Simulation.Outcome run(long seed) {

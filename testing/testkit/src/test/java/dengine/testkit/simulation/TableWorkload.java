@@ -43,7 +43,7 @@ final class TableWorkload implements SystemUnderTest.Workload {
   private final RandomGenerator random;
   private final RunParameters parameters;
   private boolean writing = true;
-  private long answered;
+  private long successes;
 
   TableWorkload(SimulatedCluster cluster) {
     this.cluster = cluster;
@@ -133,7 +133,7 @@ final class TableWorkload implements SystemUnderTest.Workload {
                   parameters.deadline(),
                   (unused, failure) -> {
                     if (failure == null) {
-                      answered++;
+                      successes++;
                       onSuccess.run();
                     }
                   }));
@@ -159,8 +159,8 @@ final class TableWorkload implements SystemUnderTest.Workload {
   public void judge() {}
 
   @Override
-  public long answered() {
-    return answered;
+  public long successes() {
+    return successes;
   }
 
   @Override

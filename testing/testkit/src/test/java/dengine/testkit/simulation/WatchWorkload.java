@@ -60,7 +60,7 @@ final class WatchWorkload implements SystemUnderTest.Workload, WatchedNode.Liste
   private long start = Long.MAX_VALUE;
 
   private long compactedThrough;
-  private long answered;
+  private long successes;
   private boolean isRunning = true;
 
   WatchWorkload(SimulatedCluster cluster, Bug bug) {
@@ -174,7 +174,7 @@ final class WatchWorkload implements SystemUnderTest.Workload, WatchedNode.Liste
                   .propose(
                       command,
                       cluster.parameters().deadline(),
-                      (unused, failure) -> answered += failure == null ? 1 : 0));
+                      (unused, failure) -> successes += failure == null ? 1 : 0));
     }
   }
 
@@ -190,10 +190,10 @@ final class WatchWorkload implements SystemUnderTest.Workload, WatchedNode.Liste
 
   @Override
   public boolean isServed() {
-    long before = answered;
+    long before = successes;
     write();
     pause();
-    return answered > before;
+    return successes > before;
   }
 
   private void pause() {
@@ -246,8 +246,8 @@ final class WatchWorkload implements SystemUnderTest.Workload, WatchedNode.Liste
   }
 
   @Override
-  public long answered() {
-    return answered;
+  public long successes() {
+    return successes;
   }
 
   @Override

@@ -23,7 +23,7 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
   private static final Pattern PART = Pattern.compile("part-.*\\.dat$");
   private static final int SECTOR = SimulatedDisk.SECTOR;
 
-  /// Damages a log, if there is a file for it.
+  /// Corrupts a log, if it has a file.
   public static Optional<DiskDamage> ofLog(SimulatedDisk disk, RandomGenerator random) {
     List<Path> logs = named(disk, LOG);
     return logs.size() < 3
@@ -94,9 +94,9 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
     }
   }
 
-  /// Whether an error names the file, and a place no later than the damage.
-  public boolean isNamedBy(StorageException refusal) {
-    return refusal instanceof StorageException.Corrupt corrupt
+  /// Whether an error names this file and an offset at or before the corruption.
+  public boolean isNamedBy(StorageException failure) {
+    return failure instanceof StorageException.Corrupt corrupt
         && corrupt.file().equals(file)
         && corrupt.offset() <= offset;
   }

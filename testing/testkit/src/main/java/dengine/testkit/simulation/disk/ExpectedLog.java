@@ -24,7 +24,7 @@ public final class ExpectedLog extends ForwardingStorage {
   private final LogModel synced;
 
   /// With what is not synced yet.
-  private final LogModel present;
+  private final LogModel current;
 
   private final ExpectedSnapshots snapshots;
   private final WatchedMeta watched;
@@ -39,7 +39,7 @@ public final class ExpectedLog extends ForwardingStorage {
   public ExpectedLog(StorageEngine engine) {
     super(engine);
     this.synced = LogModel.of(inner);
-    this.present = synced.copy();
+    this.current = synced.copy();
     this.snapshots = new ExpectedSnapshots(engine.snapshots());
     this.watched = new WatchedMeta(engine.meta());
   }
@@ -51,7 +51,7 @@ public final class ExpectedLog extends ForwardingStorage {
 
   /// What the node has written, synced or not.
   public LogModel image() {
-    return present;
+    return current;
   }
 
   /// What no power cut takes back.
@@ -59,10 +59,11 @@ public final class ExpectedLog extends ForwardingStorage {
     return synced;
   }
 
-  /// The configuration that counts after a restart: the last in the log, or that of the newest
-  /// snapshot, or the founders'. The snapshot of a restore does not count: it names no disks yet.
+  /// The configuration that applies after a restart: the last one in the log, or that of the newest
+  /// snapshot, or the initial one. The snapshot of a restore does not count, because it names no
+  /// disks yet.
   public Optional<Membership> lastMembership() {
-    return present
+    return current
         .lastMembership()
         .or(
             () ->
@@ -77,7 +78,7 @@ public final class ExpectedLog extends ForwardingStorage {
   /// Every configuration that the node knows.
   public List<Membership> configurations() {
     List<Membership> all = new ArrayList<>();
-    present.memberships().forEach(entry -> all.add(Membership.decode(entry.payload())));
+    current.memberships().forEach(entry -> all.add(Membership.decode(entry.payload())));
     snapshots.list().forEach(snapshot -> all.add(snapshot.point().membership()));
     meta().founders().ifPresent(all::add);
     return all;
@@ -88,15 +89,15 @@ public final class ExpectedLog extends ForwardingStorage {
     return watched;
   }
 
-  /// Calls back when the cluster is founded.
-  public void whenFounded(Consumer<Membership> callback) {
-    watched.founded = callback;
+  /// Calls back when the cluster is bootstrapped.
+  public void whenBootstrapped(Consumer<Membership> callback) {
+    watched.onBootstrap = callback;
     meta().founders().ifPresent(callback); // perhaps it died before it could say so
   }
 
   private static final class WatchedMeta implements MetaStore {
     private final MetaStore inner;
-    private Consumer<Membership> founded = unused -> {};
+    private Consumer<Membership> onBootstrap = unused -> {};
 
     WatchedMeta(MetaStore inner) {
       this.inner = inner;
@@ -133,9 +134,9 @@ public final class ExpectedLog extends ForwardingStorage {
     }
 
     @Override
-    public void found(Membership founders) {
-      inner.found(founders);
-      founded.accept(founders);
+    public void found(Membership initialMembers) {
+      inner.found(initialMembers);
+      onBootstrap.accept(initialMembers);
     }
 
     @Override
@@ -186,13 +187,13 @@ public final class ExpectedLog extends ForwardingStorage {
 
   /// How many entries came after the newest snapshot.
   public long sinceSnapshot() {
-    return present.lastIndex() - snapshots.newest(present.lastIndex());
+    return current.lastIndex() - snapshots.newest(current.lastIndex());
   }
 
   /// How many bytes of entries a log on disk still has that are so far before the newest snapshot.
   public long bytesBefore(LogStore found, long entries) {
     LogModel there = LogModel.of(found);
-    long end = snapshots.newest(present.lastIndex()) - entries;
+    long end = snapshots.newest(current.lastIndex()) - entries;
     long bytes = 0;
     for (long index = there.base().index() + 1; index <= end; index++) {
       bytes += there.entry(index).map(entry -> entry.payload().length).orElse(0);
@@ -234,7 +235,7 @@ public final class ExpectedLog extends ForwardingStorage {
   public void append(List<Effect.Persist> changes) {
     unsynced.addAll(changes);
     inner.append(changes);
-    changes.forEach(present::apply);
+    changes.forEach(current::apply);
     written = unsynced.size();
   }
 
@@ -254,6 +255,6 @@ public final class ExpectedLog extends ForwardingStorage {
 
   /// The entry at an index, if it was written in this life or found at its beginning.
   Optional<Entry> entry(long index) {
-    return present.entry(index);
+    return current.entry(index);
   }
 }

@@ -31,7 +31,7 @@ public final class ExpectedSnapshots implements SnapshotStore {
   /// there, and what was being finished may be done.
   private final Set<Position> possible = new HashSet<>();
 
-  /// One that is older may have been damaged when this node started.
+  /// An older snapshot may already have been corrupt when this node started.
   private final long newestAtStart;
 
   private final Set<Reading> open = new HashSet<>();

@@ -83,7 +83,8 @@ public final class FaultInjector {
       case PAUSE -> machine.pause(random.nextLong(3 * timeout));
       case SUSPEND -> machine.suspend(random.nextLong(6 * timeout));
       case MOVE_MACHINE -> {
-        // As when a virtual machine is moved: when it goes on, it has heard of nothing.
+        // Like a migrated virtual machine: when it resumes, it has received nothing in the
+        // meantime.
         network.isolate(id, ids);
         machine.pause(random.nextLong(6 * timeout));
       }
@@ -91,7 +92,7 @@ public final class FaultInjector {
       case CRASH_AT_DISK -> crashAtDisk(machine, random);
       case CRASH_AT_WORD -> crashAtWord(machine, random);
       case FAIL_DISK -> failDisk(machine, random);
-      case DAMAGE_DISK -> damageDisk(machine);
+      case DAMAGE_DISK -> corruptDisk(machine);
       case SPLIT -> network.split(ids);
       case TATTER -> network.tatter(ids);
       case ISOLATE -> network.isolate(id, ids);
@@ -99,7 +100,7 @@ public final class FaultInjector {
       case DEAF -> ids.forEach(other -> network.cut(other, id));
       case RESET -> network.reset(id, anyone(random).id());
       case CLOG -> network.clog(id, anyone(random).id(), random.nextLong(4 * timeout));
-      case LATE_ANSWERS -> lateAnswers(id, random);
+      case LATE_ANSWERS -> delayResponses(id, random);
       case JUMP_CLOCK -> machine.jumpClock(random.nextLong(-3_600_000, 3_600_000));
       case CUT_CLIENTS -> workload.cut(machine, random.nextLong(30 * timeout));
       case RESET_CLIENTS -> workload.reset(machine);
@@ -146,9 +147,9 @@ public final class FaultInjector {
     }
   }
 
-  private static void damageDisk(SimulatedMachine machine) {
+  private static void corruptDisk(SimulatedMachine machine) {
     machine.crash();
-    machine.disk().damage();
+    machine.disk().corruptLog();
   }
 
   private void crashAll(RandomGenerator random) {
@@ -171,9 +172,9 @@ public final class FaultInjector {
     }
   }
 
-  /// Delays what a node receives, then cuts off what it sends: late answers must not make a leader
-  /// believe that it still has followers.
-  private void lateAnswers(int id, RandomGenerator random) {
+  /// Delays what a node receives, then cuts off what it sends: late responses must not make a
+  /// leader believe that it still has followers.
+  private void delayResponses(int id, RandomGenerator random) {
     long timeout = parameters.electionTimeout();
     long late = timeout / 2 + random.nextLong(2 * timeout);
     for (int other : cluster.ids()) {
@@ -216,7 +217,7 @@ public final class FaultInjector {
     return cluster.anyone(random);
   }
 
-  /// Planted bugs that show when a node starts on another disk than it had.
+  /// Injected bugs that appear when a node restarts on a different disk.
   private void exchangeDisk(SimulatedMachine machine, RandomGenerator random) {
     PlantedBug bug = cluster.plan().bug();
     if (bug == PlantedBug.DISK_FROM_THE_PAST) {

@@ -144,7 +144,7 @@ public final class MembershipOperators {
 
   /// The machine gets another address, and its node is started again there.
   private void moveAway(SimulatedMachine machine, RandomGenerator random) {
-    if (!cluster.checker().memberships().isFounded() || !machine.takesPart()) {
+    if (!cluster.checker().memberships().isBootstrapped() || !machine.takesPart()) {
       return;
     }
     machine.crash();
@@ -240,11 +240,11 @@ public final class MembershipOperators {
   }
 
   /// Whether it has many voters, if any, and nothing is about to change that.
-  private static boolean isPlain(Membership present) {
-    return present.voters().isEmpty()
-        || (!present.isJoint()
-            && present.voters().size() >= VOTERS_NEEDED
-            && present.details().values().stream().allMatch(member -> member.replaces() == 0));
+  private static boolean isPlain(Membership current) {
+    return current.voters().isEmpty()
+        || (!current.isJoint()
+            && current.voters().size() >= VOTERS_NEEDED
+            && current.details().values().stream().allMatch(member -> member.replaces() == 0));
   }
 
   /// Whether the cluster has given back what was on the lost disk.

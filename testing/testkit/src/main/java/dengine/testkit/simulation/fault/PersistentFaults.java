@@ -98,23 +98,23 @@ public final class PersistentFaults {
     machines().forEach(machine -> all.add(machine.membership()));
     all.removeIf(membership -> membership.voters().isEmpty());
     // The bootstrap needs all members.
-    boolean founded =
+    boolean bootstrapped =
         machines().stream()
             .filter(machine -> all.stream().anyMatch(it -> it.isMember(machine.id())))
             .allMatch(SimulatedMachine::takesPart);
     List<Integer> broken = new ArrayList<>();
     for (SimulatedMachine machine : shuffled) {
       broken.add(machine.id());
-      if (!founded || !isDispensable(machine, broken, all)) {
+      if (!bootstrapped || !isDispensable(machine, broken, all)) {
         broken.removeLast();
       }
     }
     return broken;
   }
 
-  /// Whether the cluster goes on without a machine and those that are broken already, whichever of
-  /// the configurations counts. A learner that breaks just when it is promoted takes the cluster
-  /// with it, and so does a majority one of which has lost its disk or its state.
+  /// Whether the cluster stays available without this machine and those that are already broken,
+  /// whichever configuration applies. A learner that breaks just as it is promoted takes the
+  /// cluster down, and so does a majority in which one node has lost its disk or its state.
   private boolean isDispensable(
       SimulatedMachine machine, List<Integer> broken, List<Membership> all) {
     List<Integer> without = new ArrayList<>(broken);
@@ -137,7 +137,7 @@ public final class PersistentFaults {
   private void heal(SimulatedMachine machine) {
     workload.heal();
     machine.use(cluster.parameters().healed());
-    machine.goOn();
+    machine.resume();
     machine.start();
   }
 

@@ -31,7 +31,7 @@ public final class BugInjector {
   private final NodeProcess process;
   private final BuggyMembership members;
 
-  /// What each follower has acknowledged in the present term.
+  /// What each follower has acknowledged in the current term.
   private final Map<Integer, Long> matched = new HashMap<>();
 
   /// When each peer was sent the first heartbeat since its last message.
@@ -196,7 +196,7 @@ public final class BugInjector {
 
   private List<Message> heard(int from, Message message) {
     return switch (message) {
-      case Message.HeartbeatAck ack -> answer(ack);
+      case Message.HeartbeatAck ack -> heartbeatResponse(ack);
       case Message.Heartbeat beat when bug == PlantedBug.COMMITS_ITS_UNPROVEN_TAIL -> tail(beat);
       case Message.AskVote(long t, Position at, boolean pre, boolean transfer) ->
           switch (bug) {
@@ -216,7 +216,7 @@ public final class BugInjector {
     };
   }
 
-  private List<Message> answer(Message.HeartbeatAck ack) {
+  private List<Message> heartbeatResponse(Message.HeartbeatAck ack) {
     return switch (bug) {
       case HEARTBEAT_ANSWERS_COUNT_AS_DATA ->
           List.of(

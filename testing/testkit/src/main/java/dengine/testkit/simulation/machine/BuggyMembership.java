@@ -46,10 +46,10 @@ final class BuggyMembership {
       case SNAPSHOT_IS_OFFERED_ONCE ->
           !(message instanceof Message.OfferSnapshot) || offered.add(to);
       case LEADER_GOES_BEFORE_ITS_REMOVAL_IS_COMMITTED -> {
-        Membership present = membership();
-        yield present.voters().isEmpty()
-            || present.isMember(process.machine().id())
-            || present.isJoint();
+        Membership current = membership();
+        yield current.voters().isEmpty()
+            || current.isMember(process.machine().id())
+            || current.isJoint();
       }
       case JOINT_IS_LEFT_BY_ITS_LEADER_ONLY ->
           !(message instanceof Message.Replicate m) || m.entries().stream().noneMatch(this::leaves);
@@ -85,7 +85,7 @@ final class BuggyMembership {
               ? others(id -> vote)
               : List.of();
       case NEW_DISK_ASKS_NOBODY ->
-          !process.machine().cluster().checker().memberships().isFounded()
+          !process.machine().cluster().checker().memberships().isBootstrapped()
                   || process.machine().takesPart()
                   || message instanceof Message.Recognize
               ? List.of()
@@ -103,8 +103,8 @@ final class BuggyMembership {
   }
 
   private boolean isOfNewHalf(int from) {
-    Membership present = membership();
-    return present.isJoint() && present.voters().contains(from);
+    Membership current = membership();
+    return current.isJoint() && current.voters().contains(from);
   }
 
   private interface Says {

@@ -18,15 +18,15 @@ final class BuggySnapshots implements SnapshotStore {
 
   private final PlantedBug bug;
   private final SnapshotStore inner;
-  private final Membership founders;
+  private final Membership initialMembers;
   private final Map<String, StalePartsWriter.Added> added = new HashMap<>();
   private @Nullable Position opened;
   private int transfers;
 
-  BuggySnapshots(PlantedBug bug, SnapshotStore inner, Membership founders) {
+  BuggySnapshots(PlantedBug bug, SnapshotStore inner, Membership initialMembers) {
     this.bug = bug;
     this.inner = inner;
-    this.founders = founders;
+    this.initialMembers = initialMembers;
   }
 
   @Override
@@ -55,9 +55,9 @@ final class BuggySnapshots implements SnapshotStore {
 
   private SnapshotPoint recorded(SnapshotPoint point) {
     boolean stale =
-        bug == PlantedBug.SNAPSHOT_HAS_THE_FOUNDERS_ONLY && !founders.equals(Membership.NONE);
+        bug == PlantedBug.SNAPSHOT_HAS_THE_FOUNDERS_ONLY && !initialMembers.equals(Membership.NONE);
     return stale
-        ? new SnapshotPoint(point.position(), point.time(), founders, point.membershipIndex())
+        ? new SnapshotPoint(point.position(), point.time(), initialMembers, point.membershipIndex())
         : point;
   }
 

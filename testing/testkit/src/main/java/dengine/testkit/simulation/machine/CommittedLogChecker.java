@@ -54,7 +54,7 @@ public final class CommittedLogChecker {
   void applied(SimulatedMachine node, long from, long upTo) {
     ExpectedLog log = node.disk().log().orElseThrow();
     LogModel image = log.image();
-    // A snapshot takes the place of a log that may be another one until it is written anew.
+    // A snapshot replaces a log whose entries may differ until the log is rewritten.
     long installed = log.snapshots().newest(upTo);
     checker.check(
         installed <= lastIndex(), node, "it has a snapshot of entries that no node applied");

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// acknowledge data that is not on disk (Figure 3 of the paper; rules D1-D9).
 public final class InvariantChecker {
 
-  /// A look at the platter opens a copy of the disk, so only some acknowledgements get one, and a
-  /// larger part of the votes, which are rare.
+  /// A disk check opens a copy of the disk, so only some acknowledgements are checked. Votes are
+  /// rare, so a larger share of them is checked.
   private static final int LOOK_ONE_ACKNOWLEDGEMENT_IN = 40;
 
   private static final int LOOK_ONE_VOTE_IN = 4;
@@ -106,7 +106,7 @@ public final class InvariantChecker {
     snapshotTransferCoverage.arrived(node);
   }
 
-  /// A node begins to receive a snapshot, or goes on.
+  /// A node starts or resumes receiving a snapshot.
   void receives(SimulatedMachine node, long received) {
     snapshotTransferCoverage.begins(node, received);
   }
@@ -117,7 +117,7 @@ public final class InvariantChecker {
     coverage.hit("started without a state");
   }
 
-  /// Looks only at outcomes: for planted bugs, which must be found by what they do to users.
+  /// Checks only outcomes. Used for injected bugs, which must be found by their effects on users.
   public void ignoreDisks() {
     looksAtDisks = false;
   }
@@ -127,7 +127,7 @@ public final class InvariantChecker {
     checksSnapshots = false;
   }
 
-  /// How often a platter was looked at.
+  /// The number of disk checks so far.
   public long looks() {
     return looks;
   }
@@ -176,8 +176,8 @@ public final class InvariantChecker {
       case Message.Conflict unused -> coverage.hit("logs in conflict");
       case Message.Outdated unused -> coverage.hit("leader told that its term is over");
       case Message.CampaignNow unused -> coverage.hit("asked to take over");
-      case Message.Recognize answer -> memberships.tells(from, to, answer);
-      case Message.NotMember unused -> coverage.hit("told that it is no member any more");
+      case Message.Recognize response -> memberships.tells(from, to, response);
+      case Message.NotMember unused -> coverage.hit("told that it is no longer a member");
       case Message.Transfer.Ask ask -> snapshotTransferCoverage.asks(from, to, ask);
       case Message.Transfer.End end -> snapshotTransferCoverage.ends(end);
       case Message.Forward unused -> coverage.hit("calls passed on to the leader");
@@ -215,7 +215,7 @@ public final class InvariantChecker {
   private void look(SimulatedMachine node, Message message, int candidate) {
     int oneIn =
         message instanceof Message.Replicated ? LOOK_ONE_ACKNOWLEDGEMENT_IN : LOOK_ONE_VOTE_IN;
-    if (!looksAtDisks || random.nextInt(oneIn) != 0 || node.disk().isDamaged()) {
+    if (!looksAtDisks || random.nextInt(oneIn) != 0 || node.disk().isCorrupt()) {
       return;
     }
     looks++;
@@ -232,8 +232,8 @@ public final class InvariantChecker {
       } else if (message instanceof Message.Replicated ack) {
         checkHolds(node, ack, found);
       }
-    } catch (StorageException damaged) {
-      throw violated(new Violation("node " + node.id() + " could not read its own disk", damaged));
+    } catch (StorageException corrupt) {
+      throw violated(new Violation("node " + node.id() + " could not read its own disk", corrupt));
     }
   }
 
@@ -353,7 +353,7 @@ public final class InvariantChecker {
     }
   }
 
-  /// Remembered: whatever is thrown inside of an engine, the engine takes for a defect of its own.
+  /// Records the violation, because an engine treats anything thrown inside it as its own bug.
   public Violation violated(Violation violation) {
     if (first == null) {
       first = violation;

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// applying the first entry of its term.
 final class LifecycleChecker {
 
-  /// A subscriber changes the order of events, so most runs have none; nor do runs that look for
-  /// another planted bug.
+  /// A subscriber changes the order of events, so most runs have none. Neither do runs that look
+  /// for another injected bug.
   private static final int FOLLOWED_ONE_RUN_IN = 4;
 
   private final NodeProcess process;

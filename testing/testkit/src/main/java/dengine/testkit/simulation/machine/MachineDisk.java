@@ -36,10 +36,10 @@ public final class MachineDisk {
   private final Path directory;
   private SimulatedDisk disk = new SimulatedDisk();
   private @Nullable SimulatedDisk older;
-  private @Nullable DiskDamage damage;
+  private @Nullable DiskDamage corruption;
   private SimulatedDisk.Faults faults = SimulatedDisk.Faults.NONE;
 
-  /// Until when there is no room for snapshots.
+  /// The time until which there is no free space for snapshots.
   private long fullUntil;
 
   /// What the last node that came up has written; nothing if its disk was taken out.
@@ -119,9 +119,9 @@ public final class MachineDisk {
     try (StorageEngine there = reopen(disk.afterKill())) {
       ExpectedLog log = new ExpectedLog(there);
       return new Standing(there.meta().incarnation(), log.lastMembership());
-    } catch (StorageException refused) {
-      // What was damaged on purpose has just been repaired.
-      throw new Violation("node " + machine.id() + " cannot open its disk, " + this, refused);
+    } catch (StorageException rejected) {
+      // Any injected corruption has just been repaired.
+      throw new Violation("node " + machine.id() + " cannot open its disk, " + this, rejected);
     }
   }
 
@@ -148,7 +148,7 @@ public final class MachineDisk {
     NodeProcess process = machine.process();
     if (process == null
         || process.isExpectedToStop()
-        || damage != null
+        || corruption != null
         || hasReaders()
         || log().filter(log -> log.snapshots().awaitsManifest()).isPresent()) {
       return;
@@ -170,7 +170,7 @@ public final class MachineDisk {
       disk = disk.afterKill();
     }
     powerLost |= loses;
-    if (cluster.plan().looksAtDisks() && damage == null) {
+    if (cluster.plan().looksAtDisks() && corruption == null) {
       try (FileStorageEngine found = reopen(disk.afterKill())) {
         lookBack(found);
       } catch (StorageException unreadable) {
@@ -184,7 +184,7 @@ public final class MachineDisk {
   /// What is found on the disk is what was written to it.
   private void lookBack(FileStorageEngine found) {
     ExpectedLog expected = remembered;
-    if (expected != null && cluster.plan().looksAtDisks() && damage == null) {
+    if (expected != null && cluster.plan().looksAtDisks() && corruption == null) {
       expected.compare(found.log(), found.snapshots(), !powerLost);
     }
   }
@@ -195,7 +195,7 @@ public final class MachineDisk {
     cluster.plan().bug().prepare(disk);
   }
 
-  /// It works, and there is room on it.
+  /// Makes the disk work again, with free space.
   void heal() {
     repair();
     fullUntil = 0;
@@ -212,13 +212,13 @@ public final class MachineDisk {
               next.before(call, path);
               if ((path.contains(SNAPSHOT) || path.contains(PART))
                   && (path.startsWith("write") || path.startsWith("create"))) {
-                cluster.coverage().hit("no room for a snapshot");
+                cluster.coverage().hit("no space for a snapshot");
                 throw new IOException("No space left on device");
               }
             });
   }
 
-  /// For a while there is no room for snapshots; what the log needs is set aside.
+  /// Leaves no free space for snapshots for a while. The space that the log needs is reserved.
   public void fill(long duration) {
     long until = cluster.scheduler().now() + duration;
     fullUntil = until;
@@ -241,9 +241,9 @@ public final class MachineDisk {
   public void crashAt(int calls) {
     inject(
         (call, path) -> {
-          NodeProcess present = machine.process();
-          if (call >= calls && present != null) {
-            present.die();
+          NodeProcess current = machine.process();
+          if (call >= calls && current != null) {
+            current.die();
             throw new SimulatedDisk.PowerCut();
           }
         });
@@ -278,9 +278,9 @@ public final class MachineDisk {
     inject(
         (call, path) -> {
           if (call >= calls) {
-            NodeProcess present = machine.process();
-            if (present != null) {
-              present.expectToStop();
+            NodeProcess current = machine.process();
+            if (current != null) {
+              current.expectToStop();
             }
             throw new IOException(how);
           }
@@ -291,17 +291,17 @@ public final class MachineDisk {
   public void swap(boolean back) {
     repair();
     remembered = null;
-    SimulatedDisk present = disk.copy();
+    SimulatedDisk current = disk.copy();
     if (back && older != null) {
       disk = older;
       prepare();
     }
-    older = present;
+    older = current;
   }
 
   /// Puts a new disk in.
   void wipe() {
-    damage = null;
+    corruption = null;
     remembered = null;
     disk = new SimulatedDisk();
     prepare();
@@ -333,33 +333,33 @@ public final class MachineDisk {
   public void wipeButForIdentity() {
     MetaStore.Identity owner = identity();
     long incarnation = standing().incarnation();
-    Optional<Membership> founders = Optional.empty();
+    Optional<Membership> initialMembers = Optional.empty();
     try (StorageEngine before = reopen(disk.afterKill())) {
-      founders = before.meta().founders();
+      initialMembers = before.meta().founders();
     }
     wipe();
     try (StorageEngine fresh = reopen(disk)) {
       fresh.meta().establish(owner, incarnation);
-      founders.ifPresent(fresh.meta()::found);
+      initialMembers.ifPresent(fresh.meta()::found);
     }
     disk = disk.afterKill();
     prepare();
   }
 
-  /// Damages durable bytes of the log while no process uses it.
-  public void damage() {
-    if (!machine.isUp() && damage == null) {
-      DiskDamage.ofLog(disk, random).ifPresent(done -> damage = done);
+  /// Corrupts durable bytes of the log while no process uses it.
+  public void corruptLog() {
+    if (!machine.isUp() && corruption == null) {
+      DiskDamage.ofLog(disk, random).ifPresent(done -> corruption = done);
     }
   }
 
-  /// Damages a snapshot, whether a process uses it or not.
+  /// Corrupts a snapshot, whether or not a process uses it.
   public void rot() {
-    if (damage == null) {
+    if (corruption == null) {
       DiskDamage.ofSnapshot(disk, random)
           .ifPresent(
               done -> {
-                damage = done;
+                corruption = done;
                 cluster.coverage().hit(done.isOfPart() ? "part corrupted" : "snapshot rotten");
               });
     }
@@ -372,28 +372,28 @@ public final class MachineDisk {
 
   /// Whether a part of a snapshot has been corrupted on purpose.
   public boolean hasCorruptPart() {
-    return damage != null && damage.isOfPart();
+    return corruption != null && corruption.isOfPart();
   }
 
-  boolean isDamaged() {
-    return damage != null;
+  boolean isCorrupt() {
+    return corruption != null;
   }
 
   /// Brings back what it was.
   void repair() {
-    if (damage != null) {
-      damage.undo(disk);
-      damage = null;
+    if (corruption != null) {
+      corruption.undo(disk);
+      corruption = null;
     }
   }
 
-  /// Whether an error says rightly what is wrong with it.
-  boolean explains(StorageException refusal) {
-    return damage != null && damage.isNamedBy(refusal);
+  /// Whether an error correctly identifies the injected corruption.
+  boolean explains(StorageException failure) {
+    return corruption != null && corruption.isNamedBy(failure);
   }
 
   @Override
   public String toString() {
-    return "damage: " + damage;
+    return "corruption: " + corruption;
   }
 }

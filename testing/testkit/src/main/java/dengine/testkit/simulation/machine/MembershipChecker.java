@@ -22,7 +22,7 @@ public final class MembershipChecker {
   private final InvariantChecker checker;
   private final Coverage coverage;
 
-  /// By the index of their entry, as they were applied; that of the founders has none.
+  /// Applied configurations, by the index of their entry. The initial configuration has no entry.
   private final TreeMap<Long, Membership> applied = new TreeMap<>();
 
   /// The terms in which they were appended.
@@ -35,11 +35,11 @@ public final class MembershipChecker {
   private final Set<Disk> recognised = new HashSet<>();
   private final Set<Disk> wiped = new HashSet<>();
 
-  /// Disks on which it is written who founded the cluster.
-  private final Set<Disk> founded = new HashSet<>();
+  /// Disks that store the cluster's initial members.
+  private final Set<Disk> bootstrapDisks = new HashSet<>();
 
-  /// Founders that only a lost disk had stored. That node was alone, so nothing came of it, though
-  /// a late message may still name them.
+  /// Initial memberships that only a lost disk had stored. That node was alone, so they had no
+  /// effect, though a late message may still name them.
   private final Set<Membership> forsaken = new HashSet<>();
 
   /// Whether there were three voters once since there was one.
@@ -53,39 +53,40 @@ public final class MembershipChecker {
     this.coverage = coverage;
   }
 
-  /// The last one that was applied anywhere; [Membership#NONE] while no cluster is founded.
+  /// The last one that was applied anywhere, or [Membership#NONE] before the cluster is
+  /// bootstrapped.
   public Membership last() {
     return applied.isEmpty() ? Membership.NONE : applied.lastEntry().getValue();
   }
 
-  public boolean isFounded() {
+  public boolean isBootstrapped() {
     return !applied.isEmpty();
   }
 
-  /// A node wrote down who founds the cluster.
-  void founded(SimulatedMachine node, Membership founders) {
-    if (founders.equals(Membership.NONE)) {
+  /// A node has stored the initial members of the cluster.
+  void bootstrapped(SimulatedMachine node, Membership initialMembers) {
+    if (initialMembers.equals(Membership.NONE)) {
       return;
     }
     Membership known = applied.get(0L);
     if (known == null || isForsaken(known)) {
-      applied.put(0L, founders);
+      applied.put(0L, initialMembers);
     }
     checker.check(
-        known == null || isForsaken(known) || isSame(known, founders) || isForsaken(founders),
+        known == null || isForsaken(known) || isSame(known, initialMembers) || isForsaken(initialMembers),
         node,
-        "a cluster was bootstrapped with " + known + ", and another with " + founders);
-    founded.add(disk(founders, node.id()));
-    founders.members().forEach(id -> recognised.add(disk(founders, id)));
-    alone |= founders.voters().size() == 1;
-    many |= founders.voters().size() >= 3;
+        "a cluster was bootstrapped with " + known + ", and another with " + initialMembers);
+    bootstrapDisks.add(disk(initialMembers, node.id()));
+    initialMembers.members().forEach(id -> recognised.add(disk(initialMembers, id)));
+    alone |= initialMembers.voters().size() == 1;
+    many |= initialMembers.voters().size() >= 3;
   }
 
   private static Disk disk(Membership membership, int id) {
     return new Disk(id, membership.member(id).incarnation());
   }
 
-  /// Founders may have been configured with another address each.
+  /// Ignores addresses, because each initial member may have been configured with different ones.
   private static boolean isSame(Membership one, Membership other) {
     return one.voters().equals(other.voters())
         && one.learners().equals(other.learners())
@@ -99,27 +100,27 @@ public final class MembershipChecker {
 
   /// A node's disk is lost.
   void loses(int node) {
-    founded.removeIf(disk -> disk.node() == node);
-    Membership founders = applied.get(0L);
-    boolean alone = founded.isEmpty() && applied.size() == 1;
-    if (alone && founders != null && founders.voters().size() > 1) {
-      forsaken.add(founders);
+    bootstrapDisks.removeIf(disk -> disk.node() == node);
+    Membership initialMembers = applied.get(0L);
+    boolean alone = bootstrapDisks.isEmpty() && applied.size() == 1;
+    if (alone && initialMembers != null && initialMembers.voters().size() > 1) {
+      forsaken.add(initialMembers);
       applied.clear();
-      coverage.hit("founded alone and lost");
+      coverage.hit("bootstrapped alone and lost");
     }
   }
 
-  private boolean isForsaken(Membership founders) {
-    return forsaken.stream().anyMatch(each -> isSame(each, founders));
+  private boolean isForsaken(Membership initialMembers) {
+    return forsaken.stream().anyMatch(each -> isSame(each, initialMembers));
   }
 
   /// A member told a node whether the cluster knows its disk.
-  void tells(SimulatedMachine from, int to, Message.Recognize answer) {
-    if (!answer.member()) {
+  void tells(SimulatedMachine from, int to, Message.Recognize response) {
+    if (!response.member()) {
       coverage.hit("new disk not recognised");
       return;
     }
-    Disk disk = new Disk(to, answer.incarnation());
+    Disk disk = new Disk(to, response.incarnation());
     boolean known =
         from.cluster().machines().values().stream()
             .flatMap(machine -> machine.disk().log().stream())
@@ -162,14 +163,14 @@ public final class MembershipChecker {
     }
     Membership membership = configuration.membership();
     if (configuration.index() == 0) {
-      Membership founders = applied.get(0L);
+      Membership initialMembers = applied.get(0L);
       checker.check(
-          founders == null
+          initialMembers == null
               || membership.equals(Membership.NONE)
-              || isSame(founders, membership)
+              || isSame(initialMembers, membership)
               || isForsaken(membership),
           node,
-          "its initial members are " + membership + ", but the cluster's are " + founders);
+          "its initial members are " + membership + ", but the cluster's are " + initialMembers);
       return;
     }
     Membership known = claimed.putIfAbsent(configuration.index(), membership);

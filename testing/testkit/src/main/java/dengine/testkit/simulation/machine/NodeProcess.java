@@ -157,14 +157,14 @@ public final class NodeProcess implements Clock, Execution {
   }
 
   /// Asks the node how it is, if it has come up.
-  void askStatus(Consumer<NodeStatus> answered) {
+  void askStatus(Consumer<NodeStatus> callback) {
     SystemUnderTest.RunningNode running = current;
     if (running != null) {
-      CompletableFuture<Void> unused = running.node().statusSoon().thenAccept(answered);
+      CompletableFuture<Void> unused = running.node().statusSoon().thenAccept(callback);
     }
   }
 
-  /// Asks the node to stop, so its end is no violation.
+  /// Asks the node to stop, so that its exit is not a violation.
   void askToStop() {
     SystemUnderTest.RunningNode running = current;
     if (running != null) {
@@ -207,23 +207,23 @@ public final class NodeProcess implements Clock, Execution {
   }
 
   void receive(int from, Message message) {
-    Transport.Receiver present = receiver;
-    if (present != null) {
+    Transport.Receiver currentReceiver = receiver;
+    if (currentReceiver != null) {
       // Without it, no node passes calls on. Mistakes are found by what they are about, in the runs
       // that find them now.
       if (message instanceof Message.Heartbeat && !machine.plan().bug().isMistake()) {
-        present.capacity(from, Capacity.UNLIMITED);
+        currentReceiver.capacity(from, Capacity.UNLIMITED);
       }
       bugInjector
           .received(from, message)
-          .forEach(heard -> present.received(heard.from(), heard.message()));
+          .forEach(heard -> currentReceiver.received(heard.from(), heard.message()));
     }
   }
 
   void unreachable(int peer) {
-    Transport.Receiver present = receiver;
-    if (present != null) {
-      present.unreachable(peer);
+    Transport.Receiver currentReceiver = receiver;
+    if (currentReceiver != null) {
+      currentReceiver.unreachable(peer);
     }
   }
 
@@ -241,8 +241,8 @@ public final class NodeProcess implements Clock, Execution {
     return origin + (long) ((scheduler.now() - startedAt - stoodStill) * rate);
   }
 
-  /// The monotonic clock stands still from now on, for this long; less than that if it goes on
-  /// earlier. Nobody looks at it meanwhile.
+  /// Stops the monotonic clock for this long, or less if the process resumes earlier. Nothing reads
+  /// the clock in the meantime.
   void stopClock(long duration) {
     stoodStill += duration;
   }

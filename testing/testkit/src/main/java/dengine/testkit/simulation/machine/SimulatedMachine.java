@@ -75,13 +75,13 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     return id;
   }
 
-  /// What its node is configured with: the founders of the cluster, or none.
+  /// The initial members that its node is configured with, or none if it joins.
   public Membership initial() {
-    return joins ? Membership.NONE : cluster.parameters().founders();
+    return joins ? Membership.NONE : cluster.parameters().initialMembers();
   }
 
-  /// It gets a new disk. A node that founded a cluster alone must not do that again, so it is
-  /// configured to join.
+  /// Gives the machine a new disk. A node that bootstrapped a cluster alone must not do that again,
+  /// so it is configured to join.
   public void wipe() {
     crash();
     disk.wipe();
@@ -158,8 +158,8 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
 
   /// The running node, or null.
   public SystemUnderTest.@Nullable RunningNode running() {
-    NodeProcess present = process;
-    return present == null ? null : present.running();
+    NodeProcess current = process;
+    return current == null ? null : current.running();
   }
 
   /// Whether the node has started without a state, and has not been repaired yet.
@@ -220,7 +220,7 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
 
   private void begin(NodeProcess fresh) {
     ExpectedLog log = disk.open(fresh);
-    log.whenFounded(founders -> cluster.checker().memberships().founded(this, founders));
+    log.whenBootstrapped(initialMembers -> cluster.checker().memberships().bootstrapped(this, initialMembers));
     log.snapshots().whenFinished(it -> cluster.checker().hasSnapshot(this, it));
     log.snapshots().whenBegun(received -> cluster.checker().receives(this, received));
     log.snapshots().whenMarked(cluster.coverage()::hit);
@@ -269,7 +269,8 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     }
   }
 
-  /// Runs something in a process: now, or when it goes on if it is paused, or never if it is gone.
+  /// Runs an action in a process: now, or when the process resumes if it is paused, or never if it
+  /// has died.
   public void run(NodeProcess in, Runnable what) {
     if (in != process || !in.isAlive()) {
       return;
@@ -285,8 +286,8 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
       // Thrown while the node was recovering; later the engine takes it for an error of the disk.
       cluster.coverage().hit("crash in recovery");
       in.die();
-    } catch (StorageException refused) {
-      refused(in, refused);
+    } catch (StorageException failure) {
+      diskRejected(in, failure);
     }
     cluster.checker().verify();
     if (in.hasStopped() && !in.isExpectedToStop() && !isExplained(in.cause())) {
@@ -307,7 +308,7 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
   /// A snapshot may rot after it was fetched and before it is installed: no state comes of it.
   private boolean isExplained(@Nullable Throwable why) {
     for (Throwable cause = why; cause != null; cause = cause.getCause()) {
-      if (cause instanceof StorageException refusal && disk.explains(refusal)) {
+      if (cause instanceof StorageException failure && disk.explains(failure)) {
         disk.repair();
         return true;
       }
@@ -316,29 +317,29 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
   }
 
   /// Asks the node how it is; a node that is gone, or not yet there, is not asked.
-  public void askStatus(BiConsumer<SimulatedMachine, NodeStatus> answered) {
-    NodeProcess present = process;
-    if (present != null) {
-      run(present, () -> present.askStatus(status -> answered.accept(this, status)));
+  public void askStatus(BiConsumer<SimulatedMachine, NodeStatus> callback) {
+    NodeProcess current = process;
+    if (current != null) {
+      run(current, () -> current.askStatus(status -> callback.accept(this, status)));
     }
   }
 
   /// The node is asked to end.
   public void stop() {
-    NodeProcess present = process;
-    if (present != null) {
-      run(present, present::askToStop);
+    NodeProcess current = process;
+    if (current != null) {
+      run(current, current::askToStop);
     }
   }
 
-  /// A node may refuse its disk only if it says rightly what is wrong with it; then the disk is
-  /// brought back to what it was. What a failing disk refused during recovery is tried again.
-  private void refused(NodeProcess in, StorageException refusal) {
-    boolean explained = disk.explains(refusal);
+  /// A node may reject its disk only if it correctly reports what is wrong with it. The disk is
+  /// then repaired. A recovery that failed because of a failing disk is retried.
+  private void diskRejected(NodeProcess in, StorageException failure) {
+    boolean explained = disk.explains(failure);
     if (!explained && !in.isExpectedToStop()) {
-      throw new Violation("node " + id + " cannot open its disk, " + disk, refusal);
+      throw new Violation("node " + id + " cannot open its disk, " + disk, failure);
     }
-    cluster.coverage().hit(explained ? "damaged disk refused" : "failing disk refused");
+    cluster.coverage().hit(explained ? "corrupt disk rejected" : "failing disk rejected");
     in.die();
     disk.repair();
   }
@@ -371,32 +372,32 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
   public void pause(long duration) {
     if (isUp() && scheduler.now() >= pausedUntil) {
       pausedUntil = scheduler.now() + duration;
-      scheduler.at(pausedUntil, this::goOn);
+      scheduler.at(pausedUntil, this::resume);
     }
   }
 
-  /// The whole machine stands still, as a virtual one that is suspended: its monotonic clock too,
-  /// while its wall clock goes on.
+  /// Freezes the whole machine, like a suspended virtual machine. Its monotonic clock stops too,
+  /// but its wall clock keeps running.
   public void suspend(long duration) {
-    NodeProcess present = process;
+    NodeProcess current = process;
     boolean wasSetBack = scheduler.now() < setBackAt + parameters.electionTimeout();
-    if (present != null && scheduler.now() >= pausedUntil && !wasSetBack) {
+    if (current != null && scheduler.now() >= pausedUntil && !wasSetBack) {
       pause(duration);
-      present.stopClock(duration);
+      current.stopClock(duration);
       suspended = true;
     }
   }
 
-  /// It goes on now, whether or not the pause was to be longer.
-  public void goOn() {
-    NodeProcess present = process;
-    if (suspended && present != null && pausedUntil > scheduler.now()) {
-      present.stopClock(scheduler.now() - pausedUntil);
+  /// Resumes now, even if the pause was meant to last longer.
+  public void resume() {
+    NodeProcess current = process;
+    if (suspended && current != null && pausedUntil > scheduler.now()) {
+      current.stopClock(scheduler.now() - pausedUntil);
     }
     suspended = false;
     pausedUntil = 0;
-    while (present != null && present == process && !inbox.isEmpty()) {
-      run(present, inbox.remove());
+    while (current != null && current == process && !inbox.isEmpty()) {
+      run(current, inbox.remove());
     }
   }
 
@@ -428,17 +429,17 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
 
   @Override
   public void receive(int from, Message message) {
-    NodeProcess present = process;
-    if (present != null) {
-      run(present, () -> present.receive(from, message));
+    NodeProcess current = process;
+    if (current != null) {
+      run(current, () -> current.receive(from, message));
     }
   }
 
   @Override
   public void unreachable(int peer) {
-    NodeProcess present = process;
-    if (present != null) {
-      run(present, () -> present.unreachable(peer));
+    NodeProcess current = process;
+    if (current != null) {
+      run(current, () -> current.unreachable(peer));
     }
   }
 

@@ -119,7 +119,7 @@ public final class SimulatedNetwork {
       arrival += slowness.by;
     }
     arrival = Math.max(arrival, clogged.getOrDefault(link, 0L));
-    // Looked at on arrival: a cut takes what is under way with it.
+    // Checked on arrival, so that cutting a link also drops the messages in flight.
     scheduler.at(
         arrival,
         () -> {
@@ -150,8 +150,8 @@ public final class SimulatedNetwork {
       for (Entry entry : replicate.entries()) {
         size += 24 + entry.payload().length;
       }
-    } else if (message instanceof Message.Transfer.Piece piece) {
-      size += piece.bytes().length;
+    } else if (message instanceof Message.Transfer.Piece chunk) {
+      size += chunk.bytes().length;
     }
     return size;
   }
@@ -170,7 +170,7 @@ public final class SimulatedNetwork {
     slowed.put(new Link(from, to), new Slowness(by, scheduler.now() + duration));
   }
 
-  /// Both ends learn that their connection broke; what was under way still arrives or not.
+  /// Both ends learn that their connection broke. Messages in flight may or may not arrive.
   public void reset(int one, int other) {
     Station first = stations.get(one);
     Station second = stations.get(other);

@@ -26,7 +26,7 @@ final class SnapshotTransferCoverage {
     this.coverage = coverage;
   }
 
-  /// A node asks for a piece.
+  /// A node requests a chunk.
   void asks(SimulatedMachine node, int of, Message.Transfer.Ask ask) {
     SimulatedMachine other = node.cluster().machine(of);
     Asked next = new Asked(ask.position(), ask.fingerprint(), of, other.process(), node.process());
@@ -46,7 +46,7 @@ final class SnapshotTransferCoverage {
     }
   }
 
-  /// A node begins to receive, or goes on.
+  /// A node starts or resumes receiving.
   void begins(SimulatedMachine node, long received) {
     coverage.hit("snapshot asked for");
     coverage.hitIf(received > 0, "transfer resumed");
@@ -54,7 +54,7 @@ final class SnapshotTransferCoverage {
 
   /// A node ends a transfer.
   void ends(Message.Transfer.End end) {
-    coverage.hitIf(end.reason().startsWith("no room"), "snapshot refused for lack of room");
+    coverage.hitIf(end.reason().startsWith("no room"), "snapshot rejected for lack of space");
     coverage.hitIf(end.reason().startsWith("unsupported format"), "format of parts rejected");
     coverage.hitIf(end.reason().startsWith("corrupt"), "corrupt snapshot rejected");
   }

@@ -86,7 +86,7 @@ public interface SystemUnderTest {
     /// @throws Violation if something is not
     void judge();
 
-    long answered();
+    long successes();
 
     long unknown();
 

@@ -57,11 +57,11 @@ public enum PlantedBug {
 
   /// A leader stops replicating to all peers once one of them has been silent for a while.
   SILENT_PEER_BLOCKS_REPLICATION,
-  /// Figure 2: entries of a leader of an earlier term are taken as the present leader's.
+  /// Figure 2: entries from a leader of an earlier term are accepted as the current leader's.
   IGNORES_THE_TERM_OF_A_LEADER,
   /// L1: entries are taken wherever they fit by index, whatever was there before them.
   PREVIOUS_TERM_NOT_COMPARED,
-  /// L3: a leader takes the answer to a heartbeat for an acknowledgement of data.
+  /// L3: a leader treats a heartbeat response as an acknowledgement of data.
   HEARTBEAT_ANSWERS_COUNT_AS_DATA,
   /// L2: a follower takes the leader's commit index for its own whole log.
   COMMITS_ITS_UNPROVEN_TAIL,
@@ -72,20 +72,20 @@ public enum PlantedBug {
 
   // Reads and clocks.
 
-  /// R2: an answer to an earlier round confirms any later one.
+  /// R2: a response to an earlier round confirms any later one.
   OLD_ANSWERS_CONFIRM_NEW_READS,
-  /// R4: the lease counts from when the answer arrived.
+  /// R4: the leader lease starts when the response arrives.
   LEASE_FROM_THE_ANSWER,
   /// R4: clocks run faster or slower than the lease allows for.
   CLOCKS_DRIFT_BEYOND_THE_BOUND,
-  /// R4: a machine that was suspended goes on with the lease it had.
+  /// R4: a machine that was suspended resumes with the leader lease it had.
   LEASE_TRUSTS_A_STOPPED_CLOCK,
   /// R1: a read is served without confirming leadership.
   READS_ARE_LOCAL,
 
   // Snapshots and compaction.
 
-  /// C2: a snapshot has the configuration that the cluster was founded with.
+  /// C2: a snapshot has the cluster's initial configuration.
   SNAPSHOT_HAS_THE_FOUNDERS_ONLY,
   /// C3: the state is that of an older snapshot than was asked for.
   INSTALLS_AN_OLDER_SNAPSHOT,
@@ -133,7 +133,7 @@ public enum PlantedBug {
   EXPIRES_TWICE_AS_FAST,
   /// Expired keys are removed only when a client writes.
   NOBODY_LETS_TIME_PASS,
-  /// A leader goes on removing keys after it was deposed, until it hears of that.
+  /// A leader keeps removing keys after it was deposed, until it learns of that.
   EXPIRES_AFTER_IT_WAS_DEPOSED,
   /// An elected leader uses its wall clock, which may be wrong by an hour.
   TIME_RESTARTS_AT_THE_WALL_CLOCK,
@@ -152,9 +152,9 @@ public enum PlantedBug {
   WATCH_KNOWS_NO_EXPIRY,
   /// Progress tells of a revision that was not told yet.
   WATCH_PROGRESS_IS_AHEAD,
-  /// A watch goes on over a snapshot that was taken in, as if nothing had changed.
+  /// A watch continues across an installed snapshot, as if nothing had changed.
   WATCH_OVERLOOKS_A_SNAPSHOT,
-  /// A watch that goes on elsewhere leaves out a revision.
+  /// A watch that resumes on another node skips a revision.
   WATCH_RESUMES_ONE_TOO_LATE,
 
   // History.
@@ -181,16 +181,16 @@ public enum PlantedBug {
 
   // Users.
 
-  /// A right is looked at when a command is proposed, and not where it is applied.
+  /// A permission is checked when a command is proposed, not when it is applied.
   RIGHTS_ARE_CHECKED_BEFORE_THE_LOG,
   /// A node decides by the rules that it remembers.
   RIGHTS_ARE_CACHED,
-  /// A watch goes on when its user has lost the right.
+  /// A watch continues after its user has lost the permission.
   WATCH_OUTLIVES_THE_RIGHT,
 
   // Leases.
 
-  /// A new leader goes on with the deadlines of the one before, under whom nobody could renew.
+  /// A new leader keeps the deadlines of the previous one, under which nobody could renew.
   LEASES_END_WITH_THEIR_LEADER,
   /// A snapshot has no leases, and its keys belong to none.
   LEASES_ARE_MISSING_FROM_SNAPSHOTS,
@@ -207,9 +207,9 @@ public enum PlantedBug {
   /// A lock is given although somebody holds it.
   LOCK_IS_GIVEN_TWICE,
 
-  // Numbered writes.
+  // Deduplicated writes.
 
-  /// What is sent again is applied again.
+  /// A retried write is applied again.
   NUMBERS_ARE_IGNORED,
   /// A snapshot does not know which writes were applied.
   ANSWERS_ARE_MISSING_FROM_SNAPSHOTS,
@@ -222,7 +222,8 @@ public enum PlantedBug {
   WATCH_TELLS_HALF_A_TRANSACTION,
   /// Conditions are looked at when a transaction is proposed, and not where it is applied.
   CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG,
-  /// A write of unknown outcome is sent again, and the answer taken for the answer to the first.
+  /// A write with an unknown outcome is retried, and the retry's response is treated as the
+  /// response to the first attempt.
   WRITES_ARE_REPEATED,
 
   // Restarts.
@@ -263,14 +264,14 @@ public enum PlantedBug {
   }
 
   /// Whether it is about what a user may do.
-  public boolean isAboutRights() {
+  public boolean isAboutPermissions() {
     return this == RIGHTS_ARE_CHECKED_BEFORE_THE_LOG
         || this == RIGHTS_ARE_CACHED
         || this == WATCH_OUTLIVES_THE_RIGHT;
   }
 
-  /// Whether it is about numbered writes.
-  public boolean isAboutNumbers() {
+  /// Whether it is about deduplicated writes.
+  public boolean isAboutDeduplication() {
     return this == NUMBERS_ARE_IGNORED || this == ANSWERS_ARE_MISSING_FROM_SNAPSHOTS;
   }
 

@@ -230,8 +230,8 @@ public record RunParameters(
     return nodes + spares;
   }
 
-  /// The founders of the cluster.
-  public Membership founders() {
+  /// The initial members of the cluster.
+  public Membership initialMembers() {
     return new Membership(
         IntStream.rangeClosed(1, nodes - learners).boxed().toList(),
         List.of(),

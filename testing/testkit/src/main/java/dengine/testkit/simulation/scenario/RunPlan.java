@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 /// The specification of a run: its seed, and any restrictions that make the run smaller.
 ///
 /// @param seed all randomness comes from it
-/// @param bug what was planted
-/// @param looksAtDisks whether promises are compared with the platter when they leave; a planted
-///     bug may be asked to show by what it does to users
+/// @param bug the injected bug
+/// @param looksAtDisks whether outgoing promises are checked against what is durable on disk; turn
+///     it off to require that an injected bug is found by its effects on users
 /// @param nodes how many there are, if not drawn
 /// @param clients how many there are, if not drawn
 /// @param horizon how long there is trouble, in election timeouts
@@ -49,8 +49,8 @@ public record RunPlan(
     return new RunPlan(other, bug, looksAtDisks, nodes, clients, horizon, without);
   }
 
-  public RunPlan with(PlantedBug planted) {
-    return new RunPlan(seed, planted, looksAtDisks, nodes, clients, horizon, without);
+  public RunPlan with(PlantedBug injected) {
+    return new RunPlan(seed, injected, looksAtDisks, nodes, clients, horizon, without);
   }
 
   public RunPlan blind() {

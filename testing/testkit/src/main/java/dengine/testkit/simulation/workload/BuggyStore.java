@@ -94,10 +94,10 @@ final class BuggyStore implements KeyValueStore {
   }
 
   private static ExpiryBudget budget(SimulatedCluster cluster) {
-    ExpiryBudget right = cluster.parameters().expiryBudget();
+    ExpiryBudget correct = cluster.parameters().expiryBudget();
     return cluster.plan().bug() == PlantedBug.EXPIRY_BUDGETS_DIFFER
-        ? new ExpiryBudget(1 + cluster.random().nextInt(2), right.perMilli(), right.most())
-        : right;
+        ? new ExpiryBudget(1 + cluster.random().nextInt(2), correct.perMilli(), correct.most())
+        : correct;
   }
 
   @Override
@@ -240,13 +240,13 @@ final class BuggyStore implements KeyValueStore {
   }
 
   private void corruptHistory() {
-    History right = history().current();
+    History correct = history().current();
     History wrong = new History(new MemoryChangeLog());
-    wrong.open(right.header());
-    right
+    wrong.open(correct.header());
+    correct
         .log()
         .scan(
-            right.header().start(),
+            correct.header().start(),
             change -> {
               if (bug == PlantedBug.HISTORY_HAS_WRONG_VALUES && change.replaced().valueLength > 0) {
                 change.bytes()[change.replaced().valueAt] ^= 1;
@@ -260,7 +260,7 @@ final class BuggyStore implements KeyValueStore {
     history().continueWith(wrong);
   }
 
-  /// The snapshot without leases, or with leases that know no answers.
+  /// The snapshot without leases, or with leases that have no cached responses.
   private static InputStream copy(InputStream snapshot, long index, long time, boolean withLeases)
       throws IOException {
     StateInput in = new StateInput(snapshot, index, time);

@@ -25,10 +25,10 @@ final class CallHistory {
   private final InvariantChecker checker;
   private final List<Operation> ended = new ArrayList<>();
 
-  /// By whatever asked. What has no answer yet may still happen.
+  /// Open calls, by caller. A call without a response may still take effect.
   private final Map<Object, Operation> open = new LinkedHashMap<>();
 
-  /// @param checker takes each answer into the digest of the run
+  /// @param checker mixes each response into the digest of the run
   CallHistory(InvariantChecker checker) {
     this.checker = checker;
   }

@@ -50,7 +50,7 @@ final class ChangingRights implements Activity {
   /// What the user has seen of [#SHOWN]: the revision to what was known to be the last one then.
   private final Map<Long, Long> seen = new TreeMap<>();
 
-  /// The rules as some node had them a while ago, for a planted bug.
+  /// The rules as some node had them a while ago, for an injected bug.
   private AccessRules stale = AccessRules.NONE;
 
   private final LeaderVisits visits;
@@ -90,7 +90,7 @@ final class ChangingRights implements Activity {
     switch (random.nextInt(6)) {
       case 0 -> {
         stale = engine.client().rules();
-        // As an administrator does it: users first, then they have to sign in.
+        // Like an administrator: create the users first, then require authentication.
         boolean first = engine.client().rules().isEmpty();
         AccessRules next = rules(random.nextBoolean()).withEnabled(!first);
         byte[] rules = RulesCodec.encode(next);
@@ -118,7 +118,7 @@ final class ChangingRights implements Activity {
     return cluster.plan().bug();
   }
 
-  /// The user's client, or with a planted bug one that may do everything.
+  /// The user's client or, with an injected bug, one that has all permissions.
   private AsyncClient client(EmbeddedEngine engine, boolean trusted) {
     return trusted ? engine.client().async() : engine.client().serving(USER).async();
   }
@@ -187,7 +187,7 @@ final class ChangingRights implements Activity {
           }
           if (event instanceof WatchEvent.Canceled last
               && last.reason() == WatchEvent.Reason.FORBIDDEN) {
-            cluster.coverage().hit("watch ended with the right");
+            cluster.coverage().hit("watch ended by a revoked permission");
           }
           if (++events[0] == most) {
             watch.close();
@@ -199,23 +199,23 @@ final class ChangingRights implements Activity {
   @Override
   public void judge() {
     TreeMap<Long, Boolean> permitted = new TreeMap<>();
-    permitted.put(0L, true); // nobody has to sign in
+    permitted.put(0L, true); // authentication is off
     for (Map.Entry<Long, Set<WatchEvent.Change>> at : ledger.between(1, ledger.last()).entrySet()) {
       for (WatchEvent.Change change : at.getValue()) {
         if (change instanceof WatchEvent.Put put && put.key().equals(AccessRules.KEY)) {
           AccessRules rules = RulesCodec.decode(put.value().toByteArray());
-          permitted.put(at.getKey(), rules.mayWrite(USER, OWN)); // or nobody has to sign in
+          permitted.put(at.getKey(), rules.mayWrite(USER, OWN)); // or authentication is off
         } else if (change.key().equals(OWN)) {
           cluster
               .checker()
               .check(
                   permitted.lowerEntry(at.getKey()).getValue(),
                   cluster.machine(1),
-                  "a user wrote at revision " + at.getKey() + " without the right");
+                  "a user wrote at revision " + at.getKey() + " without permission");
         }
       }
     }
-    // A right that came between the look at the data and the look at the rules does no harm.
+    // A permission granted between reading the data and checking the rules is harmless.
     seen.forEach(
         (revision, last) ->
             cluster
@@ -226,6 +226,6 @@ final class ChangingRights implements Activity {
                             .subMap(revision, false, Math.max(revision, last) + 1, true)
                             .containsValue(true),
                     cluster.machine(1),
-                    "a user saw revision " + revision + " without the right"));
+                    "a user saw revision " + revision + " without permission"));
   }
 }

@@ -100,7 +100,7 @@ public final class CommandKinds {
     return "command kind " + kind;
   }
 
-  /// Whether the store answers some command of this kind with anything but "unknown kind".
+  /// Whether the store responds to some command of this kind with anything but "unknown kind".
   private static boolean isKnown(int kind) {
     try (KeyValueStore store = new GuardedStore(new KvStore())) {
       for (int length = 5; length <= MAX_PROBE_BYTES; length++) {

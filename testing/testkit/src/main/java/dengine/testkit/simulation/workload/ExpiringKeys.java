@@ -34,8 +34,8 @@ final class ExpiringKeys {
   /// So many are written together now and then.
   private static final int TOGETHER = 5;
 
-  /// The engine writes the time down after so many milliseconds at least; a leader that got the
-  /// last entry from its disk goes on from there.
+  /// The engine records the time at least this often. A leader that read the last entry from its
+  /// disk continues from there.
   private static final long UNWRITTEN = 10_000 * RunParameters.MILLI;
 
   private final SimulatedCluster cluster;
@@ -134,14 +134,14 @@ final class ExpiringKeys {
                 (result, failure) -> {
                   if (failure == null) {
                     acknowledged.add(new Mortal(key, earliest));
-                  } else if (before.earliest > 0 && isRefused(failure)) {
+                  } else if (before.earliest > 0 && isRejected(failure)) {
                     acknowledged.add(before);
                   }
                   return null;
                 });
   }
 
-  /// The node that answers has applied everything acknowledged before.
+  /// The node that responds has applied everything acknowledged before.
   private void look(SimulatedMachine machine, EmbeddedEngine engine, Mortal mortal) {
     CompletableFuture<Void> unused =
         engine
@@ -170,7 +170,7 @@ final class ExpiringKeys {
                 + " ns before its time");
   }
 
-  private static boolean isRefused(Throwable failure) {
+  private static boolean isRejected(Throwable failure) {
     return (failure instanceof CompletionException e ? e.getCause() : failure)
         instanceof RejectedException;
   }

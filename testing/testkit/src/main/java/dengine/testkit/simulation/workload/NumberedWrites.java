@@ -42,10 +42,10 @@ final class NumberedWrites implements Activity {
   private boolean begun;
   private long last;
 
-  /// Numbers that may be sent again.
+  /// The numbers of the writes that may be retried.
   private final TreeSet<Long> open = new TreeSet<>();
 
-  private final Map<Long, Long> answers = new HashMap<>();
+  private final Map<Long, Long> responses = new HashMap<>();
 
   /// @param asUser whether the writes have a user, whom the session then belongs to
   NumberedWrites(SimulatedCluster cluster, ExpectedChanges ledger, boolean asUser) {
@@ -78,7 +78,7 @@ final class NumberedWrites implements Activity {
               .lease(new LeaseRequest.Grant(session, LIFETIME))
               .handle(
                   (result, failure) -> {
-                    // If it was granted before, only the answer was lost.
+                    // If it was granted before, only the response was lost.
                     begun = true;
                     return null;
                   });
@@ -93,14 +93,14 @@ final class NumberedWrites implements Activity {
         client
             .numbered(new WriteNumber(session, number, open.first() - 1))
             .put(key, key)
-            .thenAccept(revision -> answered(number, revision));
+            .thenAccept(revision -> onResponse(number, revision));
   }
 
-  private void answered(long number, long revision) {
-    Long known = answers.putIfAbsent(number, revision);
+  private void onResponse(long number, long revision) {
+    Long known = responses.putIfAbsent(number, revision);
     if (known != null) {
-      cluster.coverage().hit("write sent again after its answer");
-      check(known == revision, number + " was answered with " + known + " and " + revision);
+      cluster.coverage().hit("write retried after its response");
+      check(known == revision, number + " returned " + known + " and " + revision);
     }
     if (random.nextInt(3) == 0) {
       open.remove(number);
@@ -114,11 +114,11 @@ final class NumberedWrites implements Activity {
     ledger
         .between(1, ledger.last())
         .forEach((revision, changes) -> see(written, revision, changes));
-    answers.forEach(
+    responses.forEach(
         (number, revision) ->
             check(
                 revision.equals(written.get(number)),
-                number + " was answered with " + revision + ", written " + written.get(number)));
+                number + " returned " + revision + ", written " + written.get(number)));
   }
 
   private void see(Map<Long, Long> written, long revision, Set<WatchEvent.Change> changes) {
@@ -132,6 +132,6 @@ final class NumberedWrites implements Activity {
   }
 
   private void check(boolean holds, String what) {
-    cluster.checker().check(holds, cluster.machine(1), "numbered writes: " + what);
+    cluster.checker().check(holds, cluster.machine(1), "deduplicated writes: " + what);
   }
 }

@@ -177,7 +177,7 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
   public boolean expects(Violation failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (old.other.isPresent() && String.valueOf(cause.getMessage()).contains("another backup")) {
-        cluster.coverage().hit("different backups refused");
+        cluster.coverage().hit("different backups rejected");
         return true;
       }
     }
@@ -191,7 +191,7 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
   }
 
   @Override
-  public long answered() {
+  public long successes() {
     return writes + reads;
   }
 

@@ -99,7 +99,7 @@ final class SimulatedChannel extends ManagedChannel {
     private long lastToServer;
     private long lastToClient;
     private long serverWants;
-    private int underWay;
+    private int bytesInFlight;
     private boolean over;
 
     /// The client says no more, which the server has not been told yet.
@@ -110,8 +110,8 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     @Override
-    public void start(ClientCall.Listener<A> answers, Metadata headers) {
-      listener = answers;
+    public void start(ClientCall.Listener<A> responseListener, Metadata headers) {
+      listener = responseListener;
       toServer(() -> accept(headers));
     }
 
@@ -148,16 +148,16 @@ final class SimulatedChannel extends ManagedChannel {
 
     @Override
     public boolean isReady() {
-      return !over && side != null && underWay < READY_BYTES;
+      return !over && side != null && bytesInFlight < READY_BYTES;
     }
 
     @Override
     public void sendMessage(Q message) {
       int bytes = message instanceof MessageLite lite ? lite.getSerializedSize() : 1;
-      underWay += bytes;
+      bytesInFlight += bytes;
       toServer(
           () -> {
-            underWay -= bytes;
+            bytesInFlight -= bytes;
             toServer.add(message);
             feed();
           });
@@ -178,11 +178,11 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     private Side<?, ?> side() {
-      Side<?, ?> present = side;
-      if (present == null) {
+      Side<?, ?> current = side;
+      if (current == null) {
         throw new IllegalStateException("a message before the call");
       }
-      return present;
+      return current;
     }
 
     @Override
@@ -209,10 +209,10 @@ final class SimulatedChannel extends ManagedChannel {
 
     private void leave() {
       NodeProcess there = process;
-      Side<?, ?> present = side;
-      if (there != null && present != null) {
-        present.cancelled = true;
-        cluster.scheduler().in(1, () -> machine.run(there, () -> present.listener().onCancel()));
+      Side<?, ?> current = side;
+      if (there != null && current != null) {
+        current.cancelled = true;
+        cluster.scheduler().in(1, () -> machine.run(there, () -> current.listener().onCancel()));
       }
     }
 
@@ -234,7 +234,7 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     /// What the server says, in bytes.
-    void answered(InputStream bytes) {
+    void onResponse(InputStream bytes) {
       A message = method.parseResponse(bytes);
       toClient(
           () -> {
@@ -315,11 +315,11 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     ServerCall.Listener<Q> listener() {
-      ServerCall.Listener<Q> present = listener;
-      if (present == null) {
+      ServerCall.Listener<Q> current = listener;
+      if (current == null) {
         throw new IllegalStateException("a message before the call");
       }
-      return present;
+      return current;
     }
 
     void take(InputStream bytes) {
@@ -339,7 +339,7 @@ final class SimulatedChannel extends ManagedChannel {
     @Override
     public void sendMessage(A message) {
       if (process.speaks()) {
-        stream.answered(definition.getMethodDescriptor().streamResponse(message));
+        stream.onResponse(definition.getMethodDescriptor().streamResponse(message));
       }
     }
 

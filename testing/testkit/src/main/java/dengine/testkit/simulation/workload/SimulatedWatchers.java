@@ -112,13 +112,13 @@ final class SimulatedWatchers {
     private @Nullable Started watching;
     private boolean asked;
 
-    /// Events that the present node will deliver again.
+    /// Events that the current node will deliver again.
     private final Set<WatchEvent.Change> known = new HashSet<>();
 
-    /// Number of the present watch; answers to requests for earlier ones come too late.
+    /// The number of the current watch. Responses to requests for earlier ones are stale.
     private int attempt;
     /// What the last attempt ended with, for people.
-    private String refusal = "";
+    private String rejection = "";
 
     Seat(String name, @Nullable AsyncClient overTheWire, boolean wholeRevisions) {
       this.name = name;
@@ -142,8 +142,8 @@ final class SimulatedWatchers {
       scheduler.in(
           1 + random.nextLong(2 * parameters.electionTimeout()),
           () -> {
-            NodeProcess present = process;
-            boolean gone = present != null && !present.isAlive();
+            NodeProcess current = process;
+            boolean gone = current != null && !current.isAlive();
             if (gone || (watching != null && !ending && random.nextInt(8) == 0)) {
               leave();
               rewindSometimes();
@@ -163,19 +163,19 @@ final class SimulatedWatchers {
     }
 
     private void leave() {
-      Started present = watching;
+      Started current = watching;
       NodeProcess there = process;
       watching = null;
       process = null;
       asked = false;
       attempt++;
-      if (present == null) {
+      if (current == null) {
         return;
       }
       if (there == null) {
-        present.close().run();
+        current.close().run();
       } else if (there.isAlive()) {
-        there.machine().run(there, present.close());
+        there.machine().run(there, current.close());
       }
     }
 
@@ -252,7 +252,7 @@ final class SimulatedWatchers {
                   }
                   begun(watch, began, machine);
                 } else {
-                  refused(machine, began, failure);
+                  rejected(machine, began, failure);
                 }
                 return null;
               });
@@ -277,12 +277,12 @@ final class SimulatedWatchers {
           + watchedEvents.complete()
           + (watching == null ? ", nowhere" : "")
           + (asked ? ", asking" : "")
-          + refusal;
+          + rejection;
     }
 
-    private void refused(SimulatedMachine machine, long from, Throwable failure) {
+    private void rejected(SimulatedMachine machine, long from, Throwable failure) {
       Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
-      refusal = ", refused: " + cause;
+      rejection = ", rejected: " + cause;
       if (cause instanceof CompactedException) {
         requireCompacted(machine, from);
         if (ending || random.nextInt(4) == 0) {
@@ -299,7 +299,7 @@ final class SimulatedWatchers {
       }
     }
 
-    /// Starts anew from now on, as after a scan of the present state.
+    /// Starts again from now, as after a scan of the current state.
     private void startAgain() {
       cluster.coverage().hit("watch compacted");
       watchedEvents = spectator(0);

@@ -62,7 +62,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
   /// The node that each client believes to lead. Each finds out for itself, so some stay with a
   /// deposed leader.
   private final Map<Integer, Integer> guesses = new TreeMap<>();
-  private long answered;
+  private long successes;
   private long unknown;
 
   private boolean decided;
@@ -81,7 +81,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     this.remote = new ClientHost(cluster);
     this.monotonicReads = new MonotonicReads(cluster);
     this.requestGenerator = new RequestGenerator(random, parameters.keys());
-    // Who stores for ever must be found to work by itself: every other seed has nothing else.
+    // Keys that never expire must be shown to work on their own, so every other seed has only
+    // those.
     this.mortals =
         cluster.plan().seed() % 2 == 0 ? Optional.empty() : Optional.of(new ExpiringKeys(cluster));
     this.features = Features.of(cluster.plan(), parameters);
@@ -105,7 +106,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     boolean all = bug() == PlantedBug.NONE;
     // Once there are users, remote clients would have to authenticate.
     boolean users =
-        parameters.remoteClients() == 0 && roles.isEmpty() && (all || bug().isAboutRights());
+        parameters.remoteClients() == 0 && roles.isEmpty() && (all || bug().isAboutPermissions());
     if (users) {
       activities.add(new ChangingRights(cluster, ledger));
     }
@@ -115,7 +116,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     }
     leases.ifPresent(activities::add);
     // Its keys are never deleted, so it would fill a small quota permanently.
-    if ((all && greedy.isEmpty()) || bug().isAboutNumbers()) {
+    if ((all && greedy.isEmpty()) || bug().isAboutDeduplication()) {
       activities.add(new NumberedWrites(cluster, ledger, all && !users && random.nextBoolean()));
     }
     if (features.model()) {
@@ -156,8 +157,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
   }
 
   @Override
-  public long answered() {
-    return answered;
+  public long successes() {
+    return successes;
   }
 
   @Override
@@ -230,7 +231,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
       GrpcClient.Builder builder =
           GrpcClient.builder(all).deadline(parameters.deadline()).loop(remote);
       // Bugs about other things must be found in the runs that find them now.
-      boolean numbers = bug() == PlantedBug.NONE || bug().isAboutNumbers();
+      boolean numbers = bug() == PlantedBug.NONE || bug().isAboutDeduplication();
       overTheWire =
           Optional.of((numbers ? builder : builder.withoutDeduplication()).connect().async());
     }
@@ -325,8 +326,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     return cluster.plan().bug();
   }
 
-  /// Writes once and reads everything through every leader; returns whether one answered both. The
-  /// answers belong to the history.
+  /// Writes once and reads everything through every leader, and returns whether one leader served
+  /// both. The responses are recorded in the history.
   @Override
   public boolean isServed() {
     List<Turn> turns = new ArrayList<>();
@@ -349,7 +350,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     return anyServed(turns);
   }
 
-  /// Whether one machine answered both the write and the read.
+  /// Whether one machine served both the write and the read.
   private static boolean anyServed(List<Turn> turns) {
     for (int i = 0; i < turns.size(); i += 2) {
       if (turns.get(i).served && turns.get(i + 1).served) {
@@ -368,7 +369,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     private boolean over;
     private boolean isRemote;
 
-    /// Whether it was answered with what was asked for.
+    /// Whether the call succeeded.
     private boolean served;
 
     Turn(int client, SimulatedMachine machine) {
@@ -398,7 +399,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
       scheduler.in(parameters.deadline().toNanos() + GRACE, () -> end(call, new Answer.Unknown()));
     }
 
-    /// Through a client that finds the leader by itself, and tries again what was refused.
+    /// Uses a client that finds the leader automatically and retries rejected calls.
     void beginOverTheWire(Call call) {
       history.asked(this, client, invoked, call);
       isRemote = true;
@@ -437,13 +438,13 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
       }
     }
 
-    private <T> void await(Call call, CompletableFuture<T> result, Function<T, Answer> answer) {
+    private <T> void await(Call call, CompletableFuture<T> result, Function<T, Answer> toResponse) {
       CompletableFuture<Void> unused =
           result.handle(
               (value, failure) -> {
-                // The answer of a dead process is lost.
+                // The response from a dead process is lost.
                 if (isRemote || (process != null && process.isAlive())) {
-                  ended(call, failure == null ? answer.apply(value) : failed(failure));
+                  ended(call, failure == null ? toResponse.apply(value) : failed(failure));
                 }
                 return null;
               });
@@ -478,12 +479,12 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
       if (answer instanceof Answer.Unknown) {
         unknown++;
       } else if (!(answer instanceof Answer.Rejected)) {
-        answered++;
+        successes++;
         served = true;
         if (isRemote) {
-          cluster.coverage().hit("answered over the wire");
+          cluster.coverage().hit("served over the wire");
         } else if (asksAnyNode(client) && !machine.leads()) {
-          cluster.coverage().hit("answered by a follower");
+          cluster.coverage().hit("served by a follower");
         }
         lookElsewhere(call, machine);
       }

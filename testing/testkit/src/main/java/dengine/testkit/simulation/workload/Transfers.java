@@ -43,10 +43,10 @@ final class Transfers implements Activity {
 
   private final ExpectedChanges ledger;
 
-  /// What each answered transaction was to write, and whether its conditions were true.
+  /// What each completed transaction was to write, and whether its conditions were true.
   private final Map<Long, List<Operation>> done = new HashMap<>();
 
-  private final List<Long> refused = new ArrayList<>();
+  private final List<Long> failedRevisions = new ArrayList<>();
   private final List<Values> seen = new ArrayList<>();
   private final LeaderVisits visits;
 
@@ -150,7 +150,7 @@ final class Transfers implements Activity {
                   if (result.succeeded()) {
                     done.put(result.revision(), transaction.operations());
                   } else {
-                    refused.add(result.revision());
+                    failedRevisions.add(result.revision());
                   }
                 });
   }
@@ -179,8 +179,8 @@ final class Transfers implements Activity {
             check(
                 written(revision).equals(operations),
                 "acknowledged at revision " + revision + " were " + operations));
-    refused.forEach(
-        revision -> check(written(revision).isEmpty(), "revision " + revision + " was refused"));
+    failedRevisions.forEach(
+        revision -> check(written(revision).isEmpty(), "revision " + revision + " was written by a failed transaction"));
     for (Values read : seen) {
       Map<Bytes, Integer> told = new HashMap<>();
       read.values().stream()

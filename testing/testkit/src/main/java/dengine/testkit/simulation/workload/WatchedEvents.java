@@ -43,7 +43,7 @@ final class WatchedEvents {
     this.revision = from - 1;
   }
 
-  /// Where to go on elsewhere: [#toldAlready] is left out.
+  /// The revision to resume from on another node. The events in [#toldAlready] are skipped.
   long resumeFrom() {
     return whole ? revision + 1 : revision;
   }
@@ -53,7 +53,7 @@ final class WatchedEvents {
     return whole ? revision : revision - 1;
   }
 
-  /// What was told of the revision to go on from.
+  /// The events that were already delivered from the revision to resume from.
   Set<WatchEvent.Change> toldAlready() {
     return whole ? Set.of() : Set.copyOf(seen);
   }

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 final class EtcdClients {
 
   final ClientHost host;
-  long answered;
+  long successes;
   long unknown;
   private final SimulatedCluster cluster;
   private final Map<Integer, Channel> channels = new TreeMap<>();
@@ -67,7 +67,7 @@ final class EtcdClients {
           public void onMessage(R response) {
             if (!ended) {
               ended = true;
-              answered++;
+              successes++;
               succeeded.accept(response);
             }
           }

@@ -139,8 +139,8 @@ public final class EtcdWorkload implements SystemUnderTest.Workload {
   }
 
   @Override
-  public long answered() {
-    return clients.answered;
+  public long successes() {
+    return clients.successes;
   }
 
   @Override
