@@ -46,13 +46,13 @@ final class SampleCluster {
     for (int first = 0; first < 100_000; first += 5000) {
       CompletableFuture.allOf(
               IntStream.range(first / 100, first / 100 + 50)
-                  .mapToObj(this::addFolder)
+                  .mapToObj(this::addRack)
                   .toArray(CompletableFuture[]::new))
           .get();
     }
   }
 
-  private CompletableFuture<?> addFolder(int folder) {
+  private CompletableFuture<?> addRack(int rack) {
     return client
         .async()
         .commit(
@@ -61,7 +61,7 @@ final class SampleCluster {
                     .mapToObj(
                         i ->
                             Operation.put(
-                                "/fleet/rack-" + (1000 + folder) + "/host-" + i, "hidden"))
+                                "/fleet/rack-" + (1000 + rack) + "/host-" + i, "hidden"))
                     .toList()));
   }
 

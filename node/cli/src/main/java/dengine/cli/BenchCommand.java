@@ -145,8 +145,8 @@ final class BenchCommand extends ClusterCommand {
         : cluster.withClient(context, client -> Load.run(client, options));
   }
 
-  private LoadResult embedded(LoadOptions options, Path folder) {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+  private LoadResult embedded(LoadOptions options, Path directory) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(READY);
       Client client = engine.client().withDeadline(cluster.timeout());
       return Load.run(client, options);

@@ -24,7 +24,7 @@ final class ConfigOptions {
       names = {"-d", "--dir"},
       paramLabel = "DIR",
       description = "cluster.db_root_dir: the node's data directory. Default: ./data.")
-  @Nullable String folder;
+  @Nullable String directory;
 
   @Option(
       names = "--listen",
@@ -59,7 +59,7 @@ final class ConfigOptions {
     } else {
       builder.fileNamedIn(environment);
     }
-    set(builder, "cluster.db_root_dir", folder, "--dir");
+    set(builder, "cluster.db_root_dir", directory, "--dir");
     set(builder, "cluster.listen_address", listen, "--listen");
     set(builder, "cluster.node_id", nodeId, "--node-id");
     set(builder, "cluster.initial_cluster", initialCluster, "--initial-cluster");

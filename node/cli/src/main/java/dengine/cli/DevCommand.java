@@ -79,7 +79,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
       description =
           "Keep the data in this directory, so that the cluster can be restarted with it."
               + " Default: a temporary directory that is deleted on exit.")
-  @Nullable Path folder;
+  @Nullable Path directory;
 
   @Option(
       names = "--set",
@@ -104,7 +104,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     }
     checkSettings();
     DevFolder home =
-        new DevFolder(folder == null ? Files.createTempDirectory("dengine-dev-") : folder);
+        new DevFolder(directory == null ? Files.createTempDirectory("dengine-dev-") : directory);
     List<DevNode> members = prepare(home);
     DevEndpoints endpoints =
         new DevEndpoints(
@@ -136,17 +136,17 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   private void checkSettings() {
     ServerConfigBuilder builder =
         ServerConfig.builder().environment(NodeCommand.shared(context.environment()));
-    List<String> refused = new ArrayList<>();
+    List<String> errors = new ArrayList<>();
     settings.forEach(
         (key, value) -> {
           if (NODE_SETTINGS.contains(key)) {
-            refused.add("--set: " + key + ": 'dengine dev' sets this itself; remove it");
+            errors.add("--set: " + key + ": 'dengine dev' sets this itself; remove it");
           } else {
             builder.set(key, value, "--set");
           }
         });
-    if (!refused.isEmpty()) {
-      throw new ConfigException(refused);
+    if (!errors.isEmpty()) {
+      throw new ConfigException(errors);
     }
     var _ = builder.build();
   }
@@ -193,7 +193,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
                 .collect(Collectors.joining("\n")));
   }
 
-  // A leader that answers a linearizable read has applied all entries of earlier terms.
+  // A leader that serves a linearizable read has applied all entries of earlier terms.
   private static Optional<String> serving(Client client) {
     try {
       client.get(Bytes.of("dengine-dev"));
@@ -246,7 +246,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         serving
             + " Data and logs: "
             + endpoints.folder()
-            + (folder == null ? " (deleted on exit)" : ""));
+            + (directory == null ? " (deleted on exit)" : ""));
     out.println();
     out.println("In another terminal:");
     out.println("  bin/dengine put greeting hello");
@@ -306,7 +306,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     cluster.close();
     try {
       endpoints.withdraw(context.environment(), before);
-      if (folder == null) {
+      if (directory == null) {
         home.delete();
       } else {
         home.stillRunning().ifPresent(context::report);

@@ -61,8 +61,8 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
     List<Finding> findings = new ArrayList<>();
     ServerConfig config = load(findings);
     HostPort address = listen.orElseGet(() -> reachable(config.listenAddress()));
-    Path folder = options.folder == null ? config.dataDir() : Path.of(options.folder);
-    findings.addAll(new Doctor(folder, address).examine());
+    Path directory = options.directory == null ? config.dataDir() : Path.of(options.directory);
+    findings.addAll(new Doctor(directory, address).examine());
     askNode(address, findings);
     // A server that reports its backups has also checked its own heap and permissions.
     boolean reported = findings.stream().anyMatch(f -> f.subject().equals("backup"));
@@ -135,12 +135,12 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
                 "data",
                 Finding.Verdict.WARNING,
                 "not checked, because " + address + " could not be queried: " + why));
-      } else if (report instanceof NodeReport.Answered node) {
+      } else if (report instanceof NodeReport.Reachable node) {
         String found = "node " + node.id() + " is running at " + address;
         findings.replaceAll(f -> isPort(f) ? new Finding("port", Finding.Verdict.OK, found) : f);
       }
-      if (report instanceof NodeReport.Answered answered && answered.details().isPresent()) {
-        NodeReport.Details known = answered.details().get();
+      if (report instanceof NodeReport.Reachable member && member.details().isPresent()) {
+        NodeReport.Details known = member.details().get();
         findings.add(
             new Finding(
                 "data",
@@ -153,7 +153,7 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
         known
             .warnings()
             .forEach(text -> findings.add(new Finding("security", Finding.Verdict.WARNING, text)));
-        known.replicas().ifPresent(view -> findings.addAll(ofReplicas(answered.id(), view)));
+        known.replicas().ifPresent(view -> findings.addAll(ofReplicas(member.id(), view)));
         known.backup().ifPresent(backup -> findings.add(ofBackup(backup)));
         known.configWarnings().forEach(warning -> findings.add(ofSetting(warning)));
       }

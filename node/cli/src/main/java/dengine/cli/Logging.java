@@ -56,7 +56,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     System.setProperty("java.util.logging.SimpleFormatter.format", PLATFORM_PATTERN);
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
     for (var handler : java.util.logging.Logger.getLogger("").getHandlers()) {
-      // gRPC prints a stack trace for each answer that was on its way when its connection ended.
+      // gRPC prints a stack trace for each response that was in flight when its connection ended.
       handler.setFilter(
           line -> !String.valueOf(line.getThrown()).contains("Stream closed before write"));
     }

@@ -18,12 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConfigAndDoctorTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
 
   @Test
   void configShowsWhereEachValueComesFrom() throws IOException {
-    Path file = Files.writeString(folder.resolve("d.toml"), "cluster.node_id = 3");
+    Path file = Files.writeString(directory.resolve("d.toml"), "cluster.node_id = 3");
     shell.environment.put("DENGINE_CONFIG", file.toString());
     shell.environment.put("DENGINE__RAFT__PERSISTENCE__STRATEGY", "memfirst");
 
@@ -94,7 +94,7 @@ final class ConfigAndDoctorTest {
   @Test
   void configCanBeWrittenToAFileAndReadBack() throws IOException {
     shell.run("config", "--node-id", "2", "--initial-cluster", "1=a:1,2=b:2", "-o", "value");
-    Path file = Files.writeString(folder.resolve("d.toml"), shell.out);
+    Path file = Files.writeString(directory.resolve("d.toml"), shell.out);
 
     assertThat(shell.run("config", "--config", file.toString(), "-o", "value")).isZero();
 
@@ -117,7 +117,7 @@ final class ConfigAndDoctorTest {
 
   @Test
   void serverRefusesAWrongConfigurationBeforeItTouchesTheDisk() {
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
 
     assertThat(shell.run("server", "--dir", data.toString(), "--node-id", "x")).isEqualTo(78);
 
@@ -126,7 +126,7 @@ final class ConfigAndDoctorTest {
 
   @Test
   void devRefusesAWrongSettingBeforeItMakesOrStartsAnything() {
-    Path cluster = folder.resolve("cluster");
+    Path cluster = directory.resolve("cluster");
     String[] dev = {"dev", "--dir", cluster.toString(), "--set"};
 
     assertThat(shell.run(dev[0], dev[1], dev[2], dev[3], "raft.persistance.strategy=MemFirst"))
@@ -153,7 +153,7 @@ final class ConfigAndDoctorTest {
       String address = "127.0.0.1:" + taken.getLocalPort();
 
       int code =
-          shell.run("doctor", "--dir", folder.resolve("new").toString(), "--listen", address);
+          shell.run("doctor", "--dir", directory.resolve("new").toString(), "--listen", address);
 
       assertThat(code).isZero();
       assertThat(shell.out)
@@ -163,7 +163,7 @@ final class ConfigAndDoctorTest {
           .containsPattern("port +warning +" + address + " cannot be used")
           .containsPattern("open files +(ok|warning) +limit ")
           .containsPattern("memory +ok +");
-      assertThat(folder).isEmptyDirectory();
+      assertThat(directory).isEmptyDirectory();
     }
   }
 
@@ -185,7 +185,7 @@ final class ConfigAndDoctorTest {
             List.of(),
             Optional.empty());
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:1",
             1,
             7,
@@ -199,7 +199,7 @@ final class ConfigAndDoctorTest {
             List.of(),
             Optional.of(details)));
 
-    shell.run("doctor", "--dir", folder.toString());
+    shell.run("doctor", "--dir", directory.toString());
 
     assertThat(shell.out).containsPattern("data +warning +85%! of the limit used: delete keys");
     assertThat(shell.out).containsPattern("port +ok +node 1 is running at ");
@@ -211,7 +211,7 @@ final class ConfigAndDoctorTest {
       String address = "127.0.0.1:" + taken.getLocalPort();
       shell.reports.add(new NodeReport.Unreachable(address, "TLS only", "use --tls-ca"));
 
-      shell.run("doctor", "--dir", folder.toString(), "--listen", address);
+      shell.run("doctor", "--dir", directory.toString(), "--listen", address);
 
       assertThat(shell.out).containsPattern("data +warning +not checked.*TLS only; use --tls-ca");
     }
@@ -219,7 +219,7 @@ final class ConfigAndDoctorTest {
 
   @Test
   void configAndDoctorWarnBeforeANodeHasStarted() throws IOException {
-    Path file = folder.resolve("d.toml");
+    Path file = directory.resolve("d.toml");
     Files.writeString(
         file,
         "limits.max_data_size = '9000GiB'\n[backup]\ninterval = 86400\ndirectory = '" + file + "'");
@@ -227,7 +227,7 @@ final class ConfigAndDoctorTest {
 
     assertThat(shell.run("config", "-c", file.toString())).isZero();
     assertThat(shell.err).contains(expected);
-    shell.run("doctor", "-c", file.toString(), "-d", folder.toString(), "--listen", "127.0.0.1:0");
+    shell.run("doctor", "-c", file.toString(), "-d", directory.toString(), "--listen", "127.0.0.1:0");
     assertThat(shell.out).contains(expected);
     shell.run("config", "-c", file.toString(), "--set", "storage.state_machine=rocksdb");
     assertThat(shell.err).doesNotContain("heap");

@@ -94,7 +94,7 @@ final class ContainersTest {
   @Test
   @Tag("slow")
   void theFirstThreePodsFoundAClusterAndAllOthersJoinIt() throws Exception {
-    List<String> founders =
+    List<String> initialMembers =
         IntStream.rangeClosed(1, 3)
             .mapToObj(id -> "dengine-" + id + ".dengine-nodes.here.svc:9081")
             .toList();
@@ -107,11 +107,11 @@ final class ContainersTest {
       if (id <= 3) {
         assertThat(node.members())
             .extracting(member -> member.address().toString())
-            .isEqualTo(founders);
+            .isEqualTo(initialMembers);
         assertThat(node.join()).isNull();
       } else {
         assertThat(node.members()).hasSize(1);
-        assertThat(node.join().seeds()).extracting(HostPort::toString).isEqualTo(founders);
+        assertThat(node.join().seeds()).extracting(HostPort::toString).isEqualTo(initialMembers);
       }
     }
   }
@@ -155,7 +155,7 @@ final class ContainersTest {
         .allSatisfy(
             probe -> {
               assertThat(probe).containsEntry("port", "http");
-              assertAnswered(probe.get("path").toString());
+              assertServed(probe.get("path").toString());
             });
   }
 
@@ -221,11 +221,11 @@ final class ContainersTest {
     assertThat(command).hasSize(2);
     assertThat(command[0]).startsWith(IN_IMAGE);
     assertThat(DEPLOY.resolve(command[0].substring(IN_IMAGE.length()))).isExecutable();
-    assertAnswered(command[1]);
+    assertServed(command[1]);
   }
 
-  /// The manual has a table of the paths that a server answers.
-  private static void assertAnswered(String path) {
+  /// The manual has a table of the paths that a server serves.
+  private static void assertServed(String path) {
     assertThat(Path.of("../../docs/monitoring.md")).content().contains("| `" + path + "` |");
   }
 

@@ -31,7 +31,7 @@ final class DocumentedCommandsTest {
             InputStream.nullInputStream(), System.out, System.err, Map.of(), new Shell());
     CommandLine parser = Cli.parser(context, Root.COMMANDS);
     List<String> shown = new ArrayList<>();
-    List<String> refused = new ArrayList<>();
+    List<String> rejected = new ArrayList<>();
 
     for (Path document : documents()) {
       for (MatchResult found : COMMAND.matcher(Files.readString(document)).results().toList()) {
@@ -40,13 +40,13 @@ final class DocumentedCommandsTest {
         try {
           parser.parseArgs(arguments.split(" +"));
         } catch (ParameterException wrong) {
-          refused.add(document + ": " + arguments + ": " + wrong.getMessage());
+          rejected.add(document + ": " + arguments + ": " + wrong.getMessage());
         }
       }
     }
 
     assertThat(shown).hasSizeGreaterThan(15);
-    assertThat(refused).isEmpty();
+    assertThat(rejected).isEmpty();
   }
 
   private static List<Path> documents() throws IOException {

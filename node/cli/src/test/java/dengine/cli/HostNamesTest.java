@@ -41,7 +41,7 @@ final class HostNamesTest {
   /// Another address of the loopback network than the server's.
   private static final String VACANT = "127.0.0.2";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private StandaloneEngine server;
   private int port;
   private String named;
@@ -57,7 +57,7 @@ final class HostNamesTest {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", directory.resolve("data").toString())
                 .set("cluster.listen_address", address)
                 .set("cluster.initial_cluster", "1=" + named)
                 .build());
@@ -98,7 +98,7 @@ final class HostNamesTest {
     String[] joins = {
       "server",
       "--node-id=2",
-      "--dir=" + folder.resolve("joins"),
+      "--dir=" + directory.resolve("joins"),
       "--listen=127.0.0.1:0",
       "--set=cluster.join=" + named,
       "--set=cluster.join_timeout=25s"
@@ -147,11 +147,11 @@ final class HostNamesTest {
   }
 
   private ChildProcess withHosts(String line, String... arguments) throws IOException {
-    return CommandProcess.start(folder, List.of("-Djdk.net.hosts.file=" + hosts(line)), arguments);
+    return CommandProcess.start(directory, List.of("-Djdk.net.hosts.file=" + hosts(line)), arguments);
   }
 
   private Path hosts(String line) throws IOException {
-    Path draft = Files.writeString(folder.resolve("draft"), line + "\n");
-    return Files.move(draft, folder.resolve("hosts"), StandardCopyOption.ATOMIC_MOVE);
+    Path draft = Files.writeString(directory.resolve("draft"), line + "\n");
+    return Files.move(draft, directory.resolve("hosts"), StandardCopyOption.ATOMIC_MOVE);
   }
 }

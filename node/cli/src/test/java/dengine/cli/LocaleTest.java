@@ -18,12 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// `bin/dengine` in a folder with letters beyond ASCII, under locales that have none.
+/// `bin/dengine` in a directory whose name has non-ASCII letters, under locales that have none.
 @Timeout(120)
 @Tag("slow")
 final class LocaleTest {
 
-  /// The shell makes the folder: this JVM may have such a locale itself.
+  /// The shell creates the directory: this JVM may have such a locale itself.
   private static final String INSTALL_AND_RUN =
       """
       home=$(printf '\\320\\264\\320\\276\\320\\274')
@@ -34,7 +34,7 @@ final class LocaleTest {
       exec env $2 "$home/bin/dengine" config --config "$home/node.toml"
       """;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// Cron and systemd set none. Images and ssh may name one that is not installed.
   @ParameterizedTest
@@ -45,7 +45,7 @@ final class LocaleTest {
 
     Launcher.Result result =
         Launcher.program("sh", "-ec", INSTALL_AND_RUN, "sh", scripts, locale)
-            .directory(folder)
+            .directory(directory)
             .clearEnvironment()
             .environment("DENGINE_JAVA_HOME", System.getProperty("java.home"))
             .run();
@@ -62,6 +62,6 @@ final class LocaleTest {
     Manifest manifest = new Manifest();
     manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
     manifest.getMainAttributes().put(Attributes.Name.CLASS_PATH, entries);
-    new JarOutputStream(Files.newOutputStream(folder.resolve("dengine.jar")), manifest).close();
+    new JarOutputStream(Files.newOutputStream(directory.resolve("dengine.jar")), manifest).close();
   }
 }

@@ -22,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class NodeWarningsTest {
   private static final Duration LONG = Duration.ofSeconds(90);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
   private final String address = "127.0.0.1:" + TestPorts.port();
 
   @Test
   void aFailureIsShownUntilABackupSucceeds() throws IOException {
-    Path backups = Files.createFile(folder.resolve("copies"));
+    Path backups = Files.createFile(directory.resolve("copies"));
     var config =
         config().set("backup.directory", backups.toString()).set("backup.interval", "2000");
     try (var _ = StandaloneEngine.start(config.build())) {
@@ -64,7 +64,7 @@ final class NodeWarningsTest {
   private ServerConfigBuilder config() {
     shell.connector = new GrpcConnector();
     return ServerConfig.builder()
-        .set("cluster.db_root_dir", folder.resolve("data").toString())
+        .set("cluster.db_root_dir", directory.resolve("data").toString())
         .set("cluster.listen_address", address)
         .set("limits.max_data_size", "9000GiB");
   }
@@ -75,7 +75,7 @@ final class NodeWarningsTest {
   }
 
   private String doctor() {
-    shell.run("doctor", "--dir", folder.toString(), "--listen", address);
+    shell.run("doctor", "--dir", directory.toString(), "--listen", address);
     return shell.out;
   }
 }

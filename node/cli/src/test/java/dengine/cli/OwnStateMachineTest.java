@@ -37,7 +37,7 @@ final class OwnStateMachineTest {
 
   private static final Duration LONG = Duration.ofSeconds(90);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<MemberAddress> members =
       Stream.of(1, 2, 3).map(id -> MemberAddress.voter(id, TestPorts.address())).toList();
   private final List<Replica<Counter, String, Long>> replicas = new ArrayList<>();
@@ -53,7 +53,7 @@ final class OwnStateMachineTest {
   void aClusterOfReplicasIsOperatedThroughAnyOfThem() {
     shell.connector = new GrpcConnector();
     members.forEach(
-        one -> start(EngineConfig.of(one.id(), members, folder.resolve("n" + one.id()))));
+        one -> start(EngineConfig.of(one.id(), members, directory.resolve("n" + one.id()))));
     replicas.getFirst().waitReady(LONG);
     replicas.getFirst().submit("5", LONG);
 
@@ -75,7 +75,7 @@ final class OwnStateMachineTest {
     shell.environment.remove("DENGINE_PASSWORD");
 
     replicas.getFirst().submit("7", LONG);
-    Path backup = folder.resolve("backup");
+    Path backup = directory.resolve("backup");
     run("snapshot", "save", backup.toString());
     replicas.get(1).close();
     replicas.getLast().close();
@@ -91,7 +91,7 @@ final class OwnStateMachineTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aSurvivorIsRecoveredWithAllItsCommands(boolean hasSnapshot) {
-    Path old = folder.resolve("old");
+    Path old = directory.resolve("old");
     try (var survivor = start(EngineConfig.of(old))) {
       survivor.waitReady(LONG);
       survivor.submit("5", LONG);
@@ -145,7 +145,7 @@ final class OwnStateMachineTest {
   }
 
   private Path newDir() {
-    return folder.resolve("new");
+    return directory.resolve("new");
   }
 
   /// Runs a command that is given the address of node 1 only.

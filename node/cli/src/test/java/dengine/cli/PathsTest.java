@@ -16,15 +16,15 @@ final class PathsTest {
 
   private static final String[] MEMBERS = {"--members", "1=127.0.0.1:9081"};
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
   private String none;
   private String file;
 
   @BeforeEach
   void aFile() throws IOException {
-    none = folder.resolve("none").toString();
-    file = Files.writeString(folder.resolve("file"), "x").toString();
+    none = directory.resolve("none").toString();
+    file = Files.writeString(directory.resolve("file"), "x").toString();
   }
 
   @Test
@@ -40,55 +40,55 @@ final class PathsTest {
 
   @Test
   void aFileThatIsNotThereIsNamed() {
-    refused("backup " + none + " does not exist: check the path", "snapshot", "verify", none);
-    refused(
+    assertRejected("backup " + none + " does not exist: check the path", "snapshot", "verify", none);
+    assertRejected(
         "backup " + none + " does not exist: check the path",
-        with(MEMBERS, "snapshot", "restore", none, "--dir", folder.resolve("new").toString()));
-    assertThat(folder.resolve("new")).doesNotExist();
-    refused(
-        "backup " + folder + " is a directory: specify a file",
+        with(MEMBERS, "snapshot", "restore", none, "--dir", directory.resolve("new").toString()));
+    assertThat(directory.resolve("new")).doesNotExist();
+    assertRejected(
+        "backup " + directory + " is a directory: specify a file",
         "snapshot",
         "verify",
-        folder.toString());
+        directory.toString());
   }
 
   @Test
   void aDirectoryThatIsNotThereIsNamed() {
     String missing = "data directory " + none + " does not exist: check the path";
-    refused(missing, "log", "verify", none);
-    refused(missing, "log", "inspect", none);
-    refused(missing, "recover", "--dir", none, "--to", file, "--address", "a:1");
-    refused("data directory " + file + " is a file: specify the directory", "log", "inspect", file);
+    assertRejected(missing, "log", "verify", none);
+    assertRejected(missing, "log", "inspect", none);
+    assertRejected(missing, "recover", "--dir", none, "--to", file, "--address", "a:1");
+    assertRejected("data directory " + file + " is a file: specify the directory", "log", "inspect", file);
   }
 
   @Test
   void whatCannotBeMadeIsNamed() throws IOException {
     String occupied = file + " is a file: choose a directory that is empty or does not exist";
-    refused(occupied, with(MEMBERS, "snapshot", "restore", file, "--dir", file));
-    refused(
+    assertRejected(occupied, with(MEMBERS, "snapshot", "restore", file, "--dir", file));
+    assertRejected(
         none + "/deep cannot be written, directory " + none + " does not exist: create it first",
         "snapshot",
         "save",
         none + "/deep");
-    refused(
+    assertRejected(
         file + "/deep cannot be written, " + file + " is not a directory: choose another path",
         "snapshot",
         "save",
         file + "/deep");
-    refused("is not a directory: choose another path", "server", "--dir", file);
-    refused(file + " is a file: choose a directory", "dev", "--dir", file);
-    refused("is not a directory: choose another path", "bench", "--embedded", file);
+    assertRejected("is not a directory: choose another path", "server", "--dir", file);
+    assertRejected(file + " is a file: choose a directory", "dev", "--dir", file);
+    assertRejected("is not a directory: choose another path", "bench", "--embedded", file);
   }
 
   @Test
   void aConfigurationFileThatCannotBeReadIsNamed() throws IOException {
-    Path binary = Files.write(folder.resolve("binary"), new byte[] {(byte) 0xff, 1});
+    Path binary = Files.write(directory.resolve("binary"), new byte[] {(byte) 0xff, 1});
 
     for (String command : new String[] {"config", "server"}) {
       assertThat(shell.run(command, "--config", none)).isEqualTo(78);
       assertThat(shell.err).hasLineCount(1).contains(none + ": no such file: check the path");
-      assertThat(shell.run(command, "--config", folder.toString())).isEqualTo(78);
-      assertThat(shell.err).hasLineCount(1).contains(folder + ": is a directory");
+      assertThat(shell.run(command, "--config", directory.toString())).isEqualTo(78);
+      assertThat(shell.err).hasLineCount(1).contains(directory + ": is a directory");
       assertThat(shell.run(command, "--config", binary.toString())).isEqualTo(78);
       assertThat(shell.err).hasLineCount(1).contains(binary + ": is not UTF-8 text");
     }
@@ -108,7 +108,7 @@ final class PathsTest {
       text.replace("\n", "\r").getBytes(StandardCharsets.UTF_8),
     };
     for (byte[] form : forms) {
-      Path saved = Files.write(folder.resolve("saved.toml"), form);
+      Path saved = Files.write(directory.resolve("saved.toml"), form);
 
       assertThat(shell.run("config", "--config", saved.toString())).as(shell.err).isZero();
       assertThat(shell.out).containsPattern("cluster.node_id +7 ");
@@ -117,14 +117,14 @@ final class PathsTest {
 
   @Test
   void theOriginalsVariableNamesTheConfigurationFile() throws IOException {
-    Path saved = Files.writeString(folder.resolve("saved.toml"), "limits.max_key_size = 77");
+    Path saved = Files.writeString(directory.resolve("saved.toml"), "limits.max_key_size = 77");
     shell.environment.put("CONFIG_PATH", saved.toString());
 
     assertThat(shell.run("config")).as(shell.err).isZero();
     assertThat(shell.out).containsPattern("limits.max_key_size +\"77B\" ");
   }
 
-  private void refused(String why, String... command) {
+  private void assertRejected(String why, String... command) {
     assertThat(shell.run(command)).as(String.join(" ", command)).isEqualTo(74);
     assertThat(shell.err).hasLineCount(1).contains(why).doesNotContain("Exception", "java.");
   }

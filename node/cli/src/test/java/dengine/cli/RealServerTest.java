@@ -49,7 +49,7 @@ final class RealServerTest {
     "bench", "-s", "1", "--warm-up", "0", "-c", "4", "-k", "50", "-o", "json"
   };
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
   private StandaloneEngine server;
 
@@ -58,7 +58,7 @@ final class RealServerTest {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", directory.resolve("data").toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
                 .set("monitoring.http_address", "127.0.0.1:0")
                 .set("limits.max_value_size", "1KiB")
@@ -131,7 +131,7 @@ final class RealServerTest {
 
   @Test
   void programsRunWhileALockIsHeld() throws Exception {
-    Path seen = folder.resolve("seen");
+    Path seen = directory.resolve("seen");
     String script = "echo $DENGINE_FENCING_TOKEN > \"$0\"; exit 7";
 
     assertThat(shell.run("lock", "--ttl", "1h", "a job", "sh", "-c", script, seen.toString()))
@@ -166,10 +166,10 @@ final class RealServerTest {
     String script =
         "(trap 'echo ended; exit 0' TERM; echo begun; for i in $(seq 600); do sleep 0.1; done); :";
     String[] command = {"lock", "-e", server.address(), "--ttl", "1h", "a job", "sh", "-c", script};
-    try (ChildProcess holder = CommandProcess.start(folder, command)) {
+    try (ChildProcess holder = CommandProcess.start(directory, command)) {
       holder.awaitLine("begun");
       String[] second = {"lock", "-e", server.address(), "--ttl", "1h", "a job"};
-      try (ChildProcess waiting = CommandProcess.start(folder, second)) {
+      try (ChildProcess waiting = CommandProcess.start(directory, second)) {
         await().until(() -> participants() == 2);
         waiting.terminate();
         assertThat(waiting.awaitExit()).isZero();
@@ -183,12 +183,12 @@ final class RealServerTest {
     assertThat(participants()).isZero();
   }
 
-  /// Otherwise it would run on beside the next holder.
+  /// Otherwise it would keep running at the same time as the next holder.
   @Test
   @Tag("slow")
   void aProgramThatIgnoresTheLossOfItsLockIsKilled() throws Exception {
-    Path begun = folder.resolve("begun");
-    Path finished = folder.resolve("finished");
+    Path begun = directory.resolve("begun");
+    Path finished = directory.resolve("finished");
     // Many subshells, because any one that is killed after its `sleep` may write the file.
     String script =
         "trap '' TERM; " + "(sleep 20; : > \"$1\") & ".repeat(40) + "touch \"$0\"; wait";
@@ -365,7 +365,7 @@ final class RealServerTest {
   void anEmbeddedEngineShowsItsStatusAndServesNoClients() throws IOException {
     String address = TestPorts.address();
     EngineConfig config =
-        EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder.resolve("embedded"));
+        EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), directory.resolve("embedded"));
     try (EmbeddedEngine engine = EmbeddedEngine.start(config)) {
       engine.waitReady(LONG);
       shell.runUntil(
@@ -405,7 +405,7 @@ final class RealServerTest {
   @Tag("slow")
   void benchMeasuresUnaryCallsReadsAndAnEmbeddedEngine() {
     assertThat(shell.run(with(BRIEF_BENCH, "--unary", "--ops", "mixed"))).isZero();
-    assertThat(shell.run(with(BRIEF_BENCH, "--embedded", folder.resolve("own").toString())))
+    assertThat(shell.run(with(BRIEF_BENCH, "--embedded", directory.resolve("own").toString())))
         .isZero();
     assertThat(shell.run("bench", "-s", "1", "--warm-up", "0", "--ops", "get", "-k", "9")).isZero();
     assertThat(shell.out).contains("latency p99.9").contains("disk alone");

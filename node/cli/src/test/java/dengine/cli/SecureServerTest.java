@@ -34,13 +34,13 @@ final class SecureServerTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
   private StandaloneEngine server;
 
   @BeforeEach
   void start() {
-    String certificates = folder.resolve("tls").toString();
+    String certificates = directory.resolve("tls").toString();
     assertThat(shell.run("cert", "ca", "-d", certificates)).isZero();
     assertThat(shell.run("cert", "node", "n1", "--host", "127.0.0.1,localhost", "-d", certificates))
         .isZero();
@@ -48,7 +48,7 @@ final class SecureServerTest {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", directory.resolve("data").toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
                 .set("monitoring.http_address", "127.0.0.1:0")
                 .set("security.tls.mode", "require")
@@ -68,7 +68,7 @@ final class SecureServerTest {
   }
 
   private String file(String name) {
-    return folder.resolve("tls").resolve(name).toString();
+    return directory.resolve("tls").resolve(name).toString();
   }
 
   @Test
@@ -106,7 +106,7 @@ final class SecureServerTest {
     assertThat(shell.run("status")).isZero();
 
     shell.environment.keySet().removeIf(name -> !name.contains("HOME"));
-    Path config = folder.resolve("tls/client.toml");
+    Path config = directory.resolve("tls/client.toml");
     Files.write(
         config,
         ("\uFEFFendpoints = \""
@@ -158,12 +158,12 @@ final class SecureServerTest {
       })
   @Tag("slow")
   void statusSaysWhyNobodyLetsTheUserInAndWhatToDo(String options, String why, String remedy) {
-    String others = folder.resolve("other").toString();
+    String others = directory.resolve("other").toString();
     assertThat(shell.run("cert", "ca", "-d", others)).isZero();
     assertThat(shell.run("cert", "client", "eve", "-d", others)).isZero();
     List<String> command = new ArrayList<>(List.of("status"));
     for (String option : options.replace("'", "").split(" ", -1)) {
-      command.add(option.contains("/") ? folder.resolve(option).toString() : option);
+      command.add(option.contains("/") ? directory.resolve(option).toString() : option);
     }
     command.removeIf(String::isEmpty);
 

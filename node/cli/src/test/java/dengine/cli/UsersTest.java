@@ -47,7 +47,7 @@ final class UsersTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final char[] SECRET = "correct horse".toCharArray();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private StandaloneEngine server;
   private GrpcClient root;
 
@@ -73,7 +73,7 @@ final class UsersTest {
 
   private ServerConfigBuilder config(ServerConfigBuilder config) {
     return config
-        .set("cluster.db_root_dir", folder.resolve("data").toString())
+        .set("cluster.db_root_dir", directory.resolve("data").toString())
         .set("cluster.listen_address", "127.0.0.1:0")
         .set("monitoring.http_address", "127.0.0.1:0");
   }
@@ -109,16 +109,16 @@ final class UsersTest {
       assertThat(ada.get("/app/a")).isPresent();
       assertThat(ada.scan(Scan.prefix("/app/")).entries()).hasSize(1);
       assertThat(ada.putIfAbsent("/app/lock", "mine").succeeded()).isTrue();
-      refuses(() -> ada.put("/app/a", "3"), "user ada may not write /app/a");
-      refuses(() -> ada.get("/other"), "user ada may not read /other");
-      refuses(
+      assertDenied(() -> ada.put("/app/a", "3"), "user ada may not write /app/a");
+      assertDenied(() -> ada.get("/other"), "user ada may not read /other");
+      assertDenied(
           () -> ada.get(Bytes.of("/other"), ReadPolicy.EVENTUAL), "user ada may not read /other");
-      refuses(() -> ada.scan(Scan.prefix("/")), "user ada may not read all keys that start with");
-      refuses(() -> ada.watch("/other"), "user ada may not read /other");
-      refuses(
+      assertDenied(() -> ada.scan(Scan.prefix("/")), "user ada may not read all keys that start with");
+      assertDenied(() -> ada.watch("/other"), "user ada may not read /other");
+      assertDenied(
           () -> ada.admin().createSnapshot(),
           "user ada may not take a snapshot: that requires the role backup or admin");
-      refuses(
+      assertDenied(
           () -> ada.admin().auth().grant("ada", Role.ADMIN),
           "user ada may not administer the cluster");
     }
@@ -180,11 +180,11 @@ final class UsersTest {
     try (GrpcClient nobody = GrpcClient.builder(server.address()).deadline(LONG).connect();
         GrpcClient wrong = client("root", "battery staple".toCharArray());
         GrpcClient unknown = client("eve", SECRET)) {
-      refuses(() -> nobody.get("k"), "authenticate first");
-      refuses(() -> nobody.admin().members(), "authenticate first");
-      refuses(() -> wrong.get("k"), "wrong user or password");
-      refuses(() -> wrong.admin().members(), "wrong user or password");
-      refuses(() -> unknown.get("k"), "wrong user or password");
+      assertDenied(() -> nobody.get("k"), "authenticate first");
+      assertDenied(() -> nobody.admin().members(), "authenticate first");
+      assertDenied(() -> wrong.get("k"), "wrong user or password");
+      assertDenied(() -> wrong.admin().members(), "wrong user or password");
+      assertDenied(() -> unknown.get("k"), "wrong user or password");
     }
   }
 
@@ -192,7 +192,7 @@ final class UsersTest {
   @Tag("slow")
   void clientGoesOnWhenItsUserIsLetIn() {
     try (GrpcClient ada = client("ada", SECRET)) {
-      refuses(() -> ada.get("k"), "wrong user or password");
+      assertDenied(() -> ada.get("k"), "wrong user or password");
       root.admin().auth().addUser("ada", SECRET);
       root.admin().auth().grant("ada", Role.ADMIN);
       await().ignoreException(PermissionDeniedException.class).until(() -> ada.put("k", "v") > 0);
@@ -208,13 +208,13 @@ final class UsersTest {
     try (GrpcClient again = client("root", SECRET)) {
       assertThat(again.put("k", "v")).isPositive();
       again.admin().auth().setPassword("root", Optional.of("another secret".toCharArray()));
-      refuses(() -> again.put("k", "w"), "wrong user or password");
+      assertDenied(() -> again.put("k", "w"), "wrong user or password");
     }
   }
 
   @Test
   void commandsManageUsersAndSayWhatTheyDid() throws Exception {
-    Path password = Files.writeString(folder.resolve("password"), "correct horse\n");
+    Path password = Files.writeString(directory.resolve("password"), "correct horse\n");
     Shell shell = new Shell();
     shell.connector = new GrpcConnector();
     shell.environment.put("DENGINE_ENDPOINTS", server.address());
@@ -278,7 +278,7 @@ final class UsersTest {
     // An operator has to see why there is no leader.
     assertThat(new GrpcConnector().status(List.of(server.address()), LONG))
         .singleElement()
-        .isInstanceOf(NodeReport.Answered.class);
+        .isInstanceOf(NodeReport.Reachable.class);
   }
 
   @Test
@@ -297,7 +297,7 @@ final class UsersTest {
   @Test
   void whoeverLostThePasswordGetsBackInByTheConfiguration() throws Exception {
     server.close();
-    Path file = Files.writeString(folder.resolve("administrator"), "rescue\r\na new secret\r\n");
+    Path file = Files.writeString(directory.resolve("administrator"), "rescue\r\na new secret\r\n");
     server = open(ServerConfig.builder().set("security.administrator_file", file.toString()));
 
     Auth auth = server.engine().admin().auth();
@@ -341,7 +341,7 @@ final class UsersTest {
     return http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
   }
 
-  private static void refuses(Runnable call, String why) {
+  private static void assertDenied(Runnable call, String why) {
     assertThatExceptionOfType(PermissionDeniedException.class)
         .isThrownBy(call::run)
         .withMessageContaining(why);

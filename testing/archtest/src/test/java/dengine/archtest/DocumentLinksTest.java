@@ -58,7 +58,7 @@ class DocumentLinksTest {
     return Files.exists(file) && (hash < 0 || anchors(file).contains(target.substring(hash + 1)));
   }
 
-  /// One of them lies beside the manual in the archive that `dist/build` makes.
+  /// One of them is next to the manual in the archive that `dist/build` makes.
   private static Path whereItIsRead(Path document) {
     return document.equals(ROOT.resolve("dist/README.md")) ? ROOT.resolve("README.md") : document;
   }

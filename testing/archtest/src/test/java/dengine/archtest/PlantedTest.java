@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Every rule is shown a mistake made for it: a rule that finds nothing there would guard nothing.
+/// Checks every rule against a deliberate violation. A rule that misses it would guard nothing.
 class PlantedTest {
   private static final String ROOT = "planted";
   private static final String ETCD = Module.ETCD.packages(ROOT);
   private static final String KV_TO_LEASE = "planted.etcd.kv -> planted.etcd.lease";
   private static final String LEASE_TO_KV = "planted.etcd.lease -> planted.etcd.kv";
-  private static final JavaClasses PLANTED = new ClassFileImporter().importPackages(ROOT);
+  private static final JavaClasses VIOLATING_CLASSES = new ClassFileImporter().importPackages(ROOT);
 
   @Test
   void aStateMachineThatReachesIntoTheCoreIsFound() {
@@ -189,7 +189,7 @@ class PlantedTest {
   }
 
   private static List<String> violations(ArchRule rule) {
-    EvaluationResult result = rule.evaluate(PLANTED);
+    EvaluationResult result = rule.evaluate(VIOLATING_CLASSES);
     return result.getFailureReport().getDetails();
   }
 }

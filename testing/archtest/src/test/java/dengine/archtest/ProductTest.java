@@ -28,7 +28,7 @@ class ProductTest {
           .withImportOption(location -> !location.contains("/archtest/"))
           .importPackages(ROOT);
 
-  // package-info is no type of its own: it would make a rule about an empty module pass.
+  // package-info is not a real type: it would make a rule about an empty module pass.
   private static final JavaClasses PRODUCT =
       ALL.that(
           DescribedPredicate.describe(
@@ -160,12 +160,12 @@ class ProductTest {
 
   /// Test classes are on no class path but their own, so they are read where they were built.
   private static JavaClasses importTests() {
-    try (var folders = Files.walk(Path.of("../.."), 2)) {
+    try (var paths = Files.walk(Path.of("../.."), 2)) {
       var testClasses =
-          folders
-              .map(folder -> folder.resolve("target/test-classes"))
-              .filter(folder -> Files.isDirectory(folder.resolve(ROOT)))
-              .filter(folder -> !folder.startsWith("../../testing/archtest"))
+          paths
+              .map(path -> path.resolve("target/test-classes"))
+              .filter(path -> Files.isDirectory(path.resolve(ROOT)))
+              .filter(path -> !path.startsWith("../../testing/archtest"))
               .toList();
 
       return new ClassFileImporter().importPaths(testClasses);

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Everything that a program outside of the project can name, one line each: types with what they
+/// Everything that an application outside the project can name, one line each: types with what they
 /// are, constructors, methods and fields, inherited ones included.
 ///
 /// A line says what callers were compiled against. What may change without breaking them (`final`,
@@ -33,15 +33,15 @@ final class PublicApi {
     this.included = included;
   }
 
-  /// What programs can use: the types, their fields, and the included methods and constructors.
+  /// What applications can use: the types, their fields, and the included methods and constructors.
   static SortedSet<String> members(List<Class<?>> types, Predicate<Executable> included) {
     PublicApi api = new PublicApi(included);
     types.forEach(api::add);
     return api.lines;
   }
 
-  /// What programs have to provide when they implement or extend a type: a method added here breaks
-  /// them. Programs cannot implement sealed types.
+  /// What applications have to provide when they implement or extend a type: a method added here
+  /// breaks them. Applications cannot implement sealed types.
   static SortedSet<String> toImplement(List<Class<?>> types) {
     return types.stream()
         .filter(type -> !type.isSealed() && !type.isAnnotation())

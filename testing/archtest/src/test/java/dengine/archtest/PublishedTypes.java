@@ -29,7 +29,7 @@ final class PublishedTypes {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /// The types of some packages that a program can name, including nested ones.
+  /// The types of some packages that an application can name, including nested ones.
   static List<Class<?>> in(Set<String> packages) {
     return TOP_LEVEL.stream()
         .filter(name -> packages.contains(packageOf(name)))

@@ -55,7 +55,7 @@ record Release(Set<String> lines) {
     return new Release(lines);
   }
 
-  /// What programs could use in this release and these types no longer offer. What was released
+  /// What applications could use in this release and these types no longer offer. What was released
   /// must stay even if it is internal now.
   List<String> removedFrom(List<Class<?>> types) {
     Set<String> current = of(types, _ -> true).lines();

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/// A program that was written against a release compiles and runs against every later one, and
+/// An application that was written against a release compiles and runs against every later one, and
 /// no further internals become part of that promise.
 ///
-/// `released/COMMIT.txt` lists what such programs may use, and never changes. Each run writes the
-/// current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
+/// `released/COMMIT.txt` lists what such applications may use, and never changes. Each run writes
+/// the current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
 class ReleasedApiTest {
   static final List<String> RELEASES = List.of("07d5394", "b30602f", "bcf206e");
 

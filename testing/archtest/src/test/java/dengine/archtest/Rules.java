@@ -30,8 +30,8 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
-/// Every rule takes the root package it is applied below: `dengine` for the product, a planted one
-/// for the test that sees the rule fail.
+/// Every rule takes the root package that it applies to: `dengine` for the product, or a package of
+/// deliberate violations for the test that checks that the rule can fail.
 final class Rules {
   private static final String[] JDK_AND_ANNOTATIONS = {
     "java..",
@@ -103,7 +103,8 @@ final class Rules {
         .resideInAPackage(Module.RAFT.packages(root))
         .should()
         .dependOnClassesThat(
-            // What is beside files and channels in java.nio, buffers and charsets, is only memory.
+            // Apart from files and channels, java.nio has buffers and charsets, which only use
+            // memory.
             resideInAnyPackage(
                     "java.io..",
                     "java.nio.file..",

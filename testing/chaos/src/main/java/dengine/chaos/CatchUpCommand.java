@@ -21,11 +21,11 @@ import picocli.CommandLine.Option;
 /// Tests that a lagging follower catches up, first under load and then while repeatedly killed.
 ///
 /// One of three servers is down while clients write gigabytes. It comes back and gets a snapshot
-/// and the rest of the log while clients go on. The program prints how fast and how late they were
-/// answered before, during and after, and compares the transfer with one plain connection and one
-/// plain file of that size. Then, while no client writes, the same happens with `kill -9` of the
-/// receiver at random points, and once of the sender: what the receiver had on its disk must not be
-/// sent again, except for one chunk each time.
+/// and the rest of the log while clients continue. The command prints their throughput and latency
+/// before, during and after the catch-up, and compares the transfer with one plain connection and
+/// one plain file of that size. Then, while no client writes, the same happens with `kill -9` of
+/// the receiver at random points, and once of the sender: what the receiver had on its disk must
+/// not be sent again, except for one chunk each time.
 ///
 /// Clients overwrite a bounded number of keys, so that the snapshot has the requested size.
 @Command(
@@ -106,7 +106,7 @@ final class CatchUpCommand implements Callable<Integer> {
         .formatted(snapshotMib(), RETAINED_MIB);
   }
 
-  /// Room for the state, the one that a snapshot brings, what is overwritten while a snapshot is
+  /// Space for the state, the one that a snapshot brings, what is overwritten while a snapshot is
   /// being written, and the log's recent entries.
   private String jvmOptions() {
     return "-Xmx" + (1024 + 4 * snapshotMib()) + "m";

@@ -116,7 +116,7 @@ final class ChaosCommand implements Callable<Integer> {
         + "\n";
   }
 
-  /// A disk that can be filled. Without one the run goes on with all other faults, and says so.
+  /// A disk that can be filled. Without one the run continues with all other faults, and says so.
   private Optional<Mount> mount(Path at) throws IOException {
     Optional<String> whyNot = fullDisk.isYes() ? Mount.whyNot() : Optional.of("--full-disk no");
     if (whyNot.isEmpty()) {

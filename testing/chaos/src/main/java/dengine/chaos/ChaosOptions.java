@@ -24,9 +24,9 @@ final class ChaosOptions {
   private static final int OPERATIONS_PER_MINUTE = 400_000;
   private static final int EVENTS_PER_MINUTE = 600_000;
 
-  private static final long LEAST_QUOTA = 2 << 20;
+  private static final long MIN_QUOTA = 2 << 20;
   private static final long QUOTA_PER_SECOND = 16 << 10;
-  private static final long MOST_QUOTA = 64 << 20;
+  private static final long MAX_QUOTA = 64 << 20;
 
   @Option(names = "--seconds", paramLabel = "N", description = "How long clients and faults go on.")
   int seconds = 60;
@@ -150,7 +150,7 @@ final class ChaosOptions {
     return options;
   }
 
-  /// Refuses flags that do not fit together.
+  /// Rejects incompatible flags.
   void check(CommandLine commandLine) {
     if (seconds < 1 || clients < 1 || keys < 1 || connections < 1 || connections > clients) {
       throw new ParameterException(
@@ -188,12 +188,12 @@ final class ChaosOptions {
     return Math.clamp(seconds / 60, 1, MAX_RECORDED_MINUTES);
   }
 
-  /// The data quota that the greedy client fills: small, but with room for what the others keep
+  /// The data quota that the greedy client fills: small, but large enough for what the others keep
   /// until the end. 0 without that client.
   long quotaBytes() {
     return minRefusals == 0
         ? 0
-        : Math.min(LEAST_QUOTA + maxSeconds() * QUOTA_PER_SECOND, MOST_QUOTA);
+        : Math.min(MIN_QUOTA + maxSeconds() * QUOTA_PER_SECOND, MAX_QUOTA);
   }
 
   /// Engines of this JVM for this run.

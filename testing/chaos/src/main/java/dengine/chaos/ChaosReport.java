@@ -27,17 +27,17 @@ record ChaosReport(List<String> lines, List<String> failures) {
   /// What must have happened for a run to count.
   ///
   /// @param kills killed processes; if any are wanted, faults of each other kind are wanted too
-  /// @param answers answered calls
-  record Minimum(int kills, int answers) {
+  /// @param responses calls that got a response
+  record Minimum(int kills, int responses) {
 
     /// What has not happened often enough.
-    List<String> missing(FaultCounts faults, long answered) {
+    List<String> missing(FaultCounts faults, long completed) {
       List<String> missing = new ArrayList<>();
       if (faults.processesKilled() < kills) {
         missing.add("only " + faults.processesKilled() + " kills, wanted " + kills);
       }
-      if (answered < answers) {
-        missing.add("only " + answered + " answers, wanted " + answers);
+      if (completed < responses) {
+        missing.add("only " + completed + " responses, wanted " + responses);
       }
       if (kills > 0) {
         require(missing, faults, "kill of a leader", Fault.LEADER_KILLED);
@@ -115,7 +115,7 @@ record ChaosReport(List<String> lines, List<String> failures) {
     workload
         .unexpectedFailures()
         .forEach(failure -> failures.add("unexpected failure of a call: " + failure));
-    failures.addAll(minimum.missing(faults, answered(operations) + answered(leaseReads)));
+    failures.addAll(minimum.missing(faults, completed(operations) + completed(leaseReads)));
     return new ChaosReport(lines, failures);
   }
 
@@ -139,7 +139,7 @@ record ChaosReport(List<String> lines, List<String> failures) {
     return new LinearizabilityChecker(CHECK_TIME, MAX_CONFIGURATIONS).check(operations);
   }
 
-  private static long answered(List<Operation> operations) {
+  private static long completed(List<Operation> operations) {
     return operations.stream().filter(o -> !o.unknown() && !o.rejected()).count();
   }
 

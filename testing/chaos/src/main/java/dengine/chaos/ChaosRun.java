@@ -60,11 +60,11 @@ final class ChaosRun {
     try (CoordinationWorkload coordination =
         CoordinationWorkload.on(cluster, options.anomaly, options.seed)) {
       coordination.start();
-      return runBeside(coordination);
+      return runAlongside(coordination);
     }
   }
 
-  private ChaosReport runBeside(CoordinationWorkload coordination) throws InterruptedException {
+  private ChaosReport runAlongside(CoordinationWorkload coordination) throws InterruptedException {
     HistoryBudget budget = options.budget();
     RegisterWorkload workload = new RegisterWorkload(options.workload(), budget);
     WatcherFleet watchers =
@@ -73,9 +73,9 @@ final class ChaosRun {
         Stream.generate(cluster::connect).limit(options.connections).toList();
     watchers.start();
     workload.start(connections, () -> disk.filter(FullDisk::isFull).isPresent());
-    Optional<GreedyClient> greedy = greedyBeside(workload);
+    Optional<GreedyClient> greedy = greedyClientFor(workload);
     Nemesis nemesis =
-        new Nemesis(cluster, faults, workload::answers, greedy, disk, flips, options.seed);
+        new Nemesis(cluster, faults, workload::responses, greedy, disk, flips, options.seed);
     nemesis.start();
     String lasted = letRun(nemesis, workload, watchers, coordination);
     nemesis.stop();
@@ -101,27 +101,27 @@ final class ChaosRun {
     difference.ifPresent(failures::add);
     failures.addAll(coordination.missing(options.minKills));
     greedy.flatMap(GreedyClient::failure).ifPresent(failures::add);
-    failures.addAll(missingRefusals(workload));
+    failures.addAll(missingRejections(workload));
     disk.flatMap(ChaosRun::failureOn).ifPresent(failures::add);
     flips.map(BitFlips::failures).ifPresent(failures::addAll);
-    String refused = "writes refused by the quota " + workload.quotaRefusals();
+    String rejected = "writes rejected by the quota " + workload.quotaRejections();
     return ChaosReport.of(options.seed, minimum(), faults, workload, failures)
-        .plus(List.of(refused, coordination.summary(), lasted), uncoordinated)
+        .plus(List.of(rejected, coordination.summary(), lasted), uncoordinated)
         .plus(watched.lines(), watched.failures(options.minEvents, options.minOutcomes));
   }
 
-  private Optional<GreedyClient> greedyBeside(RegisterWorkload workload) {
+  private Optional<GreedyClient> greedyClientFor(RegisterWorkload workload) {
     return options.quotaBytes() == 0
         ? Optional.empty()
         : Optional.of(
             new GreedyClient(
-                cluster.connectForCoordination(), options.quotaBytes(), workload::quotaRefusals));
+                cluster.connectForCoordination(), options.quotaBytes(), workload::quotaRejections));
   }
 
-  private List<String> missingRefusals(RegisterWorkload workload) {
-    long refused = workload.quotaRefusals();
-    return refused < options.minRefusals
-        ? List.of("only " + refused + " writes refused by the quota, wanted " + options.minRefusals)
+  private List<String> missingRejections(RegisterWorkload workload) {
+    long rejected = workload.quotaRejections();
+    return rejected < options.minRefusals
+        ? List.of("only " + rejected + " writes rejected by the quota, wanted " + options.minRefusals)
         : List.of();
   }
 
@@ -155,9 +155,9 @@ final class ChaosRun {
     List<String> waitedFor = List.of();
     while (System.nanoTime() < end) {
       List<String> missing = watchers.missing(options.minEvents, options.minOutcomes);
-      missing.addAll(minimum().missing(faults, workload.answers()));
+      missing.addAll(minimum().missing(faults, workload.responses()));
       missing.addAll(coordination.missing(options.minKills));
-      missing.addAll(missingRefusals(workload));
+      missing.addAll(missingRejections(workload));
       if (disk.isPresent() && faults.of(FaultCounts.Fault.DISK_FULL) == 0) {
         missing.add("the end of a node whose disk is full");
       }
@@ -174,8 +174,8 @@ final class ChaosRun {
       if (minimum().missing(faults, Long.MAX_VALUE).isEmpty()) {
         nemesis.disturbRarely();
       }
-      if (missingRefusals(workload).isEmpty()) {
-        nemesis.leaveRoom();
+      if (missingRejections(workload).isEmpty()) {
+        nemesis.stopFillingQuota();
       }
       TimeUnit.MILLISECONDS.sleep(100);
     }

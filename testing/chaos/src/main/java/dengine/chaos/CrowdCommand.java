@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 /// nodes have. No node may exit, and none of the well-behaved client's calls may fail. Its p99
 /// latency and the number of elections must stay within bounds.
 ///
-/// The crowd has a low priority: on machines of its own it would not take the nodes' processors.
+/// The crowd has a low priority: on machines of its own it would not take the nodes' CPUs.
 @Command(
     name = "crowd",
     description = {
@@ -93,27 +93,27 @@ final class CrowdCommand implements Callable<Integer> {
       }
       long term = term(polite);
       long stored;
-      Histogram beside;
+      Histogram withCrowd;
       try (ChildProcess crowd =
           begin(cluster.endpoints(), setup.directory().resolve("crowd.log"))) {
         if (crowd.nextLine(CROWD_START_TIMEOUT).isEmpty()) {
           throw new IOException("the crowd did not start");
         }
         long before = stored(crowd);
-        beside = measure(polite, seconds, failures);
+        withCrowd = measure(polite, seconds, failures);
         stored = stored(crowd) - before;
       }
       failures.addAll(cluster.failures());
       failures.addAll(withoutMemory(setup));
       long elections = term(polite) - term;
-      failures.addAll(0, excesses(slowdown(alone, beside), elections));
-      return report(alone, beside, stored, elections, failures);
+      failures.addAll(0, excesses(slowdown(alone, withCrowd), elections));
+      return report(alone, withCrowd, stored, elections, failures);
     }
   }
 
   /// A ratio within one run, so that it means the same on a slow machine.
-  private static double slowdown(Histogram alone, Histogram beside) {
-    return millis(beside, 99) / millis(alone, 99);
+  private static double slowdown(Histogram alone, Histogram withCrowd) {
+    return millis(withCrowd, 99) / millis(alone, 99);
   }
 
   /// The bounds that the crowd has broken.
@@ -130,26 +130,26 @@ final class CrowdCommand implements Callable<Integer> {
     return excesses;
   }
 
-  /// Writes until the quota refuses, and deletes all but the keys of the crowd again.
+  /// Writes until the quota rejects a write, and deletes all but the keys of the crowd again.
   private void fillAndFree(Client client, List<String> failures) {
     Bytes value = Bytes.of(new byte[1 << 20]);
     int stored = 0;
     try {
       for (; stored < heap; stored++) {
-        client.put(Bytes.of(CrowdMain.FOLDER + stored), value);
+        client.put(Bytes.of(CrowdMain.KEY_PREFIX + stored), value);
       }
       failures.add("the quota let more data in than the heap holds");
     } catch (QuotaExceededException full) {
       System.out.println("crowd: after " + stored + " MiB: " + full.getMessage());
-      if (client.get(CrowdMain.FOLDER + stored).isPresent()) {
-        failures.add("a write that the quota refused was stored");
+      if (client.get(CrowdMain.KEY_PREFIX + stored).isPresent()) {
+        failures.add("a write that the quota rejected was stored");
       }
     }
-    client.put("polite", "small"); // needs no more room
+    client.put("polite", "small"); // needs no additional space
     for (int i = CrowdMain.KEYS; i < stored; i++) {
-      client.delete(CrowdMain.FOLDER + i);
+      client.delete(CrowdMain.KEY_PREFIX + i);
     }
-    Await.await("room after keys were deleted", PATIENCE)
+    Await.await("free space after keys were deleted", PATIENCE)
         .ignoreExceptionsInstanceOf(QuotaExceededException.class)
         .until(() -> client.put(Bytes.of("room"), value) > 0);
   }
@@ -211,7 +211,7 @@ final class CrowdCommand implements Callable<Integer> {
   }
 
   private static int report(
-      Histogram alone, Histogram beside, long stored, long elections, List<String> failures) {
+      Histogram alone, Histogram withCrowd, long stored, long elections, List<String> failures) {
     failures.stream().limit(20).forEach(failure -> System.out.println("FAILURE " + failure));
     boolean passed = failures.isEmpty() && stored > 0;
     System.out.printf(
@@ -220,14 +220,14 @@ final class CrowdCommand implements Callable<Integer> {
         passed ? "yes" : "no",
         stored,
         elections,
-        beside.getTotalCount(),
+        withCrowd.getTotalCount(),
         failures.size(),
         millis(alone, 50),
         millis(alone, 99),
-        millis(beside, 50),
-        millis(beside, 99),
-        millis(beside, 100),
-        slowdown(alone, beside));
+        millis(withCrowd, 50),
+        millis(withCrowd, 99),
+        millis(withCrowd, 100),
+        slowdown(alone, withCrowd));
     return passed ? 0 : 1;
   }
 

@@ -10,10 +10,10 @@ import picocli.CommandLine.Command;
 
 /// Tests a disk failure on a running server, first on the leader and then on a follower.
 ///
-/// The node must end with the exit code for input and output errors, the others must go on, and no
-/// acknowledged write may be missing, neither before nor after the node has come back on the same
-/// data. The failure is a limit on the size of files, set on the running process, so that writes to
-/// the log fail.
+/// The node must end with the exit code for input and output errors, the others must keep running,
+/// and no acknowledged write may be missing, neither before nor after the node has come back on the
+/// same data. The failure is a limit on the size of files, set on the running process, so that
+/// writes to the log fail.
 @Command(
     name = "disk-failure",
     description = "The disk fails under the leader, then under a follower.")
@@ -75,8 +75,8 @@ final class DiskFailureCommand implements Callable<Integer> {
           ofLeader ? "leader" : "follower", node, code, writes.acknowledged());
     }
 
-    /// Attempts some writes; a few may be refused or lost while the node goes away. Fails when none
-    /// is acknowledged for a minute.
+    /// Attempts some writes; a few may be rejected or lost while the node goes away. Fails when
+    /// none is acknowledged for a minute.
     private void write() {
       long end = System.nanoTime() + PATIENCE.toNanos();
       for (int i = 0; i < WRITES; i++) {

@@ -21,14 +21,15 @@ import picocli.CommandLine.Option;
 
 /// Injects each real disk fault once on the leader and once on a follower, under continuous writes.
 ///
-/// First a full disk: the nodes' data lies on file systems in memory, one of which has no room any
-/// more. Then, on another cluster with ordinary files, changed system calls: the N-th sync of the
+/// First a full disk: the nodes' data lies on file systems in memory, one of which runs out of
+/// space. Then, on another cluster with ordinary files, changed system calls: the N-th sync of the
 /// log reports an error, the N-th write reports a full disk, the node is killed when it enters its
 /// N-th write or sync, and every sync takes seconds.
 ///
 /// A node that gets an error must end with the exit code that says so and come back on its old
-/// data. A leader whose syncs take too long must lose its leadership. The others go on. After every
-/// round each acknowledged write must be there, in the cluster and on the node that had the fault.
+/// data. A leader whose syncs take too long must lose its leadership. The others keep running.
+/// After every round each acknowledged write must be there, in the cluster and on the node that had
+/// the fault.
 @Command(
     name = "disk-faults",
     description = "Full, failing and slow disks, and kills at a chosen system call.")
@@ -51,7 +52,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
   /// A fault of the second part.
   ///
   /// @param every whether all calls are changed; otherwise one, whose number is drawn at random
-  /// @param exitCode the node must end with it; empty if it must go on
+  /// @param exitCode the node must end with it; empty if it must keep running
   private record Round(String calls, String action, boolean every, OptionalInt exitCode) {
     SyscallInjection.Fault fault(Random random) {
       return new SyscallInjection.Fault(
@@ -161,12 +162,12 @@ final class DiskFaultsCommand implements Callable<Integer> {
       this.reader = cluster.connect();
     }
 
-    /// Leaves no room on a node's disk until the node has ended.
+    /// Keeps a node's disk full until the node has ended.
     void fillDisk(boolean ofLeader, List<Mount> disks, boolean lie)
         throws IOException, InterruptedException {
       int node = chooseNode(ofLeader);
       Mount disk = disks.get(node - 1);
-      disk.leaveNoRoom();
+      disk.exhaustSpace();
       writes.padValuesTo(LARGE_VALUE_BYTES);
       writes.loseWrites(lie);
       int code = cluster.awaitEnd(node, PATIENCE);
@@ -215,7 +216,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
         throw new IllegalStateException("node " + node + " ended although its disk was only slow");
       }
       restart(node);
-      report(fault.toString(), ofLeader, node, slowed + " calls slow, went on");
+      report(fault.toString(), ofLeader, node, slowed + " calls slow, kept running");
     }
 
     private boolean anotherLeads(int node) {
@@ -224,10 +225,10 @@ final class DiskFaultsCommand implements Callable<Integer> {
 
     private int chooseNode(boolean leader) {
       writes.awaitAcknowledged(WRITES, PATIENCE);
-      int present = cluster.awaitLeader(PATIENCE);
-      List<Integer> others = cluster.nodes().stream().filter(node -> node != present).toList();
+      int currentLeader = cluster.awaitLeader(PATIENCE);
+      List<Integer> others = cluster.nodes().stream().filter(node -> node != currentLeader).toList();
       writes.takeLongestGap();
-      return leader ? present : others.get(random.nextInt(others.size()));
+      return leader ? currentLeader : others.get(random.nextInt(others.size()));
     }
 
     /// The cluster must take writes and hold every acknowledged one.

@@ -31,7 +31,7 @@ final class GrowCommand implements Callable<Integer> {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final long MAX_LAG = 200;
   private static final int WRITES_BEFORE_FIRST_STEP = 100;
-  private static final int MIN_ANSWERS = 1_000;
+  private static final int MIN_RESPONSES = 1_000;
 
   private static final String SMALL_SNAPSHOTS =
       """
@@ -125,7 +125,7 @@ final class GrowCommand implements Callable<Integer> {
         throws IOException {
       ChaosReport report =
           ChaosReport.of(
-              seed, new ChaosReport.Minimum(0, MIN_ANSWERS), faultCounts, workload, failures);
+              seed, new ChaosReport.Minimum(0, MIN_RESPONSES), faultCounts, workload, failures);
       report.print(System.out);
       System.out.printf(
           "RESULT grow passed=%s rounds=%d steps=%d operations=%d ledger_writes=%d kills=%d"

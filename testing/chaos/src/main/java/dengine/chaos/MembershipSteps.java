@@ -151,7 +151,7 @@ final class MembershipSteps {
     }
   }
 
-  /// Faults among the present members, as many as they tolerate; then all are whole again.
+  /// Faults among the current members, as many as they tolerate; then all are whole again.
   private void injectFaults() throws InterruptedException {
     List<Integer> all = cluster.nodes();
     permit(new HashSet<>(all), (all.size() - 1) / 2);
@@ -256,27 +256,27 @@ final class MembershipSteps {
     awaitVoters(cluster.nodes());
   }
 
-  /// Requests a change until it is done: the answer may get lost with the leader that gives it.
+  /// Requests a change until it is done: the response may be lost if the leader fails.
   private void change(Function<Admin, Object> request, Predicate<ClusterMembership> done)
       throws InterruptedException {
     long end = System.nanoTime() + PATIENCE.toNanos();
     long lastPrint = System.nanoTime();
     while (true) {
-      String answer;
+      String result;
       try (GrpcClient client = connect()) {
-        answer = String.valueOf(request.apply(client.admin().withDeadline(CHANGE_DEADLINE)));
+        result = String.valueOf(request.apply(client.admin().withDeadline(CHANGE_DEADLINE)));
       } catch (DEngineException failed) {
-        answer = failed.toString();
+        result = failed.toString();
       }
       ClusterMembership now = members();
       if (isSettled(now) && done.test(now)) {
         return;
       }
       if (System.nanoTime() > end) {
-        throw new IllegalStateException("not changed: " + answer + "; members are " + now);
+        throw new IllegalStateException("not changed: " + result + "; members are " + now);
       }
       if (System.nanoTime() - lastPrint > LONG.toNanos()) {
-        System.out.println("  not changed yet: " + answer + "; members are " + now);
+        System.out.println("  not changed yet: " + result + "; members are " + now);
         lastPrint = System.nanoTime();
       }
       TimeUnit.MILLISECONDS.sleep(50);

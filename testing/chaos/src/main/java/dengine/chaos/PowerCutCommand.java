@@ -40,9 +40,9 @@ import picocli.CommandLine.Option;
 /// writes that the cluster has. The run fails unless both stores have written and deleted parts of
 /// snapshots, and RocksDB has linked some.
 ///
-/// The next cut goes on from there. With `--expect-loss yes` the nodes acknowledge before they sync
-/// (`MemFirst`), and the run passes only if cuts lose acknowledged writes: it proves that the check
-/// can fail.
+/// The next cut continues from there. With `--expect-loss yes` the nodes acknowledge before they
+/// sync (`MemFirst`), and the run passes only if cuts lose acknowledged writes: it proves that the
+/// check can fail.
 @Command(
     name = "power-cut",
     description = "Power cuts of the whole cluster, whose disks are loop devices.")

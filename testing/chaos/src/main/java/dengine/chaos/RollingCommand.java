@@ -135,7 +135,7 @@ final class RollingCommand implements Callable<Integer> {
       }
     }
 
-    /// Has all clients connect anew, and waits until they have.
+    /// Makes all clients reconnect, and waits until they have.
     private void connectBy(Optional<TlsFiles> files) throws InterruptedException {
       cluster.connectBy(files);
       phase.incrementAndGet();

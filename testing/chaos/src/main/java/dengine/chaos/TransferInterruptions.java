@@ -34,7 +34,7 @@ final class TransferInterruptions {
   private int killed;
   private int restarted;
   private long resentBytes;
-  private long mostResentBytes;
+  private long maxResentBytes;
 
   /// @param wanted how often the receiver shall be killed
   /// @param chunk the size of a chunk in bytes
@@ -106,7 +106,7 @@ final class TransferInterruptions {
     }
     long again = Math.max(0, received - ServerLog.number(next, "from"));
     resentBytes += again;
-    mostResentBytes = Math.max(mostResentBytes, again);
+    maxResentBytes = Math.max(maxResentBytes, again);
     return true;
   }
 
@@ -167,8 +167,8 @@ final class TransferInterruptions {
 
   List<String> failures() throws IOException {
     List<String> failures = new ArrayList<>();
-    if (mostResentBytes > chunk) {
-      failures.add(mostResentBytes + " bytes that were on the receiver's disk were sent again");
+    if (maxResentBytes > chunk) {
+      failures.add(maxResentBytes + " bytes that were on the receiver's disk were sent again");
     }
     if (restarted > 0) {
       failures.add("%d of %d transfers were not resumed".formatted(restarted, killed));
@@ -215,6 +215,6 @@ final class TransferInterruptions {
             sentTwice(),
             sentTwice() / (double) chunk / Math.max(1, killed),
             resentBytes,
-            mostResentBytes);
+            maxResentBytes);
   }
 }

@@ -54,8 +54,8 @@ final class UpgradeCommand implements Callable<Integer> {
   private static final int CLIENTS = 2;
 
   private static final int EXPECTED_SECONDS = 180;
-  private static final int MIN_ANSWERS = 1_000;
-  private static final int MIN_COORDINATION_ANSWERS = 5;
+  private static final int MIN_RESPONSES = 1_000;
+  private static final int MIN_COORDINATION_RESPONSES = 5;
 
   /// With the other clients' writes, more than lie between two snapshots. So each release opens
   /// snapshots that the other has written.
@@ -148,13 +148,13 @@ final class UpgradeCommand implements Callable<Integer> {
           await("enough responses")
               .until(
                   () ->
-                      load.registers.answers() >= MIN_ANSWERS
-                          && coordination.missing(MIN_COORDINATION_ANSWERS).isEmpty());
+                      load.registers.responses() >= MIN_RESPONSES
+                          && coordination.missing(MIN_COORDINATION_RESPONSES).isEmpty());
         }
         failures.addAll(coordination.end());
         failures.addAll(load.checkContents(PATIENCE));
         failures.addAll(cluster.failures());
-        ChaosReport.Minimum minimum = new ChaosReport.Minimum(0, MIN_ANSWERS);
+        ChaosReport.Minimum minimum = new ChaosReport.Minimum(0, MIN_RESPONSES);
         String written = "acknowledged writes of unique keys " + load.writes.acknowledged();
         return ChaosReport.of(seed, minimum, new FaultCounts(), load.registers, failures)
             .plus(List.of(written, coordination.summary()), List.of());
@@ -272,7 +272,7 @@ final class UpgradeCommand implements Callable<Integer> {
       awaitReady();
     }
 
-    /// Waits until every node has compared a state that is newer than the present one, and sees all
+    /// Waits until every node has compared a state that is newer than the current one, and sees all
     /// members agree.
     private void awaitAgreement() {
       long now;

@@ -22,13 +22,13 @@ public final class Fuzzed {
     TARGET.decode(input, METER);
   }
 
-  /// Prints the names of all targets, or writes the seeds of one into a folder.
+  /// Prints the names of all targets, or writes the seeds of one into a directory.
   public static final class SeedsMain {
     private SeedsMain() {}
 
     /// Does the one or the other.
     ///
-    /// @param arguments none, or a target's name and a folder that exists
+    /// @param arguments none, or a target's name and an existing directory
     public static void main(String[] arguments) throws IOException {
       if (arguments.length == 0) {
         Targets.ALL.forEach(target -> System.out.println(target.name()));

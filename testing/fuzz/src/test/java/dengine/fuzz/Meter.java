@@ -51,28 +51,28 @@ public final class Meter {
   /// @param constantBytes what it may allocate whatever the input is
   /// @throws IllegalStateException if it costs too much
   public void measure(int inputBytes, int constantBytes, Decoding decoding) {
-    long mostBytes = (long) BYTES_PER_BYTE * inputBytes + constantBytes + overheadBytes;
-    long mostNanos = CONSTANT_NANOS + NANOS_PER_BYTE * inputBytes;
+    long maxBytes = (long) BYTES_PER_BYTE * inputBytes + constantBytes + overheadBytes;
+    long maxNanos = CONSTANT_NANOS + NANOS_PER_BYTE * inputBytes;
     long nanos = Long.MAX_VALUE;
     long bytes = Long.MAX_VALUE;
-    for (int i = 0; i < TRIES && (nanos > mostNanos || bytes > mostBytes); i++) {
+    for (int i = 0; i < TRIES && (nanos > maxNanos || bytes > maxBytes); i++) {
       long allocated = THREADS.getCurrentThreadAllocatedBytes();
       long start = THREADS.getCurrentThreadCpuTime();
       decoding.run();
       nanos = Math.min(nanos, THREADS.getCurrentThreadCpuTime() - start);
       bytes = Math.min(bytes, THREADS.getCurrentThreadAllocatedBytes() - allocated);
     }
-    if (nanos > mostNanos) {
-      mostNanos = Math.round(mostNanos * slowness());
+    if (nanos > maxNanos) {
+      maxNanos = Math.round(maxNanos * slowness());
     }
-    if (nanos > mostNanos || bytes > mostBytes) {
+    if (nanos > maxNanos || bytes > maxBytes) {
       throw new IllegalStateException(
           "an input of %d bytes cost %d us and %d bytes, permitted are %d us and %d bytes"
-              .formatted(inputBytes, nanos / 1000, bytes, mostNanos / 1000, mostBytes));
+              .formatted(inputBytes, nanos / 1000, bytes, maxNanos / 1000, maxBytes));
     }
   }
 
-  /// By which factor this thread is slower at present than the limits assume; at least 1.
+  /// By which factor this thread is currently slower than the limits assume; at least 1.
   private static double slowness() {
     Exception[] made = new Exception[YARDSTICK_STEPS];
     long start = THREADS.getCurrentThreadCpuTime();

@@ -74,11 +74,11 @@ class RegressionTest {
   }
 
   private static List<byte[]> findings(String name) throws IOException {
-    Path folder = FINDINGS.resolve(name);
-    if (!Files.isDirectory(folder)) {
+    Path directory = FINDINGS.resolve(name);
+    if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       List<byte[]> all = new ArrayList<>();
       for (Path file : files.sorted().toList()) {
         all.add(Files.readAllBytes(file));

@@ -17,8 +17,8 @@ public interface Target {
     return List.of();
   }
 
-  /// Decodes an input, as it is and, where a checksum would end the matter, with the checksum put
-  /// right. Whatever the format declares as its error is caught here, and nothing else.
+  /// Decodes an input, as it is and, where a checksum would end the matter, with the checksum
+  /// corrected. Whatever the format declares as its error is caught here, and nothing else.
   ///
   /// @param meter runs what is to be measured
   void decode(byte[] input, Meter meter);

@@ -135,7 +135,7 @@ public final class StateTarget implements Target {
               throw new IllegalStateException("another form of the same state");
             }
           } catch (IOException e) {
-            // The declared answer to malformed bytes.
+            // The declared exception for malformed bytes.
           }
         });
   }

@@ -82,21 +82,21 @@ public final class SnapshotTarget implements Target {
             input,
             Math.max(input.length, FIXED_BYTES + Integer.BYTES + SnapshotInputStream.FOOTER_BYTES));
     ByteBuffer bytes = ByteBuffer.wrap(whole);
-    int room = whole.length - SnapshotInputStream.FOOTER_BYTES;
+    int footerStart = whole.length - SnapshotInputStream.FOOTER_BYTES;
     long magic = 0x64656e67736e6170L; // the only one there is
     int length = bytes.getInt(12);
-    if (length < FIXED_BYTES + Integer.BYTES || length > room) {
+    if (length < FIXED_BYTES + Integer.BYTES || length > footerStart) {
       length = FIXED_BYTES + Integer.BYTES;
     }
     bytes.putLong(0, magic).putInt(12, length);
     bytes.putInt(64, length - FIXED_BYTES - Integer.BYTES);
     int checked = length - Integer.BYTES;
     bytes.putInt(checked, checksum.of(magic, 0, bytes, 0, checked));
-    sealBlocks(bytes, length, room);
+    sealBlocks(bytes, length, footerStart);
     return whole;
   }
 
-  private void sealBlocks(ByteBuffer bytes, int start, int room) {
+  private void sealBlocks(ByteBuffer bytes, int start, int footerStart) {
     long seed =
         Checksum.seed(
             bytes.getLong(16),
@@ -107,9 +107,9 @@ public final class SnapshotTarget implements Target {
             bytes.getLong(56));
     int at = start;
     long content = 0;
-    while (at + SnapshotInputStream.OVERHEAD_BYTES < room) {
+    while (at + SnapshotInputStream.OVERHEAD_BYTES < footerStart) {
       int most =
-          Math.min(SnapshotInputStream.BLOCK_BYTES, room - at - SnapshotInputStream.OVERHEAD_BYTES);
+          Math.min(SnapshotInputStream.BLOCK_BYTES, footerStart - at - SnapshotInputStream.OVERHEAD_BYTES);
       int length = bytes.getInt(at + 4);
       length = length < 1 || length > most ? most : length;
       bytes.putInt(at + 4, length);

@@ -30,40 +30,40 @@ import org.jspecify.annotations.Nullable;
 /// @param reports one per node
 /// @param ids node ids by address, if any member knows them
 record ClusterStatus(
-    Optional<NodeReport.Answered> leader, List<NodeReport> reports, Map<String, Integer> ids) {
+    Optional<NodeReport.Reachable> leader, List<NodeReport> reports, Map<String, Integer> ids) {
 
   static ClusterStatus of(List<NodeReport> reports, Map<String, Integer> ids) {
-    List<NodeReport.Answered> answered = new ArrayList<>();
+    List<NodeReport.Reachable> reachable = new ArrayList<>();
     List<NodeReport> distinct = new ArrayList<>();
     for (NodeReport report : reports) {
       switch (report) {
-        case NodeReport.Answered node -> {
+        case NodeReport.Reachable node -> {
           // One node can have two addresses, such as a name and a number. Keep its first report.
-          if (answered.stream().noneMatch(other -> other.id() == node.id())) {
-            answered.add(node);
+          if (reachable.stream().noneMatch(other -> other.id() == node.id())) {
+            reachable.add(node);
             distinct.add(node);
           }
         }
         case NodeReport.Unreachable node -> distinct.add(node);
       }
     }
-    // A node may be known by an address that leads nowhere from here, and have answered at another.
+    // A node may be unreachable from here at its known address, but have responded at another.
     distinct.removeIf(
         report ->
             report instanceof NodeReport.Unreachable node
-                && answered.stream()
+                && reachable.stream()
                     .anyMatch(a -> Objects.equals(a.id(), ids.get(node.address()))));
     // Two nodes may claim to lead for a moment: the one with the lower term has been replaced.
-    Optional<NodeReport.Answered> leader =
-        answered.stream()
-            .filter(NodeReport.Answered::leads)
-            .max(Comparator.comparingLong(NodeReport.Answered::term));
+    Optional<NodeReport.Reachable> leader =
+        reachable.stream()
+            .filter(NodeReport.Reachable::leads)
+            .max(Comparator.comparingLong(NodeReport.Reachable::term));
     return new ClusterStatus(leader, distinct, ids);
   }
 
-  /// The nodes that have answered.
-  Stream<NodeReport.Answered> answered() {
-    return only(NodeReport.Answered.class);
+  /// The nodes that have responded.
+  Stream<NodeReport.Reachable> reachable() {
+    return only(NodeReport.Reachable.class);
   }
 
   private <T extends NodeReport> Stream<T> only(Class<T> kind) {
@@ -72,9 +72,9 @@ record ClusterStatus(
 
   /// The node whose view of the cluster is the most recent: the leader, or else the one with the
   /// highest commit index.
-  Optional<NodeReport.Answered> bestInformed() {
+  Optional<NodeReport.Reachable> bestInformed() {
     return leader.or(
-        () -> answered().max(Comparator.comparingLong(NodeReport.Answered::commitIndex)));
+        () -> reachable().max(Comparator.comparingLong(NodeReport.Reachable::commitIndex)));
   }
 
   /// The name of the application's state machine; empty for the key-value store.
@@ -82,7 +82,7 @@ record ClusterStatus(
     return bestInformed().flatMap(ClusterStatus::stateMachine);
   }
 
-  private static Optional<String> stateMachine(NodeReport.Answered node) {
+  private static Optional<String> stateMachine(NodeReport.Reachable node) {
     return node.details().map(NodeReport.Details::stateMachine).filter(name -> !name.isEmpty());
   }
 
@@ -91,10 +91,10 @@ record ClusterStatus(
     return only(NodeReport.Unreachable.class).anyMatch(NodeReport.Unreachable::isSilent);
   }
 
-  /// The node that would answer if the command connected in another way; empty if any node has
-  /// answered.
-  Optional<NodeReport.Unreachable> refusal() {
-    if (answered().findAny().isPresent()) {
+  /// The node that would respond if the command connected in another way; empty if any node has
+  /// responded.
+  Optional<NodeReport.Unreachable> rejection() {
+    if (reachable().findAny().isPresent()) {
       return Optional.empty();
     }
     return only(NodeReport.Unreachable.class).filter(node -> !node.remedy().isEmpty()).findFirst();
@@ -105,7 +105,7 @@ record ClusterStatus(
   /// @throws CommandException if there is none, or the nodes do not tell; the message says why, as
   ///     far as that is known
   void requireLeader(ConnectionOptions.Endpoints endpoints) {
-    if (refusal().isPresent()) {
+    if (rejection().isPresent()) {
       throw new CommandException(ExitCode.REJECTED, whyNoLeader());
     }
     if (leader.isEmpty()) {
@@ -114,19 +114,19 @@ record ClusterStatus(
     }
   }
 
-  /// Why there is no leader, as far as that is known: how many nodes answered, and what they wait
+  /// Why there is no leader, as far as that is known: how many nodes responded, and what they wait
   /// for.
   String whyNoLeader() {
-    Optional<NodeReport.Unreachable> refusal = refusal();
-    if (refusal.isPresent()) {
-      NodeReport.Unreachable node = refusal.get();
+    Optional<NodeReport.Unreachable> rejection = rejection();
+    if (rejection.isPresent()) {
+      NodeReport.Unreachable node = rejection.get();
       return node.address() + ": " + node.reason() + ": " + node.remedy();
     }
-    long answered = answered().count();
-    String count = answered + " of " + reports.size() + " responding; ";
+    long reachable = reachable().count();
+    String count = reachable + " of " + reports.size() + " responding; ";
     // If one node is a member, the cluster exists. Another one that waits for a cluster is then
     // misconfigured, which does not explain why there is no leader.
-    if (answered > 0 && !has(NodeReport.Standing.MEMBER)) {
+    if (reachable > 0 && !has(NodeReport.Standing.MEMBER)) {
       if (has(NodeReport.Standing.FOUNDING)) {
         return count + "the cluster starts when all its members are running";
       }
@@ -139,19 +139,19 @@ record ClusterStatus(
   }
 
   private boolean has(NodeReport.Standing standing) {
-    return answered().anyMatch(node -> node.standing() == standing);
+    return reachable().anyMatch(node -> node.standing() == standing);
   }
 
   /// Versions and replica states. Removed nodes are left out, because their views are stale.
   ReplicaSummary replicas() {
     Map<Integer, ReplicaStatus> views = new TreeMap<>();
-    answered()
+    reachable()
         .filter(node -> node.standing() != NodeReport.Standing.REMOVED)
         .forEach(node -> view(node).ifPresent(view -> views.put(node.id(), view)));
     return new ReplicaSummary(views);
   }
 
-  private static Optional<ReplicaStatus> view(NodeReport.Answered node) {
+  private static Optional<ReplicaStatus> view(NodeReport.Reachable node) {
     return node.details().flatMap(NodeReport.Details::replicas);
   }
 
@@ -176,7 +176,7 @@ record ClusterStatus(
       if (replicas.hasPlacements()) {
         Optional<Placement> placement =
             replicas.placement(
-                report instanceof NodeReport.Answered node
+                report instanceof NodeReport.Reachable node
                     ? node.id()
                     : ids.getOrDefault(report.address(), 0));
         cells.add(placement.map(it -> String.valueOf(it.priority())).orElse("?"));
@@ -189,7 +189,7 @@ record ClusterStatus(
 
   private List<Object> cells(NodeReport report, ReplicaSummary replicas) {
     return switch (report) {
-      case NodeReport.Answered node ->
+      case NodeReport.Reachable node ->
           List.of(
               node.id(),
               node.address(),
@@ -224,12 +224,12 @@ record ClusterStatus(
 
   /// The last backup of each node that has a schedule.
   List<String> backupLines() {
-    return answered()
+    return reachable()
         .flatMap(node -> backup(node).map(it -> "Node " + node.id() + ": " + it.last()).stream())
         .toList();
   }
 
-  private static Optional<BackupSummary> backup(NodeReport.Answered node) {
+  private static Optional<BackupSummary> backup(NodeReport.Reachable node) {
     return node.details().flatMap(NodeReport.Details::backup).filter(BackupSummary::isScheduled);
   }
 
@@ -244,7 +244,7 @@ record ClusterStatus(
   /// What operators should change, with the node that says so.
   List<String> warnings() {
     List<String> warnings = new ArrayList<>(replicas().zoneWarnings());
-    for (NodeReport.Answered node : answered().toList()) {
+    for (NodeReport.Reachable node : reachable().toList()) {
       node.details().stream()
           .flatMap(known -> known.allWarnings().stream())
           .forEach(warning -> warnings.add("node " + node.id() + ": " + warning));
@@ -266,9 +266,9 @@ record ClusterStatus(
     Map<String, @Nullable Object> object =
         Json.object(
             "leader",
-            leader.map(NodeReport.Answered::id).orElse(null),
+            leader.map(NodeReport.Reachable::id).orElse(null),
             "term",
-            leader.map(NodeReport.Answered::term).orElse(null),
+            leader.map(NodeReport.Reachable::term).orElse(null),
             "nodes",
             reports.stream().map(this::json).toList());
     object.put("cluster_version", replicas.version().map(String::valueOf).orElse(null));
@@ -317,7 +317,7 @@ record ClusterStatus(
         object.put("reachable", false);
         object.put("reason", node.reason());
       }
-      case NodeReport.Answered node -> {
+      case NodeReport.Reachable node -> {
         object.put("id", node.id());
         object.put("reachable", true);
         object.put("cluster_id", Long.toHexString(node.clusterId()));

@@ -74,8 +74,8 @@ public final class LifecycleCommand extends ClusterCommand {
 
   /// A state of a node.
   ///
-  /// @param id the node's id: from its answer or, before the first answer, from the command line; 0
-  ///     if neither is known
+  /// @param id the node's id: from its response or, before the first response, from the command
+  ///     line; 0 if neither is known
   private record StateOfNode(int id, NodeState state) {
     StateOfNode {
       id = state.nodeId() == 0 ? id : state.nodeId();
@@ -219,7 +219,7 @@ public final class LifecycleCommand extends ClusterCommand {
             "cause", now.cause().orElse(null)));
   }
 
-  /// Whether no node has answered yet, so that term and number mean nothing.
+  /// Whether no node has responded yet, so that term and number mean nothing.
   private static boolean isUnknown(NodeState now) {
     return now.nodeId() == 0;
   }

@@ -51,14 +51,14 @@ public final class StatusCommand extends ClusterCommand {
     return replicas.alarming().isEmpty() ? ExitCode.OK : ExitCode.NEGATIVE;
   }
 
-  /// Without a leader, looks again: an election takes a moment, and a node that pauses may answer
-  /// until the timeout.
+  /// Without a leader, looks again: an election takes a moment, and a node that pauses may still
+  /// respond before the timeout.
   private ClusterStatus pollUntilLeader(StatusPoller poller) {
     long begin = System.nanoTime();
     long longest = cluster.timeout().toNanos();
     ClusterStatus status = poller.poll();
     while (status.leader().isEmpty()
-        && status.refusal().isEmpty()
+        && status.rejection().isEmpty()
         && System.nanoTime() - begin
             < (status.isAnySilent() ? longest : Math.min(longest, ELECTION_NANOS))) {
       LockSupport.parkNanos(PAUSE_NANOS);

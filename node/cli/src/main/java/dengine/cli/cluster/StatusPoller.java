@@ -13,14 +13,14 @@ import java.util.stream.Stream;
 /// one of them knows. Not thread-safe.
 final class StatusPoller {
 
-  // A running node answers in milliseconds; a longer wait would only delay the output.
+  // A running node responds in milliseconds; a longer wait would only delay the output.
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
 
   private final Connector connector;
   private final ConnectionOptions.Endpoints found;
   private final Duration wait;
 
-  /// Ids by address, from the last time a node answered with the members.
+  /// Ids by address, from the last time a node responded with the members.
   private Map<String, Integer> ids = Map.of();
 
   /// @param timeout how long to wait for each response; two seconds if empty

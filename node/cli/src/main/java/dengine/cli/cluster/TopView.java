@@ -41,7 +41,7 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
               parts.add("cluster " + Long.toHexString(leader.clusterId()));
               parts.add("leader " + leader.id());
               parts.add("term " + leader.term());
-              parts.add(now.answered().count() + " of " + now.reports().size() + " responding");
+              parts.add(now.reachable().count() + " of " + now.reports().size() + " responding");
               parts.add(rate(commitsPerSecond(leader)) + " commits/s");
               parts.add(rate(requestsPerSecond()) + " requests/s");
             },
@@ -68,14 +68,14 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
             "FULL");
     for (NodeReport report : now.reports()) {
       switch (report) {
-        case NodeReport.Answered node -> row(table, node);
+        case NodeReport.Reachable node -> row(table, node);
         case NodeReport.Unreachable node -> row(table, node);
       }
     }
     return table;
   }
 
-  private void row(Table table, NodeReport.Answered node) {
+  private void row(Table table, NodeReport.Reachable node) {
     Optional<NodeReport.Details> details = node.details();
     table.row(
         node.id(),
@@ -130,19 +130,19 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
         : age.toSeconds() + "s";
   }
 
-  private static Optional<Long> logEntries(NodeReport.Answered node) {
+  private static Optional<Long> logEntries(NodeReport.Reachable node) {
     return node.details().map(known -> Math.max(0, node.lastIndex() - known.firstIndex() + 1));
   }
 
-  private static long unapplied(NodeReport.Answered node) {
+  private static long unapplied(NodeReport.Reachable node) {
     return Math.max(0, node.commitIndex() - node.appliedIndex());
   }
 
-  private Optional<Double> commitsPerSecond(NodeReport.Answered node) {
-    return perSecond(node, NodeReport.Answered::commitIndex);
+  private Optional<Double> commitsPerSecond(NodeReport.Reachable node) {
+    return perSecond(node, NodeReport.Reachable::commitIndex);
   }
 
-  private Optional<Double> requestsPerSecond(NodeReport.Answered node) {
+  private Optional<Double> requestsPerSecond(NodeReport.Reachable node) {
     return node.details().isEmpty()
         ? Optional.empty()
         : perSecond(node, n -> n.details().map(NodeReport.Details::requests).orElse(0L));
@@ -150,13 +150,13 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
 
   /// The sum over all nodes that report requests.
   private Optional<Double> requestsPerSecond() {
-    return now.answered().flatMap(node -> requestsPerSecond(node).stream()).reduce(Double::sum);
+    return now.reachable().flatMap(node -> requestsPerSecond(node).stream()).reduce(Double::sum);
   }
 
   private Optional<Double> perSecond(
-      NodeReport.Answered node, ToLongFunction<NodeReport.Answered> total) {
-    Optional<NodeReport.Answered> earlier =
-        before.flatMap(view -> view.answered().filter(one -> one.id() == node.id()).findFirst());
+      NodeReport.Reachable node, ToLongFunction<NodeReport.Reachable> total) {
+    Optional<NodeReport.Reachable> earlier =
+        before.flatMap(view -> view.reachable().filter(one -> one.id() == node.id()).findFirst());
     if (earlier.isEmpty() || elapsed.isZero()) {
       return Optional.empty();
     }
@@ -180,7 +180,7 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
 
   private Map<String, @Nullable Object> json(NodeReport report) {
     Map<String, @Nullable Object> object = now.json(report);
-    if (report instanceof NodeReport.Answered node) {
+    if (report instanceof NodeReport.Reachable node) {
       object.put("requests_per_second", rounded(requestsPerSecond(node)));
       object.put("log_entries", logEntries(node).orElse(null));
       node.details().ifPresent(known -> describe(known, object));

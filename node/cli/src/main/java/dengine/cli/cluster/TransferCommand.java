@@ -33,7 +33,7 @@ public final class TransferCommand extends ClusterCommand {
 
   private static final Duration PAUSE = Duration.ofMillis(50);
 
-  /// A running node answers in milliseconds. Waiting longer for a dead one would use up the
+  /// A running node responds in milliseconds. Waiting longer for a dead one would use up the
   /// timeout. The wait doubles with each poll, in case it is the leader that is slow.
   private static final Duration FIRST_POLL = Duration.ofSeconds(1);
 
@@ -57,7 +57,7 @@ public final class TransferCommand extends ClusterCommand {
         admin -> {
           long end = System.nanoTime() + cluster.timeout().toNanos();
           boolean transferred = transfer(admin);
-          Optional<NodeReport.Answered> leader = awaitLeader(admin, endpoints, end);
+          Optional<NodeReport.Reachable> leader = awaitLeader(admin, endpoints, end);
           if (!transferred) {
             context.report("node " + to + " is already the leader");
           }
@@ -75,19 +75,19 @@ public final class TransferCommand extends ClusterCommand {
     try {
       admin.transferLeadership(to);
       return true;
-    } catch (InvalidRequestException refusal) {
-      // Checked after the refusal: the answer to an earlier question could be outdated by now.
+    } catch (InvalidRequestException rejection) {
+      // Checked after the rejection, because the result of an earlier query could be stale by now.
       if (to != 0 && admin.listMembers().leader() == to) {
         return false;
       }
-      throw refusal;
+      throw rejection;
     }
   }
 
   /// Polls the nodes until one of them reports that it leads; empty if none does in time.
-  private Optional<NodeReport.Answered> awaitLeader(
+  private Optional<NodeReport.Reachable> awaitLeader(
       Admin admin, ConnectionOptions.Endpoints endpoints, long end) {
-    Optional<NodeReport.Answered> leader = Optional.empty();
+    Optional<NodeReport.Reachable> leader = Optional.empty();
     Connector connector = cluster.connector(context);
     Duration poll = FIRST_POLL;
     while (leader.isEmpty() && System.nanoTime() - end < 0) {
@@ -133,7 +133,7 @@ public final class TransferCommand extends ClusterCommand {
     }
   }
 
-  private void print(NodeReport.Answered leader) {
+  private void print(NodeReport.Reachable leader) {
     output.print(
         context,
         new Table("LEADER", "ADDRESS", "TERM").row(leader.id(), leader.address(), leader.term()),

@@ -28,13 +28,13 @@ public interface Connector {
 
   /// Asks all these nodes in parallel for their status.
   ///
-  /// @param timeout longest time to wait for an answer
+  /// @param timeout longest time to wait for a response
   /// @return one report per endpoint, in the same order
   List<NodeReport> status(List<String> endpoints, Duration timeout);
 
   /// Asks one node for the members that it knows. Needs no leader and no key-value store.
   ///
-  /// @return their ids by address, in the order of the ids; empty if the node does not answer
+  /// @return their ids by address, in the order of the ids; empty if the node does not respond
   Map<String, Integer> members(String address, Duration timeout);
 
   /// Takes a node out of service, or back into it.
@@ -42,7 +42,7 @@ public interface Connector {
   /// @param address of that node
   /// @param out false for back into service
   /// @param persist whether the drain survives restarts
-  /// @throws CommandException if the node does not answer
+  /// @throws CommandException if the node does not respond
   void drain(String address, boolean out, boolean persist, Duration timeout);
 
   /// A connection for administration.

@@ -51,7 +51,7 @@ public final class GrpcConnector implements Connector {
   private volatile @Nullable SslContext tls;
   private volatile long tlsLoadedAt;
 
-  /// Connects in the clear.
+  /// Connects in plaintext.
   public GrpcConnector() {
     this(SecurityOptions.Security.NONE);
   }
@@ -149,19 +149,19 @@ public final class GrpcConnector implements Connector {
     return client.getMany(List.of(Bytes.of("dengine")), ReadPolicy.LINEARIZABLE).revision();
   }
 
-  /// Asks each node on a connection of its own: the answer must come from that node, while a client
-  /// may ask any member.
+  /// Asks each node on a connection of its own: the response must come from that node, while a
+  /// client may ask any member.
   @Override
   public List<NodeReport> status(List<String> endpoints, Duration timeout) {
     // What is wrong with a file must not end one of the threads below.
     security.files().ifPresent(this::tls);
-    List<Future<NodeReport>> answers;
+    List<Future<NodeReport>> reports;
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      answers =
+      reports =
           endpoints.stream().map(address -> threads.submit(() -> ask(address, timeout))).toList();
     }
     // Closing the executor has waited for all of them.
-    return answers.stream().map(Future::resultNow).toList();
+    return reports.stream().map(Future::resultNow).toList();
   }
 
   @Override
@@ -176,7 +176,7 @@ public final class GrpcConnector implements Connector {
           .filter(member -> !member.getAddress().isEmpty())
           .forEach(member -> ids.put(member.getAddress(), member.getId()));
       return ids;
-    } catch (StatusRuntimeException unanswered) {
+    } catch (StatusRuntimeException failed) {
       return Map.of();
     } finally {
       channel.shutdownNow();
@@ -240,8 +240,8 @@ public final class GrpcConnector implements Connector {
     }
     ManagedChannel channel = channel(target);
     try {
-      StatusResponse answer = admin(channel, timeout).status(StatusRequest.getDefaultInstance());
-      return answered(address, answer);
+      StatusResponse response = admin(channel, timeout).status(StatusRequest.getDefaultInstance());
+      return report(address, response);
     } catch (StatusRuntimeException e) {
 
       NodeFailure failure = NodeFailure.of(e);
@@ -251,43 +251,43 @@ public final class GrpcConnector implements Connector {
     }
   }
 
-  private static NodeReport answered(String address, StatusResponse answer) {
-    return new NodeReport.Answered(
+  private static NodeReport report(String address, StatusResponse response) {
+    return new NodeReport.Reachable(
         address,
-        answer.getId(),
-        answer.getClusterId(),
-        answer.getRole().name().replace("ROLE_", "").replace('_', '-').toLowerCase(Locale.ROOT),
-        answer.getTerm(),
-        answer.getLeaderId(),
-        answer.getLastIndex(),
-        answer.getCommitIndex(),
-        answer.getAppliedIndex(),
-        standing(answer.getStanding()),
-        answer.getPeersList().stream().map(GrpcConnector::peer).toList(),
-        details(answer));
+        response.getId(),
+        response.getClusterId(),
+        response.getRole().name().replace("ROLE_", "").replace('_', '-').toLowerCase(Locale.ROOT),
+        response.getTerm(),
+        response.getLeaderId(),
+        response.getLastIndex(),
+        response.getCommitIndex(),
+        response.getAppliedIndex(),
+        standing(response.getStanding()),
+        response.getPeersList().stream().map(GrpcConnector::peer).toList(),
+        details(response));
   }
 
-  private static Optional<NodeReport.Details> details(StatusResponse answer) {
-    if (answer.getFirstIndex() == 0) {
+  private static Optional<NodeReport.Details> details(StatusResponse response) {
+    if (response.getFirstIndex() == 0) {
       return Optional.empty();
     }
     Optional<NodeReport.SnapshotInfo> snapshot =
-        answer.hasSnapshot() ? Optional.of(snapshot(answer.getSnapshot())) : Optional.empty();
+        response.hasSnapshot() ? Optional.of(snapshot(response.getSnapshot())) : Optional.empty();
     return Optional.of(
         new NodeReport.Details(
-            answer.getFirstIndex(),
+            response.getFirstIndex(),
             snapshot,
-            answer.getCalls(),
-            answer.getWatches(),
-            answer.getRequests(),
-            answer.getDataBytes(),
-            answer.getDataLimitBytes(),
-            answer.getDraining(),
-            answer.getWarningsList(),
-            ReplicaMessages.decode(answer),
-            answer.getStateMachine(),
-            answer.getConfigWarningsList(),
-            BackupSummary.of(answer)));
+            response.getCalls(),
+            response.getWatches(),
+            response.getRequests(),
+            response.getDataBytes(),
+            response.getDataLimitBytes(),
+            response.getDraining(),
+            response.getWarningsList(),
+            ReplicaMessages.decode(response),
+            response.getStateMachine(),
+            response.getConfigWarningsList(),
+            BackupSummary.of(response)));
   }
 
   private static NodeReport.SnapshotInfo snapshot(StatusResponse.KeptSnapshot snapshot) {

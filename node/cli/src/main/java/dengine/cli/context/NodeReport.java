@@ -31,13 +31,13 @@ public sealed interface NodeReport {
     }
   }
 
-  /// The node answered.
+  /// The node responded.
   ///
   /// @param role in lower case
   /// @param leaderId 0 if the node knows no leader
   /// @param peers on a leader, one per other member
   /// @param details empty if the server is older and does not send them
-  record Answered(
+  record Reachable(
       String address,
       int id,
       long clusterId,
@@ -52,7 +52,7 @@ public sealed interface NodeReport {
       Optional<Details> details)
       implements NodeReport {
 
-    public Answered {
+    public Reachable {
       peers = List.copyOf(peers);
     }
 
@@ -60,7 +60,7 @@ public sealed interface NodeReport {
       return role.equals("leader");
     }
 
-    /// The role or, for a node that is no member, its standing in words.
+    /// The role or, for a node that is not a member, its standing in words.
     public String roleOrStanding() {
       if (details.filter(Details::draining).isPresent()) {
         return role + " (draining)";
@@ -69,7 +69,7 @@ public sealed interface NodeReport {
     }
   }
 
-  /// The node did not answer, or not this user.
+  /// The node did not respond, or it rejected this user.
   ///
   /// @param remedy what the user of the command can do about it; empty if that is not known
   record Unreachable(String address, String reason, String remedy) implements NodeReport {
@@ -82,7 +82,7 @@ public sealed interface NodeReport {
       this(address, reason, "");
     }
 
-    /// Whether the node may still answer later.
+    /// Whether the node may still respond later.
     public boolean isSilent() {
       return reason.equals(SILENT);
     }
@@ -142,7 +142,7 @@ public sealed interface NodeReport {
       return percent() + "%" + (isNearlyFull() ? "!" : "");
     }
 
-    /// Whether operators should make room or raise the limit.
+    /// Whether operators should free space or raise the limit.
     public boolean isNearlyFull() {
       return percent() >= WARNING_PERCENT;
     }
@@ -160,7 +160,7 @@ public sealed interface NodeReport {
   /// What a leader knows about another member.
   ///
   /// @param lag entries behind the end of the leader's log
-  /// @param lastContactMillis milliseconds since the member last answered, or, if it has not
-  ///     answered yet, since the leader was elected or added the member
+  /// @param lastContactMillis milliseconds since the member last responded, or, if it has not
+  ///     responded yet, since the leader was elected or added the member
   record Peer(int id, long lag, long lastContactMillis) {}
 }

@@ -23,7 +23,7 @@ public final class PathCheck {
   /// @throws CommandException if it cannot be read
   public static void file(Path file, String what) {
     if (Files.isDirectory(file)) {
-      throw refusal(what, file, "is a directory: specify a file");
+      throw error(what, file, "is a directory: specify a file");
     }
     readable(file, what);
   }
@@ -32,19 +32,19 @@ public final class PathCheck {
   ///
   /// @param what the directory's role in messages, such as "data directory"
   /// @throws CommandException if it cannot be read
-  public static void folder(Path folder, String what) {
-    if (Files.exists(folder) && !Files.isDirectory(folder)) {
-      throw refusal(what, folder, "is a file: specify the directory");
+  public static void directory(Path directory, String what) {
+    if (Files.exists(directory) && !Files.isDirectory(directory)) {
+      throw error(what, directory, "is a file: specify the directory");
     }
-    readable(folder, what);
+    readable(directory, what);
   }
 
   private static void readable(Path path, String what) {
     if (!Files.exists(path)) {
-      throw refusal(what, path, "does not exist: check the path");
+      throw error(what, path, "does not exist: check the path");
     }
     if (!Files.isReadable(path)) {
-      throw refusal(
+      throw error(
           what,
           path,
           "cannot be read: check its owner and permissions, and which user you are"
@@ -55,9 +55,9 @@ public final class PathCheck {
   /// Checks that the path is free for a new directory, or is a directory.
   ///
   /// @throws CommandException if a file has this path
-  public static void toBeMade(Path folder) {
-    if (Files.exists(folder) && !Files.isDirectory(folder)) {
-      throw refusal("", folder, "is a file: choose a directory that is empty or does not exist");
+  public static void toBeMade(Path directory) {
+    if (Files.exists(directory) && !Files.isDirectory(directory)) {
+      throw error("", directory, "is a file: choose a directory that is empty or does not exist");
     }
   }
 
@@ -65,18 +65,18 @@ public final class PathCheck {
   ///
   /// @throws CommandException if it does not
   public static void toBeWritten(Path file) {
-    Path folder = file.toAbsolutePath().getParent();
-    if (folder == null || Files.isDirectory(folder)) {
+    Path parent = file.toAbsolutePath().getParent();
+    if (parent == null || Files.isDirectory(parent)) {
       return;
     }
     String why =
-        Files.exists(folder)
-            ? folder + " is not a directory: choose another path"
-            : "directory " + folder + " does not exist: create it first, or choose another path";
-    throw refusal("", file, "cannot be written, " + PathMistakes.inSpelling(file).orElse(why));
+        Files.exists(parent)
+            ? parent + " is not a directory: choose another path"
+            : "directory " + parent + " does not exist: create it first, or choose another path";
+    throw error("", file, "cannot be written, " + PathMistakes.inSpelling(file).orElse(why));
   }
 
-  private static CommandException refusal(String what, Path path, String why) {
+  private static CommandException error(String what, Path path, String why) {
     String subject = what.isEmpty() ? "" : what + " ";
     return new CommandException(ExitCode.NODE_STOPPED, subject + path + " " + why);
   }

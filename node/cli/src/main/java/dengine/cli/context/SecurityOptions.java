@@ -78,14 +78,14 @@ public final class SecurityOptions {
 
   /// How a command connects.
   ///
-  /// @param files empty for connections in the clear
+  /// @param files empty for plaintext connections
   /// @param serverName what certificates must be for; empty for each server's host
   /// @param user empty for nobody, or for whom the certificate names
   /// @param password the user's
   public record Security(
       Optional<TlsFiles> files, String serverName, String user, char[] password) {
 
-    /// In the clear, as nobody.
+    /// Plaintext, without a user.
     public static final Security NONE = new Security(Optional.empty(), "");
 
     /// As nobody, or as whom the certificate names.
@@ -104,7 +104,7 @@ public final class SecurityOptions {
     }
   }
 
-  /// Opens connections as the options say: in the clear, or by TLS. Options count first, then
+  /// Opens connections as the options say: in plaintext or over TLS. Options count first, then
   /// variables, then the client's file, and then what a running `dengine dev --tls` has made.
   public Connector connector(CommandContext context, List<String> endpoints) {
     Map<String, String> environment = context.environment();

@@ -15,48 +15,48 @@ import java.util.Optional;
 public final class DevCertificates {
 
   private static final Duration VALIDITY = Duration.ofDays(3650);
-  private static final String FOLDER = "tls";
+  private static final String DIRECTORY = "tls";
 
   private DevCertificates() {}
 
-  /// Makes them, unless the folder has them.
+  /// Creates the certificates, unless the directory already has them.
   static void create(Path cluster) throws IOException {
-    Path folder = cluster.resolve(FOLDER);
-    if (Files.exists(folder.resolve("client.crt"))) {
+    Path directory = cluster.resolve(DIRECTORY);
+    if (Files.exists(directory.resolve("client.crt"))) {
       return;
     }
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     for (String left : List.of("ca", "node", "client")) { // by a start that was interrupted
-      Files.deleteIfExists(folder.resolve(left + ".crt"));
-      Files.deleteIfExists(folder.resolve(left + ".key"));
+      Files.deleteIfExists(directory.resolve(left + ".crt"));
+      Files.deleteIfExists(directory.resolve(left + ".key"));
     }
     CertificateAuthority authority = CertificateAuthority.create("dengine dev", VALIDITY);
-    authority.own().write(folder.resolve("ca.crt"), folder.resolve("ca.key"));
+    authority.own().write(directory.resolve("ca.crt"), directory.resolve("ca.key"));
     authority
         .node("node", List.of("localhost", "127.0.0.1", "::1"), NodeTls.PEER_NAME, VALIDITY)
-        .write(folder.resolve("node.crt"), folder.resolve("node.key"));
+        .write(directory.resolve("node.crt"), directory.resolve("node.key"));
     // The last one: its presence says that all are there.
     authority
         .client("developer", VALIDITY)
-        .write(folder.resolve("client.crt"), folder.resolve("client.key"));
+        .write(directory.resolve("client.crt"), directory.resolve("client.key"));
   }
 
-  /// What the nodes use; empty if the cluster speaks in the clear.
+  /// What the nodes use; empty if the cluster does not use TLS.
   static Optional<TlsFiles> node(Path cluster) {
     return files(cluster, "node");
   }
 
-  /// What commands use; empty if the cluster speaks in the clear.
+  /// What commands use; empty if the cluster does not use TLS.
   static Optional<TlsFiles> client(Path cluster) {
     return files(cluster, "client");
   }
 
   private static Optional<TlsFiles> files(Path cluster, String name) {
-    Path folder = cluster.resolve(FOLDER);
-    return Files.exists(folder.resolve("client.crt"))
+    Path directory = cluster.resolve(DIRECTORY);
+    return Files.exists(directory.resolve("client.crt"))
         ? Optional.of(
-            TlsFiles.trusting(folder.resolve("ca.crt"))
-                .withIdentity(folder.resolve(name + ".crt"), folder.resolve(name + ".key")))
+            TlsFiles.trusting(directory.resolve("ca.crt"))
+                .withIdentity(directory.resolve(name + ".crt"), directory.resolve(name + ".key")))
         : Optional.empty();
   }
 }

@@ -30,13 +30,13 @@ public final class DevFolder {
   private static final Pattern NODE_FILES =
       Pattern.compile("IDENTITY.*|LOCK|log-.*\\.seg|snapshot-.*\\.snap");
 
-  /// The folder does not reveal the whole command: a node of a larger cluster also needs its id and
-  /// members.
+  /// The directory does not reveal the whole command: a node of a larger cluster also needs its id
+  /// and members.
   private static final String AS_BEFORE = " start the node with its original command";
 
   private final Path path;
 
-  /// @param path the folder; need not exist
+  /// @param path the directory; need not exist
   public DevFolder(Path path) {
     this.path = path.toAbsolutePath().normalize();
   }
@@ -45,24 +45,24 @@ public final class DevFolder {
     return path;
   }
 
-  /// Does [#prepare(int, boolean)] for a cluster without TLS, or goes on with one that has it.
+  /// Does [#prepare(int, boolean)] for a cluster without TLS, or resumes one that already uses TLS.
   public List<DevNode> prepare(int count) throws IOException {
     return prepare(count, false);
   }
 
-  /// Prepares the nodes: those that are already in the folder, or new ones on free ports. Writes
+  /// Prepares the nodes: those that are already in the directory, or new ones on free ports. Writes
   /// the configuration of each.
   ///
   /// @param count the number of nodes; 0 for the existing ones, or 3
-  /// @param tls whether the cluster speaks TLS; one that did goes on with it
-  /// @throws IllegalArgumentException if the folder has another number of nodes
-  /// @throws IOException if the folder cannot be used, or one of its nodes is running
+  /// @param tls whether the cluster uses TLS; a cluster that used it before continues to
+  /// @throws IllegalArgumentException if the directory has a different number of nodes
+  /// @throws IOException if the directory cannot be used, or one of its nodes is running
   public List<DevNode> prepare(int count, boolean tls) throws IOException {
     List<DevNode> nodes = List.of();
     if (Files.exists(path)) {
       nodes = existing();
       if (nodes.isEmpty()) {
-        refuseDataOfOneNode();
+        rejectSingleNodeDirectory();
       }
     } else {
       Files.createDirectories(path);
@@ -78,13 +78,13 @@ public final class DevFolder {
               + nodes.size()
               + " nodes: omit --nodes, or choose another directory");
     }
-    refuseIfOneRuns(nodes);
+    requireNoRunningNode(nodes);
     secure(tls);
     return written(again(nodes));
   }
 
-  /// After everything that may be refused: commands take the certificates of this folder for a sign
-  /// that its cluster speaks TLS.
+  /// Runs after all checks that may reject the start, because commands take certificates in this
+  /// directory as a sign that its cluster uses TLS.
   private void secure(boolean tls) throws IOException {
     if (tls) {
       DevCertificates.create(path);
@@ -98,9 +98,9 @@ public final class DevFolder {
     return nodes;
   }
 
-  /// Refuses a folder of which a node is running: commands would reach that node instead of the new
-  /// one on the same port.
-  private void refuseIfOneRuns(List<DevNode> nodes) throws IOException {
+  /// Rejects the directory if one of its nodes is running: commands would reach that node instead
+  /// of the new one on the same port.
+  private void requireNoRunningNode(List<DevNode> nodes) throws IOException {
     for (DevNode node : nodes) {
       if (isInUse(node.data().resolve("LOCK"))) {
         throw new IOException(
@@ -111,9 +111,9 @@ public final class DevFolder {
     }
   }
 
-  /// Refuses the data directory of a single node: a new cluster in it would look as if the node had
+  /// Rejects the data directory of a single node: a new cluster in it would look as if the node had
   /// lost its data.
-  private void refuseDataOfOneNode() throws IOException {
+  private void rejectSingleNodeDirectory() throws IOException {
     List<String> names;
     try (Stream<Path> children = Files.list(path)) {
       names = children.map(child -> child.getFileName().toString()).sorted().toList();
@@ -144,10 +144,10 @@ public final class DevFolder {
     }
     List<DevNode> nodes = new ArrayList<>();
     try (Stream<Path> children = Files.list(path)) {
-      for (Path folder : children.sorted().toList()) {
-        Path file = folder.resolve("dengine.toml");
-        if (folder.getFileName().toString().startsWith(PREFIX) && Files.exists(file)) {
-          nodes.add(read(folder, file));
+      for (Path directory : children.sorted().toList()) {
+        Path file = directory.resolve("dengine.toml");
+        if (directory.getFileName().toString().startsWith(PREFIX) && Files.exists(file)) {
+          nodes.add(read(directory, file));
         }
       }
     }
@@ -164,11 +164,11 @@ public final class DevFolder {
     }
   }
 
-  private static DevNode read(Path folder, Path file) throws IOException {
+  private static DevNode read(Path directory, Path file) throws IOException {
     try {
       ServerConfig config = ServerConfig.builder().file(file).build();
       int http = config.httpAddress().map(HostPort::port).orElse(0);
-      return new DevNode(config.nodeId(), config.listenAddress().port(), http, folder);
+      return new DevNode(config.nodeId(), config.listenAddress().port(), http, directory);
     } catch (ConfigException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -189,8 +189,8 @@ public final class DevFolder {
     }
   }
 
-  /// The same nodes on the same ports. HTTP ports that another program uses now, or that an older
-  /// folder does not have, are replaced by free ones.
+  /// The same nodes on the same ports. HTTP ports that another process uses now, or that an older
+  /// directory does not have, are replaced by free ones.
   private static List<DevNode> again(List<DevNode> before) throws IOException {
     try (FreePorts free = new FreePorts()) {
       for (DevNode node : before) {
@@ -266,7 +266,7 @@ public final class DevFolder {
     return Optional.empty();
   }
 
-  /// Deletes the folder and everything in it.
+  /// Deletes the directory and everything in it.
   ///
   /// @throws IOException also if a node that the user restarted by hand still runs: it would
   ///     acknowledge writes to deleted files

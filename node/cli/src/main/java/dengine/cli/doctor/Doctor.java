@@ -29,13 +29,13 @@ public final class Doctor {
   private static final long LITTLE_MEMORY_BYTES = 512L << 20;
   private static final int CLOCK_READS = 200_000;
 
-  private final Path folder;
+  private final Path directory;
   private final HostPort listen;
 
-  /// @param folder the node's data directory; need not exist yet
+  /// @param directory the node's data directory; need not exist yet
   /// @param listen the address on which the node will listen
-  public Doctor(Path folder, HostPort listen) {
-    this.folder = folder;
+  public Doctor(Path directory, HostPort listen) {
+    this.directory = directory;
     this.listen = listen;
   }
 
@@ -43,7 +43,7 @@ public final class Doctor {
   public List<Finding> examine() {
     List<Finding> findings = new ArrayList<>();
     findings.add(java());
-    Optional<Path> existing = existingFolder();
+    Optional<Path> existing = existingDirectory();
     if (existing.isPresent() && Files.isWritable(existing.get())) {
       findings.add(disk(existing.get()));
       findings.add(space(existing.get()));
@@ -51,7 +51,7 @@ public final class Doctor {
       findings.add(
           Finding.failure(
               "folder",
-              folder.toAbsolutePath() + " cannot be written: check the owner and permissions"));
+              directory.toAbsolutePath() + " cannot be written: check the owner and permissions"));
     }
     findings.add(monotonicClock());
     findings.add(clockSource());
@@ -61,9 +61,9 @@ public final class Doctor {
     return findings;
   }
 
-  // The folder itself or, before the node's first start, the one in which it will be created.
-  private Optional<Path> existingFolder() {
-    Path candidate = folder.toAbsolutePath();
+  // The directory itself or, before the node's first start, the one in which it will be created.
+  private Optional<Path> existingDirectory() {
+    Path candidate = directory.toAbsolutePath();
     while (candidate != null && !Files.isDirectory(candidate)) {
       candidate = candidate.getParent();
     }

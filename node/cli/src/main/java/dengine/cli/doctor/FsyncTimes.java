@@ -19,12 +19,12 @@ public record FsyncTimes(Duration median, Duration p99, double perSecond) {
 
   private static final int BLOCK_BYTES = 4096;
 
-  /// Measures the disk of an existing folder with a temporary file.
+  /// Measures the disk of an existing directory with a temporary file.
   ///
   /// @param writes the number of writes, at least 1
   /// @param longest the measurement ends after this time, with at least one write
-  public static FsyncTimes measure(Path folder, int writes, Duration longest) throws IOException {
-    Path file = Files.createTempFile(folder, "dengine-fsync", ".tmp");
+  public static FsyncTimes measure(Path directory, int writes, Duration longest) throws IOException {
+    Path file = Files.createTempFile(directory, "dengine-fsync", ".tmp");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.allocate(BLOCK_BYTES * writes), 0);
       channel.force(true);

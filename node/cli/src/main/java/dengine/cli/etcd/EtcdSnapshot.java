@@ -64,7 +64,7 @@ final class EtcdSnapshot {
   /// Opens a snapshot, and finds the newest version of each key.
   ///
   /// @param wanted the keys that matter
-  /// @throws BoltFile.DamagedException if it is none, or damaged
+  /// @throws BoltFile.DamagedException if the file is not a snapshot, or is corrupt
   static EtcdSnapshot open(Path path, Predicate<ByteString> wanted) throws IOException {
     EtcdSnapshot snapshot = new EtcdSnapshot(BoltFile.open(path));
     verify(path);
@@ -134,7 +134,7 @@ final class EtcdSnapshot {
   private static KeyValue keyValue(ByteBuffer value) {
     try {
       return KeyValue.parseFrom(value.duplicate());
-    } catch (InvalidProtocolBufferException damaged) {
+    } catch (InvalidProtocolBufferException corrupt) {
       throw new BoltFile.DamagedException("a key is unreadable");
     }
   }
@@ -196,7 +196,7 @@ final class EtcdSnapshot {
           UnknownFieldSet lease;
           try {
             lease = UnknownFieldSet.parseFrom(ByteString.copyFrom(value));
-          } catch (InvalidProtocolBufferException damaged) {
+          } catch (InvalidProtocolBufferException corrupt) {
             throw new BoltFile.DamagedException("a lease is unreadable");
           }
           long id = number(lease, LEASE_ID);

@@ -144,12 +144,12 @@ public final class ImportCommand extends ClusterCommand {
                 + " Create them and run 'dengine auth enable' before clients connect");
       }
       return ExitCode.OK;
-    } catch (BoltFile.DamagedException damaged) {
+    } catch (BoltFile.DamagedException corrupt) {
       throw new CommandException(
           ExitCode.NODE_STOPPED,
           name
               + " cannot be read ("
-              + damaged.getMessage()
+              + corrupt.getMessage()
               + "): expected JSON, or a file from 'etcdctl snapshot save'. For a"
               + " d-engine backup, use 'dengine snapshot restore'; for a running etcd, use"
               + " 'etcdctl make-mirror'");

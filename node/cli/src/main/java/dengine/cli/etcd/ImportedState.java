@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
 /// leases, so a lock keeps its holder and its fencing token.
 final class ImportedState {
 
-  /// Room for the rest of a request that writes one key.
+  /// Space reserved for the rest of a request that writes one key.
   private static final int REQUEST_OVERHEAD = 1 << 10;
 
   private final EtcdSnapshot snapshot;

@@ -53,10 +53,10 @@ public final class CertCommand extends CliCommand {
               defaultValue = "3650",
               description = "Validity period in days. Default: 3650.")
           int days,
-      @Mixin Folder folder)
+      @Mixin DirectoryOption location)
       throws IOException {
     CertificateAuthority.Issued issued = CertificateAuthority.create(name, days(days)).own();
-    write(issued, folder.folder, "ca");
+    write(issued, location.directory, "ca");
     context.out().println("keep ca.key where no node or client can read it");
     return ExitCode.OK;
   }
@@ -86,13 +86,13 @@ public final class CertCommand extends CliCommand {
               defaultValue = "825",
               description = "Validity period in days. Default: 825.")
           int days,
-      @Mixin Folder folder)
+      @Mixin DirectoryOption location)
       throws IOException {
     check(name);
     CertificateAuthority.Issued issued =
-        authority(folder.folder)
+        authority(location.directory)
             .node(name, hosts.stream().map(CertCommand::host).toList(), peerName, days(days));
-    write(issued, folder.folder, name);
+    write(issued, location.directory, name);
     return ExitCode.OK;
   }
 
@@ -106,22 +106,22 @@ public final class CertCommand extends CliCommand {
               defaultValue = "825",
               description = "Validity period in days. Default: 825.")
           int days,
-      @Mixin Folder folder)
+      @Mixin DirectoryOption location)
       throws IOException {
     check(name);
-    write(authority(folder.folder).client(name, days(days)), folder.folder, name);
+    write(authority(location.directory).client(name, days(days)), location.directory, name);
     return ExitCode.OK;
   }
 
   /// Where the files are.
-  static final class Folder {
+  static final class DirectoryOption {
     @Option(
         names = {"-d", "--dir"},
         paramLabel = "DIR",
         description =
             "The directory that contains ca.crt and ca.key and receives the new files."
                 + " Default: the current directory.")
-    Path folder = Path.of(".");
+    Path directory = Path.of(".");
   }
 
   private static void check(String name) {
@@ -149,21 +149,21 @@ public final class CertCommand extends CliCommand {
     return Duration.ofDays(days);
   }
 
-  private static CertificateAuthority authority(Path folder) {
+  private static CertificateAuthority authority(Path directory) {
     try {
-      return CertificateAuthority.read(folder.resolve("ca.crt"), folder.resolve("ca.key"));
+      return CertificateAuthority.read(directory.resolve("ca.crt"), directory.resolve("ca.key"));
     } catch (TlsFileException e) {
       throw CommandException.usage(
           e.getMessage() + "; create a certificate authority with 'dengine cert ca'");
     }
   }
 
-  private void write(CertificateAuthority.Issued issued, Path folder, String name)
+  private void write(CertificateAuthority.Issued issued, Path directory, String name)
       throws IOException {
-    Path certificate = folder.resolve(name + ".crt");
-    Path key = folder.resolve(name + ".key");
+    Path certificate = directory.resolve(name + ".crt");
+    Path key = directory.resolve(name + ".key");
     try {
-      Files.createDirectories(folder);
+      Files.createDirectories(directory);
       issued.write(certificate, key);
     } catch (FileAlreadyExistsException e) {
       throw CommandException.usage(

@@ -64,18 +64,18 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /// The error for a damaged backup. A damaged snapshot in a node's data directory has other
+  /// The error for a corrupt backup. A corrupt snapshot in a node's data directory has other
   /// remedies, which its own exception names.
-  static RuntimeException unusable(Path file, StorageException.Corrupt damage) {
+  static RuntimeException unusable(Path file, StorageException.Corrupt corruption) {
     if (Files.exists(file.resolveSibling("IDENTITY"))) {
-      return damage;
+      return corruption;
     }
-    if (!damage.file().equals(file) && Files.notExists(damage.file())) {
+    if (!corruption.file().equals(file) && Files.notExists(corruption.file())) {
       return new CommandException(
           ExitCode.NODE_STOPPED,
           file
               + " is not a complete backup: it was copied from a data directory without "
-              + damage.file().getFileName()
+              + corruption.file().getFileName()
               + ". Copy the part-* files too, or create a backup with 'dengine snapshot save'");
     }
     return new CommandException(
@@ -83,9 +83,9 @@ public final class BackupFile implements AutoCloseable {
         "backup "
             + file
             + " is corrupt at offset "
-            + damage.offset()
+            + corruption.offset()
             + ", or is not a backup ("
-            + damage.what()
+            + corruption.what()
             + "): it cannot be restored. Use another copy or an earlier backup. If the"
             + " cluster is running, 'dengine snapshot save' creates a new one. For an etcd"
             + " snapshot, use 'dengine import'");
@@ -93,12 +93,12 @@ public final class BackupFile implements AutoCloseable {
 
   /// Reports temporary files of other saves to the same name: killed ones, or ones that still run.
   public static void warnOfAbandoned(Path file, CommandContext context) {
-    Path folder = file.resolveSibling(".").normalize();
+    Path directory = file.resolveSibling(".").normalize();
     Pattern name =
         Pattern.compile(Pattern.quote(file.getFileName() + ".") + "[0-9a-f]{1,16}\\.part");
     try (DirectoryStream<Path> all =
         Files.newDirectoryStream(
-            folder, path -> name.matcher(String.valueOf(path.getFileName())).matches())) {
+            directory, path -> name.matcher(String.valueOf(path.getFileName())).matches())) {
       for (Path part : all) {
         context.report(
             "warning: "
@@ -177,9 +177,9 @@ public final class BackupFile implements AutoCloseable {
     }
     try {
       name();
-      Path folder = file.toAbsolutePath().getParent();
-      if (folder != null) {
-        Disk.system().forceDirectory(folder);
+      Path directory = file.toAbsolutePath().getParent();
+      if (directory != null) {
+        Disk.system().forceDirectory(directory);
       }
     } catch (FileAlreadyExistsException e) {
       throw new UncheckedIOException(

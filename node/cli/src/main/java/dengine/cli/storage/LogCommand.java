@@ -74,7 +74,7 @@ public final class LogCommand {
       if (limit != null && limit < 1) {
         throw new CommandException(ExitCode.USAGE, "--limit " + limit + ": permitted: 1 or more");
       }
-      PathCheck.folder(directory, "data directory");
+      PathCheck.directory(directory, "data directory");
       try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), directory)) {
         if (from == null) {
           overview(opened);
@@ -181,7 +181,7 @@ public final class LogCommand {
 
     @Override
     public Integer call() {
-      PathCheck.folder(directory, "data directory");
+      PathCheck.directory(directory, "data directory");
       try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), directory)) {
         opened.verify();
         Map<String, @Nullable Object> facts = verified(opened.inspect());
@@ -252,14 +252,14 @@ public final class LogCommand {
         found.snapshots().stream().map(s -> s.point().position().index()).toList().toString());
   }
 
-  /// Warns of snapshots whose damage shows without reading them completely.
+  /// Warns of snapshots whose corruption is detectable without reading them completely.
   static void warn(OfflineDirectory.Inspection found, CommandContext context) {
-    for (DamagedSnapshot damaged : found.damaged()) {
+    for (DamagedSnapshot corrupt : found.damaged()) {
       context.report(
           "warning: "
-              + damaged.damage().file()
+              + corrupt.damage().file()
               + " is corrupt at offset "
-              + damaged.damage().offset()
+              + corrupt.damage().offset()
               + " and is not used; while it is the newest snapshot, the node does not start");
     }
   }

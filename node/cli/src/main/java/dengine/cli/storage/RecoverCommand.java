@@ -81,7 +81,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
     int nodeId;
     Optional<OfflineStore> store;
     Map<String, @Nullable Object> facts;
-    PathCheck.folder(survivor, "data directory");
+    PathCheck.directory(survivor, "data directory");
     PathCheck.toBeMade(target);
     try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), survivor)) {
       opened.requireTrusted();
@@ -109,7 +109,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
     Optional<StorageException> unfenced = recover(applied, founding);
     facts.put("new_dir", target.toString());
     facts.put("new_cluster_id", Long.toHexString(founding.owner().clusterId()));
-    // A directory without data gets both, because it does not show which program it belongs to.
+    // A directory without data gets both, because it does not show which application it belongs to.
     if (start.isPresent()) {
       facts.put("start_with", start.get().report());
     }

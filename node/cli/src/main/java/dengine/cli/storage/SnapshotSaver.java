@@ -167,7 +167,7 @@ final class SnapshotSaver {
     found = true;
   }
 
-  /// Checks that the snapshot comes from the previous or the present leader.
+  /// Checks that the snapshot comes from the previous or the current leader.
   private void requireLeaders(Snapshot snapshot, String what) {
     if (anyNode || snapshot.nodeId() == leader) {
       return;

@@ -35,7 +35,7 @@ final class LifecycleEndTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final BlockingQueue<NodeState> received = new LinkedBlockingQueue<>();
   private final AtomicBoolean broken = new AtomicBoolean();
 
@@ -43,7 +43,7 @@ final class LifecycleEndTest {
   void aClosedServerReportsThatItStopsAndIsThenUnreachable() throws Exception {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .build();
     try (StandaloneEngine server = StandaloneEngine.start(config);
@@ -64,7 +64,7 @@ final class LifecycleEndTest {
   @Test
   void aNodeThatFailsReportsTheCauseAndIsThenUnreachable() throws Exception {
     String address = TestPorts.address();
-    EngineConfig config = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), folder);
+    EngineConfig config = EngineConfig.of(1, List.of(MemberAddress.voter(1, address)), directory);
     try (EmbeddedEngine engine =
             EmbeddedEngine.builder(config)
                 .storageOptions(StorageOptions.DEFAULT.withDisk(failing()))

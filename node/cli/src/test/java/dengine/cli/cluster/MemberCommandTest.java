@@ -56,7 +56,7 @@ final class MemberCommandTest {
     assertThat(shell.run("member", "remove", "2", "3")).isZero();
     assertThat(shell.run("member", "readdress", "2", "h:9")).isZero();
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:2",
             2,
             0xbeef,
@@ -86,7 +86,7 @@ final class MemberCommandTest {
   @Test
   void aTransferSaysWhoLeadsAfterwards() {
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:3",
             3,
             0xbeef,
@@ -133,7 +133,7 @@ final class MemberCommandTest {
   @Test
   void aTransferToTheLeaderIsDoneAlreadyAndOneToAStrangerIsRefused() {
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:1",
             1,
             0xbeef,

@@ -34,8 +34,8 @@ final class ReplicaCommandsTest {
   @Test
   void statusShowsReleasesStatesAndTheClusterVersion() {
     Member repaired = new Member(2, "0.3.1", Optional.of(NEW), false, AGREES, 2);
-    answers(1, NEW, NEW, member(1, AGREES), member(2, NOT_COMPARED));
-    answers(2, NEW, NEW, member(1, NOT_COMPARED), repaired);
+    addReport(1, NEW, NEW, member(1, AGREES), member(2, NOT_COMPARED));
+    addReport(2, NEW, NEW, member(1, NOT_COMPARED), repaired);
 
     assertThat(shell.run("status")).isZero();
 
@@ -56,8 +56,8 @@ final class ReplicaCommandsTest {
   void statusShowsPlacementsAndWhichFailuresTheClusterSurvives() {
     var placements = Map.of(1, new Placement(10, "east"), 2, new Placement(0, "west"));
     var tolerance = Optional.of(new FaultTolerance(1, List.of("east")));
-    answers(1, new ReplicaStatus(NEW, NEW, 1, 0, List.of(), placements, tolerance));
-    answers(2, NEW, NEW);
+    addReport(1, new ReplicaStatus(NEW, NEW, 1, 0, List.of(), placements, tolerance));
+    addReport(2, NEW, NEW);
 
     assertThat(shell.run("status")).isZero();
 
@@ -72,8 +72,8 @@ final class ReplicaCommandsTest {
   @Test
   void aDivergedMemberIsNamedAlthoughItIsDown() {
     shell.store.members.add(new dengine.api.Member(3, "h:3", dengine.api.Member.Role.FOLLOWER));
-    answers(1, NEW, NEW, member(1, AGREES), silent(3, NOT_COMPARED));
-    answers(2, NEW, NEW, member(2, AGREES), silent(3, DIVERGED));
+    addReport(1, NEW, NEW, member(1, AGREES), silent(3, NOT_COMPARED));
+    addReport(2, NEW, NEW, member(2, AGREES), silent(3, DIVERGED));
     shell.reports.add(new NodeReport.Unreachable("h:3", "down"));
 
     assertThat(shell.run("status")).isOne();
@@ -88,9 +88,9 @@ final class ReplicaCommandsTest {
 
   @Test
   void anAlarmCountsWhetherTheMemberOrAnotherNodeRaisesIt() {
-    answers(1, NEW, NEW, member(1, DISPUTED), member(2, DIVERGED), member(3, DIVERGED));
-    answers(2, NEW, NEW, member(1, AGREES), member(2, AGREES));
-    answers(3, NEW, NEW, member(3, REPAIRING));
+    addReport(1, NEW, NEW, member(1, DISPUTED), member(2, DIVERGED), member(3, DIVERGED));
+    addReport(2, NEW, NEW, member(1, AGREES), member(2, AGREES));
+    addReport(3, NEW, NEW, member(3, REPAIRING));
 
     assertThat(shell.run("status")).isOne();
 
@@ -100,7 +100,7 @@ final class ReplicaCommandsTest {
 
   @Test
   void theViewOfARemovedNodeIsIgnored() {
-    answers(1, NEW, NEW, member(1, AGREES));
+    addReport(1, NEW, NEW, member(1, AGREES));
     ReplicaStatus stale = new ReplicaStatus(NEW, NEW, 1, 1, List.of(silent(1, DIVERGED)));
     shell.reports.add(report(2, Standing.REMOVED, stale));
 
@@ -118,7 +118,7 @@ final class ReplicaCommandsTest {
 
   private void assertUpgrade(ClusterVersion supported, Member other, String json, String text) {
     shell.reports.clear();
-    answers(1, OLDEST, supported, member(1, NOT_COMPARED), other);
+    addReport(1, OLDEST, supported, member(1, NOT_COMPARED), other);
 
     assertThat(shell.run("status")).isZero();
     assertThat(shell.out).contains("Cluster version 1.1.", "The upgrade to " + text);
@@ -127,10 +127,10 @@ final class ReplicaCommandsTest {
   }
 
   @Test
-  void doctorFailsForItsOwnNodeAndWarnsAboutOthers(@TempDir Path folder) {
-    answers(1, NEW, NEW, member(1, REPAIRING), member(2, DIVERGED));
+  void doctorFailsForItsOwnNodeAndWarnsAboutOthers(@TempDir Path directory) {
+    addReport(1, NEW, NEW, member(1, REPAIRING), member(2, DIVERGED));
 
-    assertThat(shell.run("doctor", "--dir", folder.toString())).isOne();
+    assertThat(shell.run("doctor", "--dir", directory.toString())).isOne();
 
     assertThat(shell.out)
         .containsPattern("replica +failure +node 1 is being repaired")
@@ -161,11 +161,11 @@ final class ReplicaCommandsTest {
     return new Member(id, "", Optional.empty(), false, state, 0);
   }
 
-  private void answers(int id, ClusterVersion version, ClusterVersion supported, Member... seen) {
-    answers(id, new ReplicaStatus(version, supported, 80 + id, 0, List.of(seen)));
+  private void addReport(int id, ClusterVersion version, ClusterVersion supported, Member... seen) {
+    addReport(id, new ReplicaStatus(version, supported, 80 + id, 0, List.of(seen)));
   }
 
-  private void answers(int id, ReplicaStatus view) {
+  private void addReport(int id, ReplicaStatus view) {
     shell.reports.add(report(id, Standing.MEMBER, view));
   }
 
@@ -187,7 +187,7 @@ final class ReplicaCommandsTest {
             List.of(),
             Optional.empty());
     String role = id == 1 ? "leader" : "follower";
-    return new NodeReport.Answered(
+    return new NodeReport.Reachable(
         "h:" + id, id, 7, role, 1, 1, 99, 99, 99, standing, List.of(), Optional.of(details));
   }
 }

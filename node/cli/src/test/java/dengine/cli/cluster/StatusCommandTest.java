@@ -22,7 +22,7 @@ final class StatusCommandTest {
     shell.store.members.add(new Member(2, "h:2", Member.Role.LEADER));
     shell.store.members.add(new Member(3, "h:3", Member.Role.FOLLOWER));
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:1",
             1,
             0xbeef,
@@ -36,7 +36,7 @@ final class StatusCommandTest {
             List.of(),
             Optional.empty()));
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:2",
             2,
             0xbeef,
@@ -160,14 +160,14 @@ final class StatusCommandTest {
   }
 
   private static NodeReport node(int id, NodeReport.Standing standing) {
-    return new NodeReport.Answered(
+    return new NodeReport.Reachable(
         "h:" + id, id, 0xbeef, "learner", 1, 0, 9, 9, 9, standing, List.of(), Optional.empty());
   }
 
   @Test
   void ofTwoNodesThatClaimToLeadTheOneWithTheHigherTermDoes() {
     shell.reports.add(
-        new NodeReport.Answered(
+        new NodeReport.Reachable(
             "h:4", 4, 0xbeef, "leader", 6, 4, 99, 90, 90, MEMBER, List.of(), Optional.empty()));
 
     shell.run("status", "-o", "value");

@@ -34,7 +34,7 @@ final class TopCommandTest {
   }
 
   private static NodeReport follower(long commit) {
-    return new NodeReport.Answered(
+    return new NodeReport.Reachable(
         "h:1",
         1,
         0xbeef,
@@ -64,7 +64,7 @@ final class TopCommandTest {
   }
 
   private static NodeReport leader(long commit) {
-    return new NodeReport.Answered(
+    return new NodeReport.Reachable(
         "h:2",
         2,
         0xbeef,

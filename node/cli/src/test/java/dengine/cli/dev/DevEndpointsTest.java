@@ -15,14 +15,14 @@ final class DevEndpointsTest {
 
   private static final long GONE = Long.MAX_VALUE;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Map<String, String> environment = Map.of();
   private final DevEndpoints running = cluster(ProcessHandle.current().pid(), "127.0.0.1:1");
   private final DevEndpoints latest = cluster(GONE, "127.0.0.1:2");
 
   @BeforeEach
   void setUp() {
-    environment = Map.of("XDG_STATE_HOME", folder.toString());
+    environment = Map.of("XDG_STATE_HOME", directory.toString());
   }
 
   private static DevEndpoints cluster(long process, String address) {

@@ -17,22 +17,22 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The folder of a development cluster, when it starts again and when it ends.
+/// The directory of a development cluster, when it starts again and when it ends.
 final class DevFolderTest {
 
   @TempDir Path scratch;
 
   @Test
   void foldersOfNodesThatEndedAreDeleted() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
-    for (DevNode node : folder.prepare(3)) {
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
+    for (DevNode node : directory.prepare(3)) {
       Files.createDirectories(node.data());
       Files.createFile(node.data().resolve("LOCK"));
     }
 
-    folder.delete();
+    directory.delete();
 
-    assertThat(folder.path()).doesNotExist();
+    assertThat(directory.path()).doesNotExist();
   }
 
   @Test
@@ -71,7 +71,7 @@ final class DevFolderTest {
       int documented = 9080 + node.id();
       assertThat(node.port()).isPositive();
       if (node.port() != documented) {
-        // Another program has it, such as a development cluster on this machine.
+        // Another process has it, such as a development cluster on this machine.
         assertThatThrownBy(
                 () -> new ServerSocket(documented, 1, InetAddress.getLoopbackAddress()).close())
             .isInstanceOf(IOException.class);
@@ -81,43 +81,43 @@ final class DevFolderTest {
 
   @Test
   void nodesKeepTheirPorts() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
 
-    List<DevNode> nodes = folder.prepare(3);
+    List<DevNode> nodes = directory.prepare(3);
 
     assertThat(nodes.stream().flatMap(node -> Stream.of(node.port(), node.httpPort())))
         .doesNotHaveDuplicates();
-    assertThat(folder.prepare(0)).isEqualTo(nodes);
+    assertThat(directory.prepare(0)).isEqualTo(nodes);
   }
 
   @Test
   void nodesOfAnOlderFolderWithoutAnHttpPortGetOneEach() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
-    List<DevNode> before = folder.prepare(3);
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
+    List<DevNode> before = directory.prepare(3);
     for (DevNode node : before) {
       String written = Files.readString(node.configFile());
       Files.writeString(node.configFile(), written.substring(0, written.indexOf("[monitoring]")));
     }
 
-    List<DevNode> nodes = folder.prepare(0);
+    List<DevNode> nodes = directory.prepare(0);
 
     assertThat(nodes.stream().map(DevNode::port))
         .isEqualTo(before.stream().map(DevNode::port).toList());
     assertThat(nodes.stream().flatMap(node -> Stream.of(node.port(), node.httpPort())))
         .doesNotHaveDuplicates()
         .allMatch(port -> port > 0);
-    assertThat(folder.prepare(0)).isEqualTo(nodes);
+    assertThat(directory.prepare(0)).isEqualTo(nodes);
   }
 
   @Test
   void anHttpPortThatIsInUseIsReplaced() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
-    DevNode before = folder.prepare(3).get(1);
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
+    DevNode before = directory.prepare(3).get(1);
     DevNode node;
     try (FreePorts other = new FreePorts()) {
       assertThat(other.take(before.httpPort())).isEqualTo(before.httpPort());
 
-      node = folder.prepare(0).get(1);
+      node = directory.prepare(0).get(1);
     }
 
     assertThat(node.port()).isEqualTo(before.port());
@@ -127,21 +127,21 @@ final class DevFolderTest {
 
   @Test
   void aClusterWhoseNodeRunsIsRefused() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
-    DevNode node = folder.prepare(3).get(1);
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
+    DevNode node = directory.prepare(3).get(1);
     Files.createDirectories(node.data());
     try (FileChannel file = open(node.data().resolve("LOCK"));
         FileLock held = file.lock()) {
       assertThat(held.isValid()).isTrue();
 
-      assertThatThrownBy(() -> folder.prepare(0))
+      assertThatThrownBy(() -> directory.prepare(0))
           .isInstanceOf(IOException.class)
           .hasMessage(
               "node 2 of %s is already running at %s; nothing was changed: stop it, or choose"
                   + " another directory",
-              folder.path(), node.address());
+              directory.path(), node.address());
     }
-    assertThat(folder.prepare(0)).hasSize(3);
+    assertThat(directory.prepare(0)).hasSize(3);
   }
 
   private static FileChannel open(Path lock) throws IOException {
@@ -150,35 +150,35 @@ final class DevFolderTest {
 
   @Test
   void dataOfANodeThatTheUserRestartedAndThatStillRunsIsKept() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
-    DevNode node = folder.prepare(3).get(1);
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
+    DevNode node = directory.prepare(3).get(1);
     Files.createDirectories(node.data());
     Path lock = node.data().resolve("LOCK");
     try (FileChannel file = open(lock);
         FileLock held = file.lock()) {
       assertThat(held.isValid()).isTrue();
 
-      assertThat(folder.stillRunning())
+      assertThat(directory.stillRunning())
           .contains("node 2 was started manually and is still running at " + node.address());
-      assertThatThrownBy(folder::delete)
+      assertThatThrownBy(directory::delete)
           .isInstanceOf(IOException.class)
           .hasMessageContaining("node 2 was started manually and is still running")
-          .hasMessageContaining(folder.path().toString());
+          .hasMessageContaining(directory.path().toString());
     }
     assertThat(lock).exists();
   }
 
   @Test
   void refusedStartLeavesNoCertificatesBehind() throws IOException {
-    DevFolder folder = new DevFolder(scratch.resolve("cluster"));
-    DevNode node = folder.prepare(3).get(0);
+    DevFolder directory = new DevFolder(scratch.resolve("cluster"));
+    DevNode node = directory.prepare(3).get(0);
     Files.createDirectories(node.data());
     try (FileChannel file = open(node.data().resolve("LOCK"));
         FileLock held = file.lock()) {
       assertThat(held.isValid()).isTrue();
-      assertThatThrownBy(() -> folder.prepare(0, true)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> directory.prepare(0, true)).isInstanceOf(IOException.class);
     }
-    assertThat(folder.path().resolve("tls")).doesNotExist();
+    assertThat(directory.path().resolve("tls")).doesNotExist();
   }
 
   @Test

@@ -66,7 +66,7 @@ final class ImportCommandTest {
   private static final int KEYS = 275;
   private static final Duration LONG = Duration.ofMinutes(1);
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
   private final Shell shell = new Shell();
   private byte[] content;
   private Path snapshot;
@@ -79,7 +79,7 @@ final class ImportCommandTest {
         InputStream in = new GZIPInputStream(packed)) {
       content = in.readAllBytes();
     }
-    snapshot = Files.write(folder.resolve("etcd.db"), content);
+    snapshot = Files.write(tempDir.resolve("etcd.db"), content);
     startServer("1MiB");
   }
 
@@ -87,7 +87,7 @@ final class ImportCommandTest {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", tempDir.resolve("data").toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
                 .set("limits.max_value_size", largestValue)
                 .build());
@@ -192,7 +192,7 @@ final class ImportCommandTest {
   }
 
   private Path importInto(String name, String... options) {
-    Path made = folder.resolve(name);
+    Path made = tempDir.resolve(name);
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -354,7 +354,7 @@ final class ImportCommandTest {
   @ValueSource(ints = {10, 60})
   void aLeaseIdThatAnotherClientTakesInTheMeantimeIsNotAdopted(int minutes) throws IOException {
     String line = "{\"key\":\"a\",\"value\":\"1\",\"ttl_ms\":600000,\"lease\":\"7\"}";
-    Path export = Files.writeString(folder.resolve("keys.jsonl"), line);
+    Path export = Files.writeString(tempDir.resolve("keys.jsonl"), line);
     AtomicInteger leaseCalls = new AtomicInteger();
     shell.connector =
         connectingTo(
@@ -413,7 +413,7 @@ final class ImportCommandTest {
     assertThat(runImport(snapshot)).isEqualTo(74);
     assertThat(shell.err).contains("does not start with the header of an etcd database");
 
-    assertThat(runImport(folder.resolve("none"))).isNotZero();
+    assertThat(runImport(tempDir.resolve("none"))).isNotZero();
     assertThat(shell.err).contains("does not exist");
     assertThat(count()).isZero();
   }
@@ -421,23 +421,23 @@ final class ImportCommandTest {
   @Test
   void noDamageLeadsInCirclesOrOutsideTheFile() throws IOException {
     Random random = new Random(7);
-    int refused = 0;
+    int rejected = 0;
     for (int i = 0; i < 300; i++) {
       // Without the checksum, which would find all of it.
-      byte[] damaged = java.util.Arrays.copyOf(content, content.length - 32);
+      byte[] corrupt = java.util.Arrays.copyOf(content, content.length - 32);
       for (int j = 0; j < 20; j++) {
-        int page = random.nextInt(2, damaged.length / 4096);
-        damaged[page * 4096 + random.nextInt(64)] = (byte) random.nextInt();
+        int page = random.nextInt(2, corrupt.length / 4096);
+        corrupt[page * 4096 + random.nextInt(64)] = (byte) random.nextInt();
       }
-      Files.write(snapshot, damaged);
+      Files.write(snapshot, corrupt);
       try {
         EtcdSnapshot read = EtcdSnapshot.open(snapshot, key -> true);
-        read.forEach(key -> assertThat(key.getKey().size()).isLessThan(damaged.length));
+        read.forEach(key -> assertThat(key.getKey().size()).isLessThan(corrupt.length));
         assertThat(read.leases()).hasSizeLessThan(1000);
       } catch (BoltFile.DamagedException expected) {
-        refused++;
+        rejected++;
       }
     }
-    assertThat(refused).isPositive();
+    assertThat(rejected).isPositive();
   }
 }

@@ -38,7 +38,7 @@ final class UnusualSnapshotsTest {
   private final Shell shell = new Shell();
   private Bucket auth = bucket(List.of());
   private long leaseSeconds = 600;
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void theStartCommandRaisesTheLimitsThatTheDataExceeds() throws IOException {
@@ -85,7 +85,7 @@ final class UnusualSnapshotsTest {
       client.leases().revoke(id);
 
       shell.connector = new GrpcConnector();
-      String file = folder.resolve("etcd.db").toString();
+      String file = directory.resolve("etcd.db").toString();
       assertThat(shell.run("import", file, "-e", members.substring(2))).as(shell.err).isZero();
       assertThat(client.leases().status(id).orElseThrow().keys()).containsExactly(Bytes.of("a"));
     }
@@ -103,13 +103,13 @@ final class UnusualSnapshotsTest {
 
   /// Starts the server with the settings of the printed command.
   private StandaloneEngine importAndStart(List<byte[]> records, long... leases) throws IOException {
-    Path file = folder.resolve("etcd.db");
+    Path file = directory.resolve("etcd.db");
     Bucket leaseBucket = bucket(LongStream.of(leases).mapToObj(this::lease).toList());
     try (OutputStream out = Files.newOutputStream(file)) {
       new BoltWriter(Map.of("key", bucket(records), "lease", leaseBucket, "auth", auth))
           .writeTo(out);
     }
-    String made = folder.resolve("made").toString();
+    String made = directory.resolve("made").toString();
     assertThat(
             shell.run("import", file.toString(), "--dir", made, "--members", members, "-o", "json"))
         .as(shell.err)

@@ -26,7 +26,7 @@ final class LeaseCommandTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
   private StandaloneEngine server;
 
@@ -35,7 +35,7 @@ final class LeaseCommandTest {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", directory.resolve("data").toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
                 .build());
     server.engine().waitReady(LONG);
@@ -124,7 +124,7 @@ final class LeaseCommandTest {
     client.leases().grant(0xabc, Duration.ofSeconds(9));
     shell.run("put", "alive", "yes", "--lease", "abc");
     String[] command = {"lease", "keep", "abc", "-e", server.address()};
-    try (ChildProcess keeper = CommandProcess.start(folder, command)) {
+    try (ChildProcess keeper = CommandProcess.start(directory, command)) {
       // On a busy machine a process takes longer to start than the lease lasts.
       try (var meanwhile = Executors.newSingleThreadScheduledExecutor()) {
         var _ =

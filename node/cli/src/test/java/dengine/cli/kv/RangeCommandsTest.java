@@ -14,18 +14,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Reads of ranges and of the past, with a server that keeps a history.
+/// Range reads and historical reads, with a server that keeps a history.
 final class RangeCommandsTest {
 
   private static StandaloneEngine server;
   private final Shell shell = new Shell();
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
+  static void start(@TempDir Path directory) {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", directory.resolve("data").toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
                 .set("storage.history.enable", "true")
                 .build());

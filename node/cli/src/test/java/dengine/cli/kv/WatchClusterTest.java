@@ -30,7 +30,7 @@ final class WatchClusterTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final int WRITES = 600;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<StandaloneEngine> servers = new ArrayList<>();
 
   @AfterEach
@@ -95,7 +95,7 @@ final class WatchClusterTest {
               .set("cluster.node_id", Integer.toString(id))
               .set("cluster.listen_address", addresses.get(id - 1))
               .set("cluster.initial_cluster", "1=%s,2=%s,3=%s".formatted(addresses.toArray()))
-              .set("cluster.db_root_dir", folder.resolve("node-" + id).toString())
+              .set("cluster.db_root_dir", directory.resolve("node-" + id).toString())
               .build());
     }
     return configs;

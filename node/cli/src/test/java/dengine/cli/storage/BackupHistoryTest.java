@@ -52,7 +52,7 @@ final class BackupHistoryTest {
 
   private final Shell shell = new Shell();
   private final String address = TestPorts.address();
-  @TempDir Path folder;
+  @TempDir Path tempDir;
   private StandaloneEngine server;
   private long secretRevision;
 
@@ -65,7 +65,7 @@ final class BackupHistoryTest {
   @CsvSource({"command,memory,100", "embedded,rocksdb,0", "etcd,memory,0"})
   void aBackupHasNoDeletedValuesAndRestores(String how, String store, long bump) throws Exception {
     startWithADeletedSecret(store);
-    Path backup = folder.resolve("backup");
+    Path backup = tempDir.resolve("backup");
 
     save(how, backup);
 
@@ -87,7 +87,7 @@ final class BackupHistoryTest {
     if (how.equals("restore")) {
       replace("memory", bump, "snapshot", "restore", snapshotOf("old").toString());
     } else {
-      replace("memory", bump, "recover", "--dir=" + folder.resolve("old"), "--accept-data-loss");
+      replace("memory", bump, "recover", "--dir=" + tempDir.resolve("old"), "--accept-data-loss");
     }
 
     assertThat(stateIn(snapshotOf("new"))).contains(KEPT).doesNotContain(SECRET);
@@ -154,7 +154,7 @@ final class BackupHistoryTest {
     server.close();
     boolean recovers = words[0].equals("recover");
     List<String> command = new ArrayList<>(List.of(words));
-    command.add((recovers ? "--to=" : "--dir=") + folder.resolve("new"));
+    command.add((recovers ? "--to=" : "--dir=") + tempDir.resolve("new"));
     command.add((recovers ? "--address=" : "--members=1=") + address);
     command.addAll(List.of("--bump-revision=" + bump, "-o", "json"));
     assertThat(shell.run(command.toArray(String[]::new))).as(shell.err).isZero();
@@ -164,7 +164,7 @@ final class BackupHistoryTest {
   }
 
   private Path snapshotOf(String directory) throws IOException {
-    try (Stream<Path> files = Files.list(folder.resolve(directory))) {
+    try (Stream<Path> files = Files.list(tempDir.resolve(directory))) {
       return files.filter(file -> file.toString().endsWith(".snap")).findAny().orElseThrow();
     }
   }
@@ -177,7 +177,7 @@ final class BackupHistoryTest {
 
   private ServerConfigBuilder config(String directory, String store) {
     return ServerConfig.builder()
-        .set("cluster.db_root_dir", folder.resolve(directory).toString())
+        .set("cluster.db_root_dir", tempDir.resolve(directory).toString())
         .set("cluster.listen_address", address)
         .set("storage.state_machine", store);
   }

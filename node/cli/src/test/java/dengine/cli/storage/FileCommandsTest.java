@@ -30,15 +30,15 @@ final class FileCommandsTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
   private final Shell shell = new Shell();
   private Path data;
   private Path backup;
 
   @BeforeEach
   void aNodeThatRan() throws IOException {
-    data = folder.resolve("data");
-    backup = folder.resolve("backup.snapshot");
+    data = tempDir.resolve("data");
+    backup = tempDir.resolve("backup.snapshot");
     try (EmbeddedEngine engine = EmbeddedEngine.start(data)) {
       engine.waitReady(LONG);
       engine.client().put("greeting", "hello");
@@ -52,7 +52,7 @@ final class FileCommandsTest {
 
   @Test
   void aSnapshotIsTakenAndSavedUnderItsNameOnceItIsWhole() throws IOException {
-    Path file = folder.resolve("saved");
+    Path file = tempDir.resolve("saved");
     shell.admin.file = Files.readAllBytes(backup);
 
     assertThat(shell.run("snapshot", "save", file.toString(), "-o", "json")).isZero();
@@ -67,10 +67,10 @@ final class FileCommandsTest {
 
   @Test
   void aSnapshotThatArrivesDamagedIsNotSaved() throws IOException {
-    Path file = folder.resolve("saved");
-    byte[] damaged = Files.readAllBytes(backup);
-    damaged[damaged.length / 2] ^= 1;
-    shell.admin.file = damaged;
+    Path file = tempDir.resolve("saved");
+    byte[] corrupt = Files.readAllBytes(backup);
+    corrupt[corrupt.length / 2] ^= 1;
+    shell.admin.file = corrupt;
 
     assertThat(shell.run("snapshot", "save", file.toString(), "--existing")).isEqualTo(74);
 
@@ -89,9 +89,9 @@ final class FileCommandsTest {
     assertThat(shell.out)
         .contains("cluster_id", "index", "members")
         .containsPattern("keys +1\nverdict +ok");
-    byte[] damaged = Files.readAllBytes(backup);
-    damaged[damaged.length / 2] ^= 1;
-    Files.write(backup, damaged);
+    byte[] corrupt = Files.readAllBytes(backup);
+    corrupt[corrupt.length / 2] ^= 1;
+    Files.write(backup, corrupt);
 
     assertThat(shell.run("snapshot", "verify", backup.toString())).isEqualTo(74);
 
@@ -104,20 +104,20 @@ final class FileCommandsTest {
 
   @Test
   void aRestoreOfADamagedBackupLeavesNothingBehind() throws IOException {
-    byte[] damaged = Files.readAllBytes(backup);
-    damaged[damaged.length / 2] ^= 1;
-    Files.write(backup, damaged);
-    Path restored = folder.resolve("new").resolve("restored");
+    byte[] corrupt = Files.readAllBytes(backup);
+    corrupt[corrupt.length / 2] ^= 1;
+    Files.write(backup, corrupt);
+    Path restored = tempDir.resolve("new").resolve("restored");
 
     assertThat(restore(restored)).isEqualTo(74);
 
     assertThat(shell.err).hasLineCount(1).contains("Use another copy or an earlier backup");
-    assertThat(folder.resolve("new")).doesNotExist();
+    assertThat(tempDir.resolve("new")).doesNotExist();
   }
 
   @Test
   void aSnapshotThatWasCopiedWithoutItsPartsIsReportedAsSuch() throws IOException {
-    Path copy = folder.resolve("copy.snap");
+    Path copy = tempDir.resolve("copy.snap");
     try (var files = Files.list(data)) {
       Files.copy(
           files.filter(file -> file.toString().endsWith(".snap")).findFirst().orElseThrow(), copy);
@@ -134,9 +134,9 @@ final class FileCommandsTest {
     try (var files = Files.list(data)) {
       own = files.filter(file -> file.toString().endsWith(".snap")).findFirst().orElseThrow();
     }
-    byte[] damaged = Files.readAllBytes(own);
-    damaged[damaged.length / 2] ^= 1;
-    Files.write(own, damaged);
+    byte[] corrupt = Files.readAllBytes(own);
+    corrupt[corrupt.length / 2] ^= 1;
+    Files.write(own, corrupt);
 
     assertThat(shell.run("snapshot", "verify", own.toString())).isEqualTo(74);
 
@@ -145,7 +145,7 @@ final class FileCommandsTest {
 
   @Test
   void theCommandThatStartsTheNodeCanBePasted() throws Exception {
-    Path restored = folder.resolve("it's new");
+    Path restored = tempDir.resolve("it's new");
     shell.environment.put("DENGINE_COMMAND", "bin/dengine");
 
     assertThat(restore(restored)).isZero();
@@ -164,11 +164,11 @@ final class FileCommandsTest {
 
   @Test
   void theStartCommandKeepsTheConfigurationFile() throws IOException {
-    Path file = folder.resolve("my node.toml");
+    Path file = tempDir.resolve("my node.toml");
     Files.writeString(file, "cluster.listen_address = '0.0.0.0:9081'");
     shell.environment.put("DENGINE_CONFIG", file.toString());
 
-    assertThat(restore(folder.resolve("new"))).isZero();
+    assertThat(restore(tempDir.resolve("new"))).isZero();
 
     assertThat(shell.out).contains("server --config '" + file + "'").doesNotContain("--listen");
     assertThat(shell.err).contains("cluster.cluster_id=c0ffee").doesNotContain("warning");
@@ -176,38 +176,38 @@ final class FileCommandsTest {
 
   @Test
   void aStartCommandWithoutAConfigurationFileComesWithAWarning() {
-    assertThat(restore(folder.resolve("new"))).isZero();
+    assertThat(restore(tempDir.resolve("new"))).isZero();
 
     assertThat(shell.err).contains("does not enable TLS", "--config");
   }
 
   @Test
   void aTrialRestoreDoesNotListenOnTheConfiguredPort() throws IOException {
-    Files.writeString(folder.resolve("d.toml"), "cluster.listen_address = '0.0.0.0:7000'");
-    shell.environment.put("HOME", folder.toString());
+    Files.writeString(tempDir.resolve("d.toml"), "cluster.listen_address = '0.0.0.0:7000'");
+    shell.environment.put("HOME", tempDir.toString());
 
-    assertThat(restore(folder.resolve("new"), "--config=~/d.toml")).isZero();
+    assertThat(restore(tempDir.resolve("new"), "--config=~/d.toml")).isZero();
 
     assertThat(shell.out).contains("--listen 127.0.0.1:9081");
   }
 
   @Test
   void aDrillGetsItsOwnBackupDirectory() throws IOException {
-    Path file = Files.writeString(folder.resolve("d.toml"), "backup.directory = '/production'");
-    assertThat(restore(folder.resolve("a"), "--config=" + file)).isZero();
-    assertThat(shell.out).contains("backup.directory=" + folder.resolve("a/backups"));
+    Path file = Files.writeString(tempDir.resolve("d.toml"), "backup.directory = '/production'");
+    assertThat(restore(tempDir.resolve("a"), "--config=" + file)).isZero();
+    assertThat(shell.out).contains("backup.directory=" + tempDir.resolve("a/backups"));
     assertThat(shell.err).contains("instead of /production");
 
     shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
-    assertThat(restore(folder.resolve("b"))).isZero();
-    assertThat(shell.out).contains("backup.directory=" + folder.resolve("b/backups"));
+    assertThat(restore(tempDir.resolve("b"))).isZero();
+    assertThat(shell.out).contains("backup.directory=" + tempDir.resolve("b/backups"));
   }
 
   @Test
   void aRestoreAtTheConfiguredAddressKeepsTheBackupDirectory() {
     shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
     shell.environment.put("DENGINE__CLUSTER__INITIAL_CLUSTER", "1=a.test:1");
-    String disk = "--dir=" + folder.resolve("new");
+    String disk = "--dir=" + tempDir.resolve("new");
 
     assertThat(shell.run("snapshot", "restore", backup.toString(), disk, "--members=1=a.test:1"))
         .isZero();
@@ -218,29 +218,29 @@ final class FileCommandsTest {
   @Test
   void aRestoreInPlaceKeepsTheBackupDirectory() {
     shell.environment.put("DENGINE__BACKUP__DIRECTORY", "/production");
-    shell.environment.put("DENGINE__CLUSTER__DB_ROOT_DIR", folder.resolve("new").toString());
+    shell.environment.put("DENGINE__CLUSTER__DB_ROOT_DIR", tempDir.resolve("new").toString());
 
-    assertThat(restore(folder.resolve("new"))).isZero();
+    assertThat(restore(tempDir.resolve("new"))).isZero();
 
     assertThat(shell.out + shell.err).doesNotContain("backup.directory");
   }
 
   @Test
   void anUnusableFileInTheEnvironmentDoesNotPreventARestore() {
-    shell.environment.put("CONFIG_PATH", folder.resolve("missing.toml").toString());
+    shell.environment.put("CONFIG_PATH", tempDir.resolve("missing.toml").toString());
 
-    assertThat(restore(folder.resolve("new"))).isZero();
+    assertThat(restore(tempDir.resolve("new"))).isZero();
 
     assertThat(shell.err).contains("warning", "missing.toml");
   }
 
   @Test
   void anInvalidConfigurationIsRejectedBeforeAnythingIsRestored() {
-    assertThat(restore(folder.resolve("new"), "--config=" + folder.resolve("missing.toml")))
+    assertThat(restore(tempDir.resolve("new"), "--config=" + tempDir.resolve("missing.toml")))
         .isEqualTo(78);
 
     assertThat(shell.err).contains("missing.toml");
-    assertThat(folder.resolve("new")).doesNotExist();
+    assertThat(tempDir.resolve("new")).doesNotExist();
   }
 
   private int restore(Path directory, String... options) {
@@ -265,7 +265,7 @@ final class FileCommandsTest {
 
   @Test
   void aBackupBecomesANewClusterWithTheSameData() {
-    Path restored = folder.resolve("restored");
+    Path restored = tempDir.resolve("restored");
 
     assertThat(restore(restored)).isZero();
 
@@ -392,7 +392,7 @@ final class FileCommandsTest {
 
   @Test
   void recoveryOnlyShowsTheDataUntilTheLossIsAccepted() {
-    Path target = folder.resolve("recovered");
+    Path target = tempDir.resolve("recovered");
     String[] command = {
       "recover", "--dir", data.toString(), "--to", target.toString(), "--address", "127.0.0.1:9081"
     };

@@ -42,7 +42,7 @@ final class RecoverCommandTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Shell shell = new Shell();
   private Path old;
@@ -53,8 +53,8 @@ final class RecoverCommandTest {
 
   @BeforeEach
   void writeBeforeAndAfterASnapshot() {
-    old = folder.resolve("old");
-    made = folder.resolve("made");
+    old = directory.resolve("old");
+    made = directory.resolve("made");
     try (EmbeddedEngine engine = EmbeddedEngine.start(old)) {
       engine.waitReady(LONG);
       Client client = engine.client().withDeadline(LONG);

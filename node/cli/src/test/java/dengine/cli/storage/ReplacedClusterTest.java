@@ -59,7 +59,7 @@ final class ReplacedClusterTest {
   /// The old cluster is assumed to have issued this many revisions that the new one lacks.
   private static final long LOST = 50;
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
 
   private final Shell shell = new Shell();
   private final String address = TestPorts.address();
@@ -150,8 +150,8 @@ final class ReplacedClusterTest {
 
   /// Stops the old cluster, writes the directory of the new one, and returns its cluster id.
   private String write(String how, List<String> options) throws IOException {
-    Path file = folder.resolve("backup");
-    Path made = folder.resolve("new");
+    Path file = tempDir.resolve("backup");
+    Path made = tempDir.resolve("new");
     List<String> command = new ArrayList<>();
     try (OutputStream out = Files.newOutputStream(file)) {
       switch (how) {
@@ -169,7 +169,7 @@ final class ReplacedClusterTest {
             command.addAll(
                 List.of(
                     how,
-                    "--dir=" + folder.resolve("old"),
+                    "--dir=" + tempDir.resolve("old"),
                     "--to=" + made,
                     "--address=" + address,
                     "--accept-data-loss"));
@@ -229,7 +229,7 @@ final class ReplacedClusterTest {
 
   private ServerConfigBuilder config(String directory) {
     return ServerConfig.builder()
-        .set("cluster.db_root_dir", folder.resolve(directory).toString())
+        .set("cluster.db_root_dir", tempDir.resolve(directory).toString())
         .set("cluster.initial_cluster", "1=" + address)
         .set("cluster.listen_address", address);
   }

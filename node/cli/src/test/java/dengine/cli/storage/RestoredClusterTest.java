@@ -54,7 +54,7 @@ final class RestoredClusterTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
   private final Shell shell = new Shell();
   private final Map<Integer, EmbeddedEngine> engines = new TreeMap<>();
   private final List<MemberAddress> members =
@@ -105,7 +105,7 @@ final class RestoredClusterTest {
     Path backup = backup();
     KeyValue before;
     long lastOld;
-    try (EmbeddedEngine old = EmbeddedEngine.start(folder.resolve("old"))) {
+    try (EmbeddedEngine old = EmbeddedEngine.start(tempDir.resolve("old"))) {
       old.waitReady(LONG);
       before = old.client().get("greeting").orElseThrow();
       lastOld = old.client().put("greeting", "lost");
@@ -159,12 +159,12 @@ final class RestoredClusterTest {
     assertThat(shell.run(restoreAloneCommand(backup(), "--bump-revision=" + skipped))).isEqualTo(2);
 
     assertThat(shell.err).contains("--bump-revision " + skipped + ": permitted: 0 to ");
-    assertThat(folder.resolve("alone")).doesNotExist();
+    assertThat(tempDir.resolve("alone")).doesNotExist();
   }
 
   private Client restoreAlone(Path backup, String... options) {
     assertThat(shell.run(restoreAloneCommand(backup, options))).as(shell.err).isZero();
-    EngineConfig config = EngineConfig.of(1, members.subList(0, 1), folder.resolve("alone"));
+    EngineConfig config = EngineConfig.of(1, members.subList(0, 1), tempDir.resolve("alone"));
     engines.put(1, EmbeddedEngine.start(config.withClusterId(0x5eed)));
     engines.get(1).waitReady(LONG);
     return engines.get(1).client().withDeadline(LONG);
@@ -176,15 +176,15 @@ final class RestoredClusterTest {
             "snapshot",
             "restore",
             backup.toString(),
-            "--dir=" + folder.resolve("alone"),
+            "--dir=" + tempDir.resolve("alone"),
             "--members=1=" + members.getFirst().address(),
             "--cluster-id=5eed");
     return Stream.concat(command, Stream.of(options)).toArray(String[]::new);
   }
 
   private Path backup() throws IOException {
-    Path backup = folder.resolve("backup.snap");
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder.resolve("old"));
+    Path backup = tempDir.resolve("backup.snap");
+    try (EmbeddedEngine engine = EmbeddedEngine.start(tempDir.resolve("old"));
         OutputStream out = Files.newOutputStream(backup)) {
       engine.waitReady(LONG);
       engine.client().put("greeting", "hello");
@@ -204,7 +204,7 @@ final class RestoredClusterTest {
       "restore",
       backup.toString(),
       "--dir",
-      folder.resolve(directory).toString(),
+      tempDir.resolve(directory).toString(),
       "--node-id",
       Integer.toString(id),
       "--members",
@@ -219,7 +219,7 @@ final class RestoredClusterTest {
     engines.put(
         id,
         EmbeddedEngine.start(
-            EngineConfig.of(id, members, folder.resolve(directory)).withClusterId(0x5eed)));
+            EngineConfig.of(id, members, tempDir.resolve(directory)).withClusterId(0x5eed)));
   }
 
   private void stop(int id) {

@@ -26,14 +26,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// `snapshot create` and `save` against a fake cluster, and the files that they leave.
 final class SnapshotSaveTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Shell shell = new Shell();
   private Path file;
 
   @BeforeEach
   void aClusterWithASnapshot() throws IOException {
-    file = folder.resolve("backup");
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder.resolve("data"))) {
+    file = directory.resolve("backup");
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory.resolve("data"))) {
       engine.waitReady(Duration.ofSeconds(30));
       engine.client().put("greeting", "hello");
       var _ = engine.admin().withDeadline(Duration.ofSeconds(30)).createSnapshot();
@@ -62,7 +62,7 @@ final class SnapshotSaveTest {
   }
 
   private List<Path> backups() throws IOException {
-    try (var all = Files.list(folder)) {
+    try (var all = Files.list(directory)) {
       return all.filter(it -> it.getFileName().toString().startsWith("backup")).toList();
     }
   }
@@ -210,9 +210,9 @@ final class SnapshotSaveTest {
 
   @Test
   void filesOfAKilledSaveAreNamed() {
-    Path dead = folder.resolve("backup.1f2e3d.part");
+    Path dead = directory.resolve("backup.1f2e3d.part");
     write(dead);
-    write(folder.resolve("another.1f2e3d.part"));
+    write(directory.resolve("another.1f2e3d.part"));
 
     assertThat(save()).isZero();
 
@@ -244,7 +244,7 @@ final class SnapshotSaveTest {
 
   @Test
   void anOldDirectoryThatCannotBeFencedIsReported() throws IOException {
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     // In the way of the fence.
     Files.createDirectories(data.resolve("IDENTITY.recovered").resolve("x"));
 
@@ -254,7 +254,7 @@ final class SnapshotSaveTest {
             "--dir",
             data.toString(),
             "--to",
-            folder.resolve("new").toString(),
+            directory.resolve("new").toString(),
             "--address",
             "127.0.0.1:9081",
             "--accept-data-loss");

@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/// The calls that are measured, on the connection to one node. A wrong answer is a failure.
+/// The calls that are measured, on the connection to one node. A wrong response is a failure.
 record EtcdCalls(Channel channel, Duration deadline) {
 
   /// How many small keys there are.
@@ -133,7 +133,7 @@ record EtcdCalls(Channel channel, Duration deadline) {
       request.addSuccess(RequestOp.newBuilder().setRequestPut(putRequest(NAMES.get(each), VALUE)));
     }
     return call(KVGrpc.getTxnMethod(), request.build())
-        .thenAccept(answer -> expect(answer.getSucceeded(), "a true condition"));
+        .thenAccept(response -> expect(response.getSucceeded(), "a true condition"));
   }
 
   CompletableFuture<?> grant(long lease) {
@@ -159,12 +159,12 @@ record EtcdCalls(Channel channel, Duration deadline) {
   CompletableFuture<?> renew(long first, int count) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     Semaphore renewed = new Semaphore(0);
-    Consumer<LeaseKeepAliveResponse> answers =
-        answer -> renewed.release(answer.getTTL() > 0 ? 1 : 0);
+    Consumer<LeaseKeepAliveResponse> onResponse =
+        response -> renewed.release(response.getTTL() > 0 ? 1 : 0);
     StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(channel)
             .withDeadlineAfter(deadline)
-            .leaseKeepAlive(new Answers<>(answers, done));
+            .leaseKeepAlive(new ResponseObserver<>(onResponse, done));
     for (int i = 0; i < count; i++) {
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(first + i).build());
     }
@@ -175,10 +175,10 @@ record EtcdCalls(Channel channel, Duration deadline) {
   /// Begins watches of one key on one stream.
   Watchers watch(int count) throws InterruptedException {
     Semaphore received = new Semaphore(0);
-    Consumer<WatchResponse> answers =
-        answer -> received.release(answer.getCreated() ? 1 : answer.getEventsCount());
+    Consumer<WatchResponse> onResponse =
+        response -> received.release(response.getCreated() ? 1 : response.getEventsCount());
     StreamObserver<WatchRequest> requests =
-        WatchGrpc.newStub(channel).watch(new Answers<>(answers, new CompletableFuture<>()));
+        WatchGrpc.newStub(channel).watch(new ResponseObserver<>(onResponse, new CompletableFuture<>()));
     WatchCreateRequest create = WatchCreateRequest.newBuilder().setKey(text("watched")).build();
     for (int i = 0; i < count; i++) {
       requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
@@ -213,23 +213,23 @@ record EtcdCalls(Channel channel, Duration deadline) {
 
   private CompletableFuture<?> range(RangeRequest.Builder request, int keys) {
     return read(request)
-        .thenAccept(answer -> expect(answer.getKvsCount() == keys, "all keys that were asked for"));
+        .thenAccept(response -> expect(response.getKvsCount() == keys, "all keys that were asked for"));
   }
 
   private <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
-    CompletableFuture<R> answer = new CompletableFuture<>();
+    CompletableFuture<R> response = new CompletableFuture<>();
     ClientCalls.asyncUnaryCall(
         channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(deadline)),
         request,
-        new Answers<>(answer::complete, answer));
-    return answer;
+        new ResponseObserver<>(response::complete, response));
+    return response;
   }
 
-  private record Answers<R>(Consumer<R> each, CompletableFuture<?> end)
+  private record ResponseObserver<R>(Consumer<R> each, CompletableFuture<?> end)
       implements StreamObserver<R> {
     @Override
-    public void onNext(R answer) {
-      each.accept(answer);
+    public void onNext(R response) {
+      each.accept(response);
     }
 
     @Override

@@ -386,9 +386,9 @@ public final class EtcdCommand implements Callable<Integer> {
     clusters.inTurns(
         cluster -> {
           Thread.sleep(options.warmUp());
-          Duration before = cluster.processorTime();
+          Duration before = cluster.cpuTime();
           Thread.sleep(time);
-          double share = 100.0 * cluster.processorTime().minus(before).toNanos() / time.toNanos();
+          double share = 100.0 * cluster.cpuTime().minus(before).toNanos() / time.toNanos();
           System.out.printf(
               Locale.ROOT, "    %s: idle, %.1f %% of a core%n", cluster.name(), share);
         });

@@ -119,8 +119,8 @@ public final class HistoryCommand implements Callable<Integer> {
         double restart = secondsToRestart(node);
         Comparison reads =
             new Comparison()
-                .add("past", time -> Sample.of(reads(client, past), time, node::processorTime))
-                .add("now", time -> Sample.of(reads(client, now), time, node::processorTime))
+                .add("past", time -> Sample.of(reads(client, past), time, node::cpuTime))
+                .add("now", time -> Sample.of(reads(client, now), time, node::cpuTime))
                 .run(options);
         System.out.printf(
             Locale.ROOT,

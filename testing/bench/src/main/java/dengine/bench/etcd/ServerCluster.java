@@ -144,10 +144,10 @@ final class ServerCluster implements AutoCloseable {
   /// Waits until the nodes have finished their snapshots and compactions.
   void awaitIdle() throws IOException, InterruptedException {
     for (int i = 0; i < MAX_IDLE_WAIT_SECONDS; i++) {
-      Duration cpuTime = processorTime();
+      Duration cpuBefore = cpuTime();
       long output = bytesPassedToWrite();
       Thread.sleep(1000);
-      if (processorTime().minus(cpuTime).toMillis() < IDLE_CPU_MILLIS_PER_SECOND
+      if (cpuTime().minus(cpuBefore).toMillis() < IDLE_CPU_MILLIS_PER_SECOND
           && bytesPassedToWrite() - output < MB) {
         return;
       }
@@ -210,8 +210,8 @@ final class ServerCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /// The processor time of all nodes since their last start.
-  Duration processorTime() {
+  /// The CPU time of all nodes since their last start.
+  Duration cpuTime() {
     return processes.stream().map(ChildProcess::cpuTime).reduce(Duration.ZERO, Duration::plus);
   }
 

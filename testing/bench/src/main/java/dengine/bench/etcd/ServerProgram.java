@@ -60,7 +60,8 @@ sealed interface ServerProgram {
     }
   }
 
-  /// etcd with its defaults, but room for all versions of the large values that a run writes.
+  /// etcd with its defaults, but with enough quota for all versions of the large values that a run
+  /// writes.
   record Etcd(String binary) implements ServerProgram {
     @Override
     public String name() {

@@ -27,13 +27,13 @@ final class SlotTotals {
   double run(ServerCluster cluster, Function<ServerCluster, ClosedLoop> load, Duration time)
       throws IOException, InterruptedException {
     long bytesBefore = cluster.bytesWritten();
-    Duration cpuSuspended = cluster.processorTime();
+    Duration cpuSuspended = cluster.cpuTime();
     cluster.resume();
     ClosedLoop loop = load.apply(cluster).withLatencies(latencyNanos::recordValue);
-    Duration cpuBefore = countsLeadIn ? cpuSuspended : cluster.processorTime();
+    Duration cpuBefore = countsLeadIn ? cpuSuspended : cluster.cpuTime();
     ClosedLoop.Totals slot = loop.run(time);
     cluster.suspend();
-    cpuTime = cpuTime.plus(cluster.processorTime().minus(cpuBefore));
+    cpuTime = cpuTime.plus(cluster.cpuTime().minus(cpuBefore));
     bytesWritten += cluster.bytesWritten() - bytesBefore;
     operations += slot.succeeded();
     elapsed = elapsed.plus(slot.elapsed());

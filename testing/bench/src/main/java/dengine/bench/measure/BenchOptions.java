@@ -52,7 +52,7 @@ public final class BenchOptions {
               + "something else. Default: the engine's.")
   private double electionSeconds = RaftOptions.DEFAULT.electionTimeout().toMillis() / 1e3;
 
-  /// Refuses a path that is no directory.
+  /// Rejects a path that is not a directory.
   static final class ExistingDirectory implements ITypeConverter<Path> {
     @Override
     public Path convert(String value) {

@@ -69,7 +69,7 @@ public final class FailoverCommand implements Callable<Integer> {
 
   private long gapAfterKilling(ProcessCluster cluster, int leader) throws InterruptedException {
     cluster.kill(leader);
-    // An answer that the dead leader had sent may still arrive, and must not end the gap. Later
+    // A response that the dead leader had sent may still arrive, and must not end the gap. Later
     // acknowledgements are the next leader's.
     TimeUnit.MILLISECONDS.sleep(5);
     long last = lastAcknowledged.get();

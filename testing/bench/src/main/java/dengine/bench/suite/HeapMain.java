@@ -21,7 +21,7 @@ final class HeapMain {
   private static final int KEYS = 1_000_000;
   private static final int BATCH = 500;
   private static final int PAUSES = 10;
-  private static final int MOST_ROUNDS = 30;
+  private static final int MAX_ROUNDS = 30;
 
   private HeapMain() {}
 
@@ -66,7 +66,7 @@ final class HeapMain {
   private static void updateUntilPaused(Duration time, ClosedLoop updates) throws Exception {
     long before = collections();
     double rate = updates.run(time).perSecond();
-    for (int i = 1; i < MOST_ROUNDS && collections() - before < PAUSES; i++) {
+    for (int i = 1; i < MAX_ROUNDS && collections() - before < PAUSES; i++) {
       rate = updates.run(time).perSecond();
     }
     System.out.println(rate);

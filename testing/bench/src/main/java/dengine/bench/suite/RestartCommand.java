@@ -128,13 +128,13 @@ public final class RestartCommand implements Callable<Integer> {
 
   /// Starts the server.
   ///
-  /// @return seconds until it answers a linearizable read
+  /// @return seconds until it serves a linearizable read
   private static double start(ProcessCluster cluster, List<Path> files) {
     MachineBaseline.dropFromPageCache(files);
     long start = System.nanoTime();
     cluster.start(NODE);
     try (TestClient client = cluster.connect()) {
-      return Await.await("the server to answer a read", PATIENCE)
+      return Await.await("the server to serve a read", PATIENCE)
           .pollInterval(Duration.ofMillis(5))
           .ignoreExceptionsInstanceOf(DEngineException.class)
           .until(

@@ -17,17 +17,17 @@ public final class ClusterCertificates {
 
   private static final Duration VALIDITY = Duration.ofDays(30);
 
-  private final Path folder;
+  private final Path directory;
 
-  private ClusterCertificates(Path folder) {
-    this.folder = folder;
+  private ClusterCertificates(Path directory) {
+    this.directory = directory;
   }
 
-  /// Makes them, in a folder beside the nodes' data.
+  /// Creates the certificates in a directory next to the nodes' data.
   public static ClusterCertificates create(ProcessCluster cluster) throws IOException {
     ClusterCertificates made =
         new ClusterCertificates(cluster.data(1).resolveSibling("certificates"));
-    Files.createDirectories(made.folder);
+    Files.createDirectories(made.directory);
     CertificateAuthority authority = CertificateAuthority.create("chaos", VALIDITY);
     made.write(authority.own(), "ca");
     made.write(authority.client("client", VALIDITY), "client");
@@ -48,13 +48,13 @@ public final class ClusterCertificates {
   }
 
   private void write(CertificateAuthority.Issued issued, String name) throws IOException {
-    issued.write(folder.resolve(name + ".crt"), folder.resolve(name + ".key"));
+    issued.write(directory.resolve(name + ".crt"), directory.resolve(name + ".key"));
   }
 
   /// The files of a client.
   public TlsFiles client() {
-    return TlsFiles.trusting(folder.resolve("ca.crt"))
-        .withIdentity(folder.resolve("client.crt"), folder.resolve("client.key"));
+    return TlsFiles.trusting(directory.resolve("ca.crt"))
+        .withIdentity(directory.resolve("client.crt"), directory.resolve("client.key"));
   }
 
   /// The settings of a node, as lines of TOML.
@@ -68,8 +68,8 @@ public final class ClusterCertificates {
     """
         .formatted(
             mode.name().toLowerCase(Locale.ROOT),
-            folder.resolve("node-" + node + ".crt"),
-            folder.resolve("node-" + node + ".key"),
-            folder.resolve("ca.crt"));
+            directory.resolve("node-" + node + ".crt"),
+            directory.resolve("node-" + node + ".key"),
+            directory.resolve("ca.crt"));
   }
 }

@@ -16,7 +16,7 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// The ids of all nodes.
   List<Integer> nodes();
 
-  /// A new client that finds the leader by itself.
+  /// A new client that finds the leader automatically.
   TestClient connect();
 
   /// A new client that asks one node only.
@@ -35,7 +35,7 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// @param profile what is watched and how it is read; nothing is prefetched for a slow reader
   EventStream watch(int node, WatcherProfile profile, WatchOptions options);
 
-  /// The present leader, as far as it can be found out quickly.
+  /// The current leader, as far as it can be found out quickly.
   Optional<Integer> leader();
 
   /// Whether a node runs and knows a leader.
@@ -53,7 +53,7 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// Freezes a node, which does not notice.
   void pause(int node);
 
-  /// Lets a frozen node go on.
+  /// Resumes a frozen node.
   void resume(int node);
 
   /// Holds back the messages from some nodes to others.

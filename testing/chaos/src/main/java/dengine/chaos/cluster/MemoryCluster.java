@@ -162,7 +162,7 @@ public final class MemoryCluster implements ClusterUnderTest {
     }
   }
 
-  /// Asks the present leader, and again while it refuses and the deadline allows.
+  /// Sends the request to the current leader, and retries after a rejection until the deadline.
   private final class LeaderClient implements TestClient.Delegating {
     @Override
     public <T> T ask(Function<Client, T> request) {
@@ -175,8 +175,8 @@ public final class MemoryCluster implements ClusterUnderTest {
             return request.apply(client.get());
           } catch (InvalidRequestException | QuotaExceededException lasting) {
             throw lasting;
-          } catch (RejectedException refused) {
-            last = refused;
+          } catch (RejectedException rejected) {
+            last = rejected;
           } catch (EngineStoppedException killed) {
             throw new OutcomeUnknownException("the node was killed during the call", killed);
           }

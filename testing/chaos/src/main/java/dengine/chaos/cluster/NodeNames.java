@@ -53,7 +53,7 @@ final class NodeNames {
     }
   }
 
-  /// Writes the hosts file of a node, with the proxies to all present and future nodes.
+  /// Writes the hosts file of a node, with the proxies to all current and future nodes.
   static void writeHosts(Path file, int from) throws IOException {
     Files.writeString(file, hosts(to -> proxyAddress(from, to, 0)));
   }

@@ -77,7 +77,7 @@ public final class ProcessCluster implements ClusterUnderTest {
   /// How the servers are started.
   ///
   /// @param launcher the script that starts a server
-  /// @param size how many nodes found the cluster
+  /// @param size the number of initial members
   /// @param directory for data, configuration and logs
   /// @param settings lines of TOML for every node, besides the table `[cluster]`
   /// @param jvmOptions for every server's virtual machine
@@ -150,15 +150,15 @@ public final class ProcessCluster implements ClusterUnderTest {
     for (int node = 1; node <= setup.size(); node++) {
       cluster.add(node);
     }
-    List<Integer> founders = cluster.nodes();
-    String members = founders.stream().map(cluster::member).collect(Collectors.joining(", "));
-    for (int node : founders) {
+    List<Integer> initialMembers = cluster.nodes();
+    String members = initialMembers.stream().map(cluster::member).collect(Collectors.joining(", "));
+    for (int node : initialMembers) {
       cluster.configure(node, "initial_cluster = [" + members + "]");
     }
     return cluster;
   }
 
-  /// Starts a new node with an empty disk, which joins through any of the present ones.
+  /// Starts a new node with an empty disk, which joins through any of the existing ones.
   public void join(int node) throws IOException {
     String seeds =
         nodes().stream().map(n -> '"' + endpoint(n) + '"').collect(Collectors.joining(", "));
@@ -349,7 +349,7 @@ public final class ProcessCluster implements ClusterUnderTest {
     return client(endpoints).deadline(deadline).connect();
   }
 
-  /// From now on clients connect by TLS, or in the clear again.
+  /// From now on clients connect over TLS, or in plaintext again.
   public void connectBy(Optional<TlsFiles> files) {
     security = files;
   }
@@ -375,7 +375,7 @@ public final class ProcessCluster implements ClusterUnderTest {
     return ServerEventStream.open(endpoint(node), profile, options);
   }
 
-  /// Asks all nodes; the answer of the highest term counts.
+  /// Asks all nodes; the response with the highest term counts.
   @Override
   public Optional<Integer> leader() {
     return nodes().stream()
@@ -419,10 +419,10 @@ public final class ProcessCluster implements ClusterUnderTest {
     }
   }
 
-  /// Waits until a leader answers a linearizable read.
+  /// Waits until a leader serves a linearizable read.
   public void awaitServing(Duration patience) {
     try (GrpcClient client = connect(endpoints(), CLIENT_DEADLINE)) {
-      Await.await("the cluster to answer a read", patience)
+      Await.await("the cluster to serve a read", patience)
           .ignoreExceptionsInstanceOf(DEngineException.class)
           .until(() -> client.get("none").isEmpty());
     }
@@ -495,7 +495,7 @@ public final class ProcessCluster implements ClusterUnderTest {
     server(node).failWritesBeyond(bytes);
   }
 
-  /// Changes system calls of a running node. strace's output is `node-N.strace`, beside the node's
+  /// Changes system calls of a running node. strace's output is `node-N.strace`, next to the node's
   /// log.
   public SyscallInjection inject(int node, SyscallInjection.Fault fault) throws IOException {
     return server(node).inject(fault, directory.resolve("node-" + node + ".strace"));
@@ -503,8 +503,8 @@ public final class ProcessCluster implements ClusterUnderTest {
 
   /// Freezes all nodes at the same moment, and waits until all their threads have stopped.
   public void freezeAll() {
-    // One program for all: between two of them the nodes that still run would write back what the
-    // others have sent.
+    // One `kill` command for all nodes: between two commands, the nodes that still run would write
+    // back what the others have sent.
     List<ServerProcess> running =
         servers.values().stream().filter(server -> server.diedWith().isEmpty()).toList();
     List<String> command = new ArrayList<>(List.of("kill", "-STOP"));
@@ -513,7 +513,7 @@ public final class ProcessCluster implements ClusterUnderTest {
     running.forEach(server -> server.awaitFrozen(FREEZE_PATIENCE));
   }
 
-  /// Waits until a node ends by itself.
+  /// Waits until a node exits on its own.
   ///
   /// @return its exit code
   public int awaitEnd(int node, Duration patience) throws InterruptedException {
@@ -561,7 +561,7 @@ public final class ProcessCluster implements ClusterUnderTest {
   private void noteDeath(int node) {
     OptionalInt code = server(node).diedWith();
     if (code.isPresent()) {
-      deaths.add("node " + node + " ended by itself with exit code " + code.getAsInt());
+      deaths.add("node " + node + " exited on its own with exit code " + code.getAsInt());
     }
   }
 

@@ -11,12 +11,13 @@ import java.util.stream.Stream;
 
 /// The resource usage of a process. Linux only.
 ///
-/// @param memoryBytes its memory that is no file's
+/// @param memoryBytes its memory that is not backed by a file
 /// @param threads how many it has
 /// @param files how many it has open, sockets too
 public record ProcessFootprint(long memoryBytes, long threads, long files) {
 
-  /// Growth that is no leak: the collector's own memory, a log file more, a connection being made.
+  /// Growth that is not a leak: the collector's own memory, a log file more, a connection being
+  /// made.
   private static final double PERMITTED_GROWTH = 1.15;
 
   private static final int PERMITTED_MORE = 20;

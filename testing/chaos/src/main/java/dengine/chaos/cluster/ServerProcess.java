@@ -74,20 +74,20 @@ final class ServerProcess {
   ///
   /// @return its exit code
   synchronized int stop() {
-    ChildProcess present = process;
-    if (present == null) {
+    ChildProcess current = process;
+    if (current == null) {
       return 0;
     }
     endedByUs = true;
-    present.signal("CONT");
-    present.terminate();
-    if (!present.exitsWithin(STOP_PATIENCE)) {
+    current.signal("CONT");
+    current.terminate();
+    if (!current.exitsWithin(STOP_PATIENCE)) {
       String diagnostics = diagnostics();
-      present.kill();
+      current.kill();
       throw new IllegalStateException(
           "node " + id + " did not end within " + STOP_PATIENCE + "; " + diagnostics);
     }
-    return present.awaitExit();
+    return current.awaitExit();
   }
 
   /// Freezes it.
@@ -95,17 +95,17 @@ final class ServerProcess {
     signal("STOP");
   }
 
-  /// Lets it go on.
+  /// Resumes the process.
   synchronized void resume() {
     signal("CONT");
   }
 
   /// The exit code of a process that ended without [#kill], [#stop] or [#awaitEnd].
   synchronized OptionalInt diedWith() {
-    ChildProcess present = process;
-    return present == null || present.isAlive() || endedByUs
+    ChildProcess current = process;
+    return current == null || current.isAlive() || endedByUs
         ? OptionalInt.empty()
-        : OptionalInt.of(present.awaitExit());
+        : OptionalInt.of(current.awaitExit());
   }
 
   /// Makes each write to a file beyond this many bytes fail, as on a broken disk, until the server
@@ -121,17 +121,17 @@ final class ServerProcess {
 
   /// The id of the process, which must be running.
   synchronized long pid() {
-    ChildProcess present = process;
-    if (present == null || !present.isAlive()) {
+    ChildProcess current = process;
+    if (current == null || !current.isAlive()) {
       throw new IllegalStateException("node " + id + " does not run");
     }
-    return present.pid();
+    return current.pid();
   }
 
   /// The CPU time of its current process.
   Duration cpuTime() {
-    ChildProcess present = process;
-    return present == null ? Duration.ZERO : present.cpuTime();
+    ChildProcess current = process;
+    return current == null ? Duration.ZERO : current.cpuTime();
   }
 
   /// What it takes from this machine.
@@ -156,12 +156,12 @@ final class ServerProcess {
   /// should. Elsewhere than on Linux only the log.
   String diagnostics() {
     StringBuilder text = new StringBuilder("node " + id);
-    ChildProcess present = process;
-    if (present == null || !present.isAlive()) {
+    ChildProcess current = process;
+    if (current == null || !current.isAlive()) {
       text.append(" does not run");
     } else {
-      text.append(" is process ").append(present.pid());
-      appendThreads(Path.of("/proc", Long.toString(present.pid()), "task"), text);
+      text.append(" is process ").append(current.pid());
+      appendThreads(Path.of("/proc", Long.toString(current.pid()), "task"), text);
     }
     try {
       List<String> lines = Files.readAllLines(log);
@@ -208,27 +208,27 @@ final class ServerProcess {
     return stat.charAt(stat.lastIndexOf(')') + 2);
   }
 
-  /// Waits until it ends by itself.
+  /// Waits until the process exits on its own.
   ///
   /// @return its exit code
   int awaitEnd(Duration patience) {
-    ChildProcess present = process;
-    if (present == null) {
+    ChildProcess current = process;
+    if (current == null) {
       throw new IllegalStateException("node " + id + " was not started");
     }
-    if (!present.exitsWithin(patience)) {
+    if (!current.exitsWithin(patience)) {
       throw new IllegalStateException("node " + id + " did not end within " + patience);
     }
     synchronized (this) {
       endedByUs = true; // by the fault that the caller waited for
     }
-    return present.awaitExit();
+    return current.awaitExit();
   }
 
   private void signal(String name) {
-    ChildProcess present = process;
-    if (present != null) {
-      present.signal(name);
+    ChildProcess current = process;
+    if (current != null) {
+      current.signal(name);
     }
   }
 }

@@ -56,8 +56,8 @@ public final class SyscallInjection implements AutoCloseable {
     Path log = Files.createTempFile("strace", ".log");
     try (ChildProcess child = Launcher.program("sleep", "30").start();
         SyscallInjection trial = into(child.pid(), new Fault("fdatasync", "error=EIO", "1"), log)) {
-      boolean refused = trial.tracer.exitsWithin(Duration.ofSeconds(1));
-      return refused ? Optional.of("strace cannot attach to a process") : Optional.empty();
+      boolean failed = trial.tracer.exitsWithin(Duration.ofSeconds(1));
+      return failed ? Optional.of("strace cannot attach to a process") : Optional.empty();
     } catch (UncheckedIOException absent) {
       return Optional.of("no strace on the path");
     } finally {

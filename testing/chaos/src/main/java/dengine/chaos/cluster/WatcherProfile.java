@@ -57,7 +57,7 @@ public record WatcherProfile(
   /// How a watcher is connected to the cluster.
   public enum Protocol {
 
-    /// By `GrpcClient`, which resumes at another server by itself.
+    /// By `GrpcClient`, which resumes at another server automatically.
     CLIENT("client", true),
 
     /// By the stream that clients of this engine use, at one server.

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.awaitility.core.ConditionFactory;
 
-/// Clients of transactions, ranges, leases and locks, slow enough to run beside other workloads.
+/// Clients of transactions, ranges, leases and locks, slow enough to run alongside other workloads.
 /// They use d-engine's protocol and etcd's on the same keys and the same lock.
 ///
 /// One thread starts and ends it.
@@ -100,9 +100,9 @@ public final class CoordinationWorkload implements AutoCloseable {
     threads.add(Thread.ofVirtual().name("coordination-" + threads.size()).start(steps));
   }
 
-  /// What has fewer answers than this so far.
-  public List<String> missing(int answers) {
-    return findings.missing(answers);
+  /// The subjects that have had fewer than this many responses so far.
+  public List<String> missing(int responses) {
+    return findings.missing(responses);
   }
 
   /// Stops the clients, and judges what they were told. The cluster must be whole again.

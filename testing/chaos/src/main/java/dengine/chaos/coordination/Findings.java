@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 final class Findings {
 
   /// For each protocol and subject, so that one does not hide the others.
-  private static final int MOST_VIOLATIONS = 20;
+  private static final int MAX_VIOLATIONS = 20;
 
   /// What is judged.
   enum Subject {
     TRANSACTIONS,
     QUERIES,
-    /// Queries at past revisions. Only nodes that keep a history answer them.
+    /// Queries at past revisions. Only nodes that keep a history serve them.
     PAST,
     WATCHES,
     LEASES,
@@ -56,12 +56,12 @@ final class Findings {
   synchronized void require(
       Coordinator client, Subject subject, boolean holds, Supplier<String> otherwise) {
     Topic topic = new Topic(client.protocol(), subject);
-    if (!holds && wrong.merge(topic, 1, Integer::sum) <= MOST_VIOLATIONS) {
+    if (!holds && wrong.merge(topic, 1, Integer::sum) <= MAX_VIOLATIONS) {
       violations.add(topic + ": " + otherwise.get());
     }
   }
 
-  /// The subjects that every cluster answers, and that have fewer responses than this over some
+  /// The subjects that every cluster supports, and that have fewer responses than this over some
   /// protocol.
   synchronized List<String> missing(int least) {
     return judged.entrySet().stream()

@@ -50,7 +50,7 @@ final class LockWorkload {
             client,
             Subject.LOCKS,
             other.equals(held) || !other.isHeld() || !held.isHeld(),
-            () -> held + " beside " + other);
+            () -> held + " at the same time as " + other);
       }
       write(client, held);
       LockSupport.parkNanos(WORK_NANOS);
@@ -71,7 +71,7 @@ final class LockWorkload {
     }
   }
 
-  /// Judges the tokens, when no step is under way any more.
+  /// Checks the tokens. Call it when no step is in flight any more.
   void judge() {
     long highest = 0;
     for (Map.Entry<Long, Write> each : writes.entrySet()) {

@@ -102,7 +102,7 @@ record RandomTransactions(SplittableRandom random, List<Entry> seen, long lease)
       case 0 -> List.of(delete);
       case 1 -> List.of(deleteRange);
       case 2 -> List.of(delete, deleteRange, delete);
-      // Without the condition, a missing key would have the whole transaction refused.
+      // Without the condition, a missing key would cause the whole transaction to be rejected.
       case 3, 4 ->
           List.of(
               new Operation.Nested(

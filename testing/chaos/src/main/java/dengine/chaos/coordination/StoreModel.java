@@ -129,9 +129,9 @@ final class StoreModel {
     };
   }
 
-  /// The answer to a query in the order of keys, with a limit.
+  /// The result of a query in the order of keys, with a limit.
   ///
-  /// @param revision the present one
+  /// @param revision the current revision
   RangeResult query(RangeQuery query, long revision) {
     List<Entry> all = find(query.keys(), query.revision() == 0 ? revision : query.revision());
     List<Entry> ordered = query.descending() ? all.reversed() : all;

@@ -38,8 +38,8 @@ import java.util.stream.Stream;
 /// [StoreModel]. The clients of all protocols share the keys and the model.
 ///
 /// Each transaction also writes a receipt, a key of its own. So in the end the store says which
-/// took place, when and how often, those without an answer too, and no order has to be searched.
-/// For any number of threads.
+/// took place, when and how often, including those without a response, and no order has to be
+/// searched. For any number of threads.
 final class TransactionWorkload {
 
   private static final String RECEIPTS = "/receipts/";
@@ -48,8 +48,8 @@ final class TransactionWorkload {
   /// Longer than any run.
   private static final Duration LEASE_TIME = Duration.ofDays(365);
 
-  /// All are kept in memory, and their receipts are read in one answer.
-  private static final int MOST_TRANSACTIONS = 100_000;
+  /// All are kept in memory, and their receipts are read in one response.
+  private static final int MAX_TRANSACTIONS = 100_000;
 
   /// @param floor the newest revision that anybody knew when it began
   /// @param outcome its result, or its exception
@@ -84,9 +84,10 @@ final class TransactionWorkload {
     lease = client.grant(LEASE_TIME).id();
   }
 
-  /// Reads a range, writes something that depends on what it has read, and reads the past.
+  /// Reads a range, writes something that depends on what it has read, and reads at a past
+  /// revision.
   void step(Coordinator client, SplittableRandom random) {
-    if (numbers.get() >= MOST_TRANSACTIONS) {
+    if (numbers.get() >= MAX_TRANSACTIONS) {
       return;
     }
     List<Entry> seen = read(client, RandomTransactions.query(random)).entries();
@@ -178,7 +179,7 @@ final class TransactionWorkload {
     return client.query(all).entries().stream().map(Entry::keyValue).toList();
   }
 
-  /// Judges all answers, when no step is under way any more.
+  /// Checks all responses. Call it when no step is in flight any more.
   ///
   /// @param reader the client that read the receipts
   void judge(Coordinator reader, List<KeyValue> receipts) {
@@ -194,7 +195,7 @@ final class TransactionWorkload {
           left.client,
           Subject.TRANSACTIONS,
           !(left.outcome instanceof InvalidRequestException),
-          () -> "refused although it is valid: " + left);
+          () -> "rejected although it is valid: " + left);
     }
     for (Read read : reads) {
       RangeResult due = model.query(read.query, read.result.revision());

@@ -17,7 +17,7 @@ import java.util.Optional;
 ///
 /// Copying takes milliseconds, so the copy could show one part of the disk earlier than another.
 /// The processes that write to the disk must therefore be frozen. The kernel may still write back
-/// by itself: a copy counts only if the device finished no write and had none in flight between
+/// on its own: a copy counts only if the device finished no write and had none in flight between
 /// beginning and end, and is made again otherwise. So it is the disk at one point in time.
 ///
 /// This models a disk that keeps what it has reported as written. Writes in a volatile cache of the
@@ -44,7 +44,7 @@ public final class LoopDisk implements AutoCloseable {
     this.mount = mount;
   }
 
-  /// Makes and mounts an empty file system. Its images lie beside the mount point.
+  /// Makes and mounts an empty file system. Its images are next to the mount point.
   public static LoopDisk create(Path at, long bytes) throws IOException {
     Files.createDirectories(at);
     Path image = imageOf(at, 0);

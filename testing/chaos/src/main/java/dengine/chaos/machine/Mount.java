@@ -68,16 +68,16 @@ public final class Mount implements AutoCloseable {
   }
 
   /// Shrinks a file system in memory to little more than what it holds.
-  public void leaveNoRoom() throws IOException {
+  public void exhaustSpace() throws IOException {
     while (true) {
       long size = used() + ALMOST_FULL;
       try {
         resize(size);
         return;
-      } catch (IllegalStateException refused) {
-        // The kernel refuses less than what is in use, which may have grown meanwhile.
+      } catch (IllegalStateException rejected) {
+        // The kernel rejects a size below the space in use, which may have grown meanwhile.
         if (used() <= size) {
-          throw refused;
+          throw rejected;
         }
       }
     }

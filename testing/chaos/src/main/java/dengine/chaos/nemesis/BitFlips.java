@@ -29,7 +29,7 @@ import org.awaitility.core.TerminalFailureException;
 /// a majority always has good data.
 ///
 /// The bit is flipped in the value of a *canary* key that no other client reads. So the value is
-/// not in the block cache, and the node has to notice the damage when it is asked for the key.
+/// not in the block cache, and the node has to notice the corruption when it is asked for the key.
 ///
 /// One thread injects the faults; any may ask for the failures.
 public final class BitFlips {

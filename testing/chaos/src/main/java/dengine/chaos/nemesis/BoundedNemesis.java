@@ -49,11 +49,11 @@ public final class BoundedNemesis implements AutoCloseable {
     thread.start();
   }
 
-  /// From now on only these nodes get faults, at most so many at a time. Returns when the present
+  /// From now on only these nodes get faults, at most so many at a time. Returns when the current
   /// fault is over.
   public void permit(Set<Integer> nodes, int atMost) {
     permission = new Permission(Set.copyOf(nodes), atMost);
-    awaitPresentFault();
+    awaitCurrentFault();
   }
 
   /// Injects no more faults. Returns when all nodes have recovered.
@@ -61,8 +61,8 @@ public final class BoundedNemesis implements AutoCloseable {
     permit(Set.of(), 0);
   }
 
-  /// Returns when no fault is under way: a fault holds this monitor until it is over.
-  private synchronized void awaitPresentFault() {
+  /// Returns when no fault is in progress: a fault holds this monitor until it is over.
+  private synchronized void awaitCurrentFault() {
     // Acquiring the monitor is the wait.
   }
 

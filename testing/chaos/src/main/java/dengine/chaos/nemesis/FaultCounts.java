@@ -30,7 +30,7 @@ public final class FaultCounts {
     PAIR_ONE_WAY,
     SLOW,
 
-    /// The data quota had no room for a small value.
+    /// The data quota was too full for a small value.
     QUOTA_FULL,
 
     /// A node ended because its disk was full.

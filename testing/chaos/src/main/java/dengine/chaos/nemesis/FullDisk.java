@@ -17,13 +17,13 @@ import java.util.function.BooleanSupplier;
 /// One thread fills it; any may ask whether it is full.
 public final class FullDisk {
 
-  /// The size of the file system while it has room.
+  /// The size of the file system while it has free space.
   public static final long BYTES = 2L << 30;
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final long PAUSE_MILLIS = 10;
 
-  /// Written again and again: it enlarges the log, but not the data, so no quota refuses it.
+  /// Written again and again: it enlarges the log, but not the data, so no quota rejects it.
   private static final Bytes KEY = Bytes.of("/filler");
 
   private static final Bytes VALUE = Bytes.wrap(new byte[128 << 10]);
@@ -45,7 +45,7 @@ public final class FullDisk {
     return node;
   }
 
-  /// Whether there is no room at present.
+  /// Whether the disk is currently full.
   public boolean isFull() {
     return full;
   }
@@ -55,12 +55,13 @@ public final class FullDisk {
     return exitCode;
   }
 
-  /// Leaves no room, and writes until the node has used up what it had preallocated and ends. If
-  /// that takes too long, kills it. Afterwards the node is down, and there is room.
+  /// Exhausts the free space, and writes until the node has used up what it had preallocated and
+  /// ends. If that takes too long, kills it. Afterwards the node is down, and the disk has free
+  /// space again.
   void fill(BooleanSupplier running) throws InterruptedException {
     long end = System.nanoTime() + PATIENCE.toNanos();
     try (TestClient client = cluster.connect()) {
-      disk.leaveNoRoom();
+      disk.exhaustSpace();
       full = true;
       while (cluster.isRunning(node) && running.getAsBoolean() && System.nanoTime() < end) {
         write(client);

@@ -20,62 +20,63 @@ public final class GreedyClient implements AutoCloseable {
   private static final int SMALL_VALUE = 1 << 10;
   private static final long PAUSE_MILLIS = 10;
 
-  /// The quota stays full until the other clients have met so many refusals, or for [#MAX_FULL].
-  private static final int REFUSALS = 50;
+  /// The quota stays full until the other clients have had this many rejections, or for
+  /// [#MAX_FULL].
+  private static final int REJECTIONS = 50;
 
   private static final Duration MAX_FULL = Duration.ofSeconds(4);
 
   private final TestClient.Delegating cluster;
   private final long quotaBytes;
-  private final LongSupplier refusals;
+  private final LongSupplier rejections;
   private int keys;
   private long storedBytes;
   private Optional<String> failure = Optional.empty();
 
   /// @param cluster is closed with this
   /// @param quotaBytes the limit of each node
-  /// @param refusals how many writes of other clients the quota has refused so far
-  public GreedyClient(TestClient.Delegating cluster, long quotaBytes, LongSupplier refusals) {
+  /// @param rejections how many writes of other clients the quota has rejected so far
+  public GreedyClient(TestClient.Delegating cluster, long quotaBytes, LongSupplier rejections) {
     this.cluster = cluster;
     this.quotaBytes = quotaBytes;
-    this.refusals = refusals;
+    this.rejections = rejections;
   }
 
-  /// Writes ever smaller values until there is no room for a small one.
+  /// Writes ever smaller values until even a small one is rejected.
   ///
   /// @return whether it got that far
   boolean fill(BooleanSupplier running) throws InterruptedException {
-    return takeRoom(LARGEST_VALUE, SMALL_VALUE, running);
+    return consumeQuota(LARGEST_VALUE, SMALL_VALUE, running);
   }
 
-  /// Takes the last bytes, and the room that the deletes of others leave.
+  /// Takes the last bytes, and the space that other clients' deletes free.
   void keepFull(BooleanSupplier running) throws InterruptedException {
-    long enough = refusals.getAsLong() + REFUSALS;
+    long enough = rejections.getAsLong() + REJECTIONS;
     long end = System.nanoTime() + MAX_FULL.toNanos();
     BooleanSupplier wanted =
-        () -> running.getAsBoolean() && refusals.getAsLong() < enough && System.nanoTime() < end;
-    while (takeRoom(SMALL_VALUE, 1, wanted)) {
+        () -> running.getAsBoolean() && rejections.getAsLong() < enough && System.nanoTime() < end;
+    while (consumeQuota(SMALL_VALUE, 1, wanted)) {
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
   }
 
-  private boolean takeRoom(int mostBytes, int leastBytes, BooleanSupplier wanted)
+  private boolean consumeQuota(int maxBytes, int minBytes, BooleanSupplier wanted)
       throws InterruptedException {
-    int bytes = mostBytes;
-    while (bytes >= leastBytes && wanted.getAsBoolean() && failure.isEmpty()) {
-      if (isRefused(bytes)) {
+    int bytes = maxBytes;
+    while (bytes >= minBytes && wanted.getAsBoolean() && failure.isEmpty()) {
+      if (isRejected(bytes)) {
         bytes /= 4;
       }
     }
-    return bytes < leastBytes;
+    return bytes < minBytes;
   }
 
-  private boolean isRefused(int bytes) throws InterruptedException {
+  private boolean isRejected(int bytes) throws InterruptedException {
     try {
       cluster.put(Bytes.of(PREFIX + keys++), Bytes.wrap(new byte[bytes]));
       storedBytes += bytes;
-    } catch (RateLimitedException noRoom) {
-      return true; // for good, or as long as writes are under way
+    } catch (RateLimitedException quotaFull) {
+      return true; // permanently, or as long as writes are in flight
     } catch (DEngineException otherFault) {
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
@@ -94,7 +95,7 @@ public final class GreedyClient implements AutoCloseable {
       var _ = cluster.ask(client -> client.deleteRange(KeyRange.prefix(PREFIX)));
       return true;
     } catch (QuotaExceededException full) {
-      failure = Optional.of("a full quota refused a delete: " + full.getMessage());
+      failure = Optional.of("a full quota rejected a delete: " + full.getMessage());
       return false;
     } catch (DEngineException otherFault) {
       return false;

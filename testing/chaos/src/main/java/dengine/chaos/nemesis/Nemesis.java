@@ -21,22 +21,22 @@ import java.util.random.RandomGenerator;
 /// never gone for long.
 public final class Nemesis {
 
-  /// So many answers of clients lie between the end of a fault and the next one of its kind.
-  private static final int ANSWERS_BETWEEN = 300;
+  /// Clients get this many responses between the end of a fault and the next one of its kind.
+  private static final int RESPONSES_BETWEEN = 300;
 
-  /// The longest wait for these answers: faults that stop the whole cluster must not stop each
+  /// The longest wait for these responses: faults that stop the whole cluster must not stop each
   /// other.
   private static final Duration MAX_WAIT = Duration.ofSeconds(15);
 
-  /// Rare faults wait for that many answers so many times more.
+  /// Rare faults repeat the wait for responses this many more times.
   private static final int RARE_WAITS = 10;
 
   /// Nodes that were killed last have yet to start, on a machine that may be busy.
-  private static final Duration ROOM_PATIENCE = Duration.ofMinutes(2);
+  private static final Duration FREE_QUOTA_PATIENCE = Duration.ofMinutes(2);
 
   private final ClusterUnderTest cluster;
   private final FaultCounts counts;
-  private final LongSupplier answers;
+  private final LongSupplier responses;
   private final Optional<GreedyClient> greedy;
   private final Optional<FullDisk> disk;
   private final Optional<BitFlips> flips;
@@ -51,7 +51,7 @@ public final class Nemesis {
   private final CountDownLatch stopped = new CountDownLatch(1);
   private volatile boolean killsRarely;
   private volatile boolean disturbsRarely;
-  private volatile boolean leavesRoom;
+  private volatile boolean quotaFillingStopped;
 
   private enum NetworkFault {
     ISOLATE_LEADER,
@@ -72,22 +72,23 @@ public final class Nemesis {
     void inject(RandomGenerator random) throws InterruptedException;
   }
 
-  /// @param answers how many answers clients got so far. Each kind of fault waits for some more
-  ///     before it strikes again, so that a slow machine gets faults in proportion to its answers
+  /// @param responses how many responses clients have received so far. Each kind of fault waits for
+  ///     some more before it strikes again, so that a slow machine gets faults in proportion to its
+  ///     responses
   /// @param greedy fills the data quota again and again
   /// @param disk is filled once
   /// @param flips are injected once
   public Nemesis(
       ClusterUnderTest cluster,
       FaultCounts counts,
-      LongSupplier answers,
+      LongSupplier responses,
       Optional<GreedyClient> greedy,
       Optional<FullDisk> disk,
       Optional<BitFlips> flips,
       long seed) {
     this.cluster = cluster;
     this.counts = counts;
-    this.answers = answers;
+    this.responses = responses;
     this.greedy = greedy;
     this.disk = disk;
     this.flips = flips;
@@ -116,9 +117,9 @@ public final class Nemesis {
     disturbsRarely = true;
   }
 
-  /// Fills the quota no more: a slow watch overflows only while writes go on.
-  public void leaveRoom() {
-    leavesRoom = true;
+  /// Stops filling the quota: a slow watch overflows only while writes continue.
+  public void stopFillingQuota() {
+    quotaFillingStopped = true;
   }
 
   /// Ends the current faults, and leaves the cluster whole.
@@ -130,14 +131,14 @@ public final class Nemesis {
     cluster.nodes().forEach(cluster::resume);
     cluster.heal(true);
     cluster.nodes().forEach(cluster::start);
-    greedy.ifPresent(client -> Await.await("room in the quota", ROOM_PATIENCE).until(client::free));
+    greedy.ifPresent(client -> Await.await("free space in the quota", FREE_QUOTA_PATIENCE).until(client::free));
   }
 
   private void repeat(Fault fault, long seed) {
     Random random = new Random(seed);
     try {
       while (isRunning()) {
-        awaitAnswers();
+        awaitResponses();
         fault.inject(random);
       }
     } catch (InterruptedException e) {
@@ -145,14 +146,14 @@ public final class Nemesis {
     }
   }
 
-  private void awaitAnswers() throws InterruptedException {
-    long enough = answers.getAsLong() + ANSWERS_BETWEEN;
-    waitUntil(() -> answers.getAsLong() >= enough);
+  private void awaitResponses() throws InterruptedException {
+    long enough = responses.getAsLong() + RESPONSES_BETWEEN;
+    waitUntil(() -> responses.getAsLong() >= enough);
   }
 
   private void holdBack(boolean rare) throws InterruptedException {
     for (int i = 0; rare && i < RARE_WAITS; i++) {
-      awaitAnswers();
+      awaitResponses();
     }
   }
 
@@ -214,7 +215,7 @@ public final class Nemesis {
   }
 
   private void fillQuota(GreedyClient client, RandomGenerator random) throws InterruptedException {
-    BooleanSupplier wanted = () -> isRunning() && !leavesRoom;
+    BooleanSupplier wanted = () -> isRunning() && !quotaFillingStopped;
     if (client.fill(wanted)) {
       counts.add(FaultCounts.Fault.QUOTA_FULL);
       client.keepFull(wanted);

@@ -23,7 +23,7 @@ final class AttemptedWrites {
   private sealed interface Outcome {
     record Acknowledged(long revision) implements Outcome {}
 
-    record Refused() implements Outcome {}
+    record NotApplied() implements Outcome {}
 
     record Unknown() implements Outcome {}
   }
@@ -53,7 +53,7 @@ final class AttemptedWrites {
           case Outcome.Acknowledged(long revision) ->
               deletes.computeIfAbsent(key, _ -> new TreeSet<>()).add(revision);
           case Outcome.Unknown _ -> unknownDeletes.merge(key, 1, Integer::sum);
-          case Outcome.Refused _ -> {}
+          case Outcome.NotApplied _ -> {}
         }
       }
       case Call.Get _, Call.GetMany _, Call.Scan _ -> {}
@@ -73,8 +73,8 @@ final class AttemptedWrites {
     return switch (operation.answer()) {
       case Answer.Written(long revision) -> new Outcome.Acknowledged(revision);
       case Answer.Swapped(boolean succeeded, long revision) ->
-          succeeded ? new Outcome.Acknowledged(revision) : new Outcome.Refused();
-      case Answer.Rejected _ -> new Outcome.Refused();
+          succeeded ? new Outcome.Acknowledged(revision) : new Outcome.NotApplied();
+      case Answer.Rejected _ -> new Outcome.NotApplied();
       case Answer.Unknown _ -> new Outcome.Unknown();
       case Answer.Found _, Answer.FoundMany _, Answer.Scanned _ ->
           throw new IllegalArgumentException(operation + " is no write");
@@ -99,7 +99,7 @@ final class AttemptedWrites {
       return Optional.of("no client attempted this write");
     }
     return switch (put.outcome) {
-      case Outcome.Refused _ -> Optional.of("the write was refused");
+      case Outcome.NotApplied _ -> Optional.of("the write was rejected");
       case Outcome.Acknowledged(long revision) ->
           revision == event.revision()
               ? Optional.empty()

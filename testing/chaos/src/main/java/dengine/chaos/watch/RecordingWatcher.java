@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 /// Watches one scope through a whole run and records everything.
 ///
 /// When a watch ends, the next one resumes after the revision up to which the last one was
-/// complete. If the servers no longer have these changes, or the protocol cannot resume, it begins
-/// anew and scans. The state belongs to the watcher's own thread, except for volatile fields.
+/// complete. If the servers no longer have these changes, or the protocol cannot resume, it starts
+/// over with a scan. The state belongs to the watcher's own thread, except for volatile fields.
 final class RecordingWatcher {
 
   private static final Duration POLL = Duration.ofMillis(50);
@@ -41,7 +41,7 @@ final class RecordingWatcher {
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /// How many changes a slow reader takes between two pauses, after it has caught up. A server
-  /// lets a watch read the past at any pace, so only one that is up to date can overflow.
+  /// lets a watch read history at any pace, so only one that is up to date can overflow.
   private static final int CHANGES_BETWEEN_PAUSES = 100;
 
   private final WatcherProfile profile;

@@ -336,7 +336,7 @@ final class WatchChecker {
     List<Session> sinceScan = sinceScan(sessions);
     PagedScan scan = sinceScan.getFirst().scan().orElseThrow();
     if (scan.firstRevision() > finalScan.firstRevision()) {
-      return; // it began anew after the final scan
+      return; // it started over after the final scan
     }
     ends++;
     Map<Bytes, Entry> expected = fold(scan, sinceScan, finalScan);

@@ -11,7 +11,7 @@ import java.util.Optional;
 ///
 /// @param sessions one for each of its watches, in order
 /// @param compacted how often the server no longer had the changes to resume with, so that the
-///     watcher scanned and began anew
+///     watcher scanned and started over
 /// @param cutShort whether it stopped before the end because the history budget was used up
 /// @param troubles failures to watch at all
 record WatchHistory(
@@ -78,10 +78,10 @@ record WatchHistory(
   /// How often what happened to a watcher.
   ///
   /// @param resumed watches that delivered changes after resuming by revision
-  /// @param anew watches that began with another scan
+  /// @param rescanned watches that began with another scan
   /// @param overflows watches that were canceled because the reader was too slow
   /// @param broken watches that ended by a failure, or with their server
-  record Outcomes(int resumed, int anew, int overflows, int broken) {
+  record Outcomes(int resumed, int rescanned, int overflows, int broken) {
 
     static Outcomes of(List<Session> sessions) {
       int resumed = 0;
@@ -101,7 +101,7 @@ record WatchHistory(
     int count(Outcome outcome) {
       return switch (outcome) {
         case RESUMED -> resumed;
-        case ANEW -> anew;
+        case ANEW -> rescanned;
         case OVERFLOW -> overflows;
         case BROKEN -> broken;
       };
@@ -110,15 +110,15 @@ record WatchHistory(
     Outcomes plus(Outcomes other) {
       return new Outcomes(
           resumed + other.resumed,
-          anew + other.anew,
+          rescanned + other.rescanned,
           overflows + other.overflows,
           broken + other.broken);
     }
 
     @Override
     public String toString() {
-      return "resumed=%d anew=%d overflows=%d broken=%d"
-          .formatted(resumed, anew, overflows, broken);
+      return "resumed=%d rescanned=%d overflows=%d broken=%d"
+          .formatted(resumed, rescanned, overflows, broken);
     }
   }
 

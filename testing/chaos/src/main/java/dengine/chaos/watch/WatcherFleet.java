@@ -148,13 +148,13 @@ public final class WatcherFleet implements AutoCloseable {
   public WatchVerdict end(TestClient client) throws InterruptedException {
     writer.join();
     watchers.forEach(RecordingWatcher::hurry);
-    // A watcher that has to begin anew shall do so before the final scan that it is compared with.
+    // A watcher that has to start over must do so before the final scan that it is compared with.
     long caughtUp = write(client, "caught-up");
     for (RecordingWatcher watcher : watchers) {
       watcher.await(caughtUp, PATIENCE);
     }
     PagedScan contents =
-        Await.await("an answer to the final scan", PATIENCE)
+        Await.await("a response to the final scan", PATIENCE)
             .ignoreExceptionsInstanceOf(DEngineException.class)
             .until(() -> PagedScan.read(client, RegisterWorkload.ALL), _ -> true);
     long last = write(client, "last");

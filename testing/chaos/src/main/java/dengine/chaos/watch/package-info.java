@@ -1,4 +1,4 @@
-/// Watchers that run beside the workload, the history of what they received, and its checker.
+/// Watchers that run alongside the workload, the history of what they received, and its checker.
 @NullMarked
 package dengine.chaos.watch;
 

@@ -26,7 +26,7 @@ final class AnomalousClient implements TestClient {
   private final BooleanSupplier diskIsFull;
   private final Map<Bytes, Optional<KeyValue>> firstFound = new HashMap<>();
   private Optional<Write> earlier = Optional.empty();
-  private Optional<QuotaExceededException> refusal = Optional.empty();
+  private Optional<QuotaExceededException> rejection = Optional.empty();
   private long lastRevision;
   private int calls;
 
@@ -53,24 +53,24 @@ final class AnomalousClient implements TestClient {
       earlier = Optional.empty();
     }
     lastRevision =
-        anomaly == Anomaly.REFUSED_WRITE ? putAndRefuse(key, value) : client.put(key, value);
+        anomaly == Anomaly.REFUSED_WRITE ? putAndReject(key, value) : client.put(key, value);
     if (earlier.isEmpty()) {
       earlier = Optional.of(new Write(key, value));
     }
     return lastRevision;
   }
 
-  /// Repeats the quota's last refusal for the first write that has room again.
-  private long putAndRefuse(Bytes key, Bytes value) {
+  /// Repeats the quota's last rejection for the first write that succeeds again.
+  private long putAndReject(Bytes key, Bytes value) {
     long revision;
     try {
       revision = client.put(key, value);
     } catch (QuotaExceededException full) {
-      refusal = Optional.of(full);
+      rejection = Optional.of(full);
       throw full;
     }
-    Optional<QuotaExceededException> outdated = refusal;
-    refusal = Optional.empty();
+    Optional<QuotaExceededException> outdated = rejection;
+    rejection = Optional.empty();
     if (outdated.isPresent()) {
       throw outdated.get();
     }

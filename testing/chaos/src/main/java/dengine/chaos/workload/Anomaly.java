@@ -4,7 +4,7 @@ package dengine.chaos.workload;
 public enum Anomaly {
   NONE,
 
-  /// Reads answer with what they found the first time.
+  /// Reads return what they found the first time.
   STALE_READ,
 
   /// A write is acknowledged and not carried out.
@@ -13,7 +13,7 @@ public enum Anomaly {
   /// A write is carried out, and once more later.
   DOUBLE_WRITE,
 
-  /// After the data quota has refused a write, the next one is refused and carried out.
+  /// After the data quota has rejected a write, the next one is applied but reported as rejected.
   REFUSED_WRITE,
 
   /// While a disk is full, writes are acknowledged and not carried out.

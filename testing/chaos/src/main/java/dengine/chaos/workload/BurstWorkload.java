@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 
 /// A workload that imitates batch jobs: all writers run at full speed, pause together, and repeat.
 ///
-/// Each key has one writer and one write under way, whose values count up, so that a write that was
+/// Each key has one writer and one write in flight, whose values count up, so that a write that was
 /// acknowledged and then lost shows. [#run] belongs to one thread.
 public final class BurstWorkload {
 
@@ -126,8 +126,8 @@ public final class BurstWorkload {
         List<Optional<KeyValue>> values = reader.getMany(keys).values();
         for (int key = from; key < to; key++) {
           long found = values.get(key - from).map(Writer::number).orElse(0L);
-          boolean right = found >= acked[key] && found <= tried[key];
-          if (!right && (found == 0 || found != doubtful[key])) {
+          boolean valid = found >= acked[key] && found <= tried[key];
+          if (!valid && (found == 0 || found != doubtful[key])) {
             lost.add(
                 "%s%d is %d, acknowledged was %d, written %d"
                     .formatted(prefix, key, found, acked[key], tried[key]));

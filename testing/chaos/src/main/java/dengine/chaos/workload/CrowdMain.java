@@ -30,13 +30,13 @@ import java.util.stream.Stream;
 /// number of values stored so far.
 public final class CrowdMain {
 
-  /// The crowd writes this many keys: [#FOLDER] and a number from 0.
+  /// The crowd writes this many keys: [#KEY_PREFIX] and a number from 0.
   public static final int KEYS = 30;
 
-  public static final String FOLDER = "/crowd/";
+  public static final String KEY_PREFIX = "/crowd/";
 
   private static final int WRITES = 1000;
-  private static final int UNREAD_ANSWERS = 1000;
+  private static final int UNREAD_RESPONSES = 1000;
   private static final int WATCHES_AT_ONCE = 50;
   private static final int THREADS = 4;
   private static final int SCANNERS = 20;
@@ -75,7 +75,7 @@ public final class CrowdMain {
   }
 
   private ClosedLoop.Run begin(String endpoints, int size, int watched) {
-    // A thread for each would take the processors from the nodes, however low its priority.
+    // A thread for each would take the CPUs from the nodes, however low its priority.
     List<NettyLoop> loops =
         Stream.generate(() -> new NettyLoop(DEADLINE, null, "")).limit(THREADS).toList();
     for (int i = 0; i < size; i++) {
@@ -86,7 +86,7 @@ public final class CrowdMain {
     }
     List<CompletableFuture<Watch>> begun = new ArrayList<>();
     for (int i = 0; i < watched; i++) {
-      begun.add(client(i).async().watchPrefix(Bytes.of(FOLDER), WatchOptions.DEFAULT));
+      begun.add(client(i).async().watchPrefix(Bytes.of(KEY_PREFIX), WatchOptions.DEFAULT));
       if (begun.size() == WATCHES_AT_ONCE || i == watched - 1) {
         begun.forEach(watch -> watches.add(watch.join()));
         begun.clear();
@@ -110,12 +110,12 @@ public final class CrowdMain {
   private static ManagedChannel askWithoutReading(String endpoint) {
     ManagedChannel channel =
         NettyChannelBuilder.forTarget(endpoint).usePlaintext().flowControlWindow(64 << 10).build();
-    for (int i = 0; i < UNREAD_ANSWERS; i++) {
+    for (int i = 0; i < UNREAD_RESPONSES; i++) {
       var call =
           channel.newCall(RaftClientServiceGrpc.getHandleClientReadMethod(), CallOptions.DEFAULT);
       call.start(new ClientCall.Listener<>() {}, new Metadata());
       call.sendMessage(
-          ClientReadRequest.newBuilder().addKeys(ByteString.copyFromUtf8(FOLDER + 0)).build());
+          ClientReadRequest.newBuilder().addKeys(ByteString.copyFromUtf8(KEY_PREFIX + 0)).build());
       call.halfClose();
     }
     return channel;
@@ -126,14 +126,14 @@ public final class CrowdMain {
   }
 
   private CompletableFuture<?> write(int number) {
-    return client(number).async().put(Bytes.of(FOLDER + number % KEYS), value);
+    return client(number).async().put(Bytes.of(KEY_PREFIX + number % KEYS), value);
   }
 
   private static void scan(GrpcClient client) {
     while (true) {
       try {
-        client.scan(Scan.prefix(FOLDER));
-      } catch (DEngineException refused) {
+        client.scan(Scan.prefix(KEY_PREFIX));
+      } catch (DEngineException rejected) {
         // It is greedy, and asks again.
       }
     }

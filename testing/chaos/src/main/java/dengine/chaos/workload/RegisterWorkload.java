@@ -61,7 +61,7 @@ public final class RegisterWorkload {
   /// buffers of the network, so that its watch overflows before the next fault ends it.
   private static final String STEADY_PADDING = "-" + "x".repeat(2_000);
 
-  /// After a refusal, so that an outage does not fill the history.
+  /// After a rejection, so that an outage does not fill the history.
   private static final long PAUSE_NANOS = 5_000_000;
 
   private final Settings settings;
@@ -74,8 +74,8 @@ public final class RegisterWorkload {
   private final AtomicInteger newestEpoch = new AtomicInteger();
   private final Map<Bytes, Bytes> lastSeen = new ConcurrentHashMap<>();
   private final Set<String> unexpectedFailures = ConcurrentHashMap.newKeySet();
-  private final LongAdder answers = new LongAdder();
-  private final LongAdder quotaRefusals = new LongAdder();
+  private final LongAdder responses = new LongAdder();
+  private final LongAdder quotaRejections = new LongAdder();
   private volatile boolean running = true;
 
   /// How the clients behave.
@@ -83,7 +83,7 @@ public final class RegisterWorkload {
   /// @param clients how many clients run at the same time
   /// @param keys how many keys they share in an epoch
   /// @param epoch how long an epoch lasts
-  /// @param pause how long each client waits after an answer
+  /// @param pause how long each client waits after a response
   /// @param seed of every random choice of the clients
   /// @param anomaly what their calls pretend now and then
   public record Settings(
@@ -100,7 +100,7 @@ public final class RegisterWorkload {
     start(connections, () -> false);
   }
 
-  /// Starts all clients beside a disk that gets full, for [Anomaly#FULL_DISK_WRITE].
+  /// Starts all clients in a run in which a disk fills up, for [Anomaly#FULL_DISK_WRITE].
   public void start(List<TestClient> connections, BooleanSupplier diskIsFull) {
     for (int i = 0; i < settings.clients(); i++) {
       int number = i + 1;
@@ -115,7 +115,7 @@ public final class RegisterWorkload {
     }
   }
 
-  /// Ends all clients after their present operations, and waits for them.
+  /// Ends all clients after their current operations, and waits for them.
   public void stop() throws InterruptedException {
     running = false;
     for (Thread thread : threads) {
@@ -133,14 +133,14 @@ public final class RegisterWorkload {
     return leaseReads.operations();
   }
 
-  /// How many calls were answered so far.
-  public long answers() {
-    return answers.sum();
+  /// How many calls have had a response so far.
+  public long responses() {
+    return responses.sum();
   }
 
-  /// How many writes in the history of [#operations] the data quota has refused so far.
-  public long quotaRefusals() {
-    return quotaRefusals.sum();
+  /// How many writes in the history of [#operations] the data quota has rejected so far.
+  public long quotaRejections() {
+    return quotaRejections.sum();
   }
 
   /// Exceptions that no client should ever get, each once.
@@ -165,7 +165,7 @@ public final class RegisterWorkload {
     }
   }
 
-  /// Whether the call was answered.
+  /// Whether the call got a response.
   private boolean step(int number, TestClient client, RandomGenerator random, long call) {
     int epoch = epoch();
     Bytes key = key(epoch, random.nextInt(settings.keys()));
@@ -278,7 +278,7 @@ public final class RegisterWorkload {
   public List<String> readEverything(TestClient client, Duration patience) {
     List<String> prefixes =
         IntStream.rangeClosed(0, newestEpoch.get()).mapToObj(RegisterWorkload::prefix).toList();
-    Await.await("the cluster to answer scans of all keys", patience)
+    Await.await("the cluster to serve scans of all keys", patience)
         .until(() -> prefixes.stream().allMatch(prefix -> scan(0, client, prefix)));
     return prefixes;
   }
@@ -321,20 +321,20 @@ public final class RegisterWorkload {
     return steadyWrites.operations();
   }
 
-  /// Carries a call out, records its outcome, and counts it if it was answered.
+  /// Carries a call out, records its outcome, and counts it if it got a response.
   private boolean record(History.Pending pending, Supplier<Answer> call) {
-    boolean answered = attempt(pending, () -> countingRefusals(call));
-    if (answered) {
-      answers.increment();
+    boolean completed = attempt(pending, () -> countingRejections(call));
+    if (completed) {
+      responses.increment();
     }
-    return answered;
+    return completed;
   }
 
-  private Answer countingRefusals(Supplier<Answer> call) {
+  private Answer countingRejections(Supplier<Answer> call) {
     try {
       return call.get();
     } catch (QuotaExceededException full) {
-      quotaRefusals.increment();
+      quotaRejections.increment();
       throw full;
     }
   }

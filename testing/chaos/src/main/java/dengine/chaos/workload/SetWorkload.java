@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// Jepsen's *set* workload and its checker: each write has a key and a value of its own. Later
-/// every acknowledged write must be there, and none that was refused or never attempted. For any
+/// every acknowledged write must be there, and none that was rejected or never attempted. For any
 /// number of threads.
 public final class SetWorkload {
 
@@ -28,18 +28,18 @@ public final class SetWorkload {
   private static final int LOST_EVERY = 50;
 
   private final BitSet acknowledged = new BitSet();
-  private final BitSet refused = new BitSet();
+  private final BitSet rejected = new BitSet();
   private final AcknowledgementGaps gaps = new AcknowledgementGaps();
   private volatile int valueLength;
   private volatile boolean losing;
   private volatile String lastFailure = "none";
   private int attempted;
 
-  /// How the cluster's contents differ from the answers that clients got.
+  /// How the cluster's contents differ from the responses that clients got.
   ///
   /// @param checked how many writes had been acknowledged when the comparison began
   /// @param missing those of them that are not there
-  /// @param unexpected what must not be there: refused, never attempted, or with another value
+  /// @param unexpected what must not be there: rejected, never attempted, or with another value
   public record Comparison(int checked, BitSet missing, List<String> unexpected) {
 
     public boolean isClean() {
@@ -69,7 +69,7 @@ public final class SetWorkload {
         client.put(key(number), Bytes.of(value(number, valueLength)));
       }
     } catch (RejectedException notWritten) {
-      add(refused, number);
+      add(rejected, number);
       lastFailure = notWritten.toString();
       return false;
     } catch (DEngineException unknown) {
@@ -100,9 +100,9 @@ public final class SetWorkload {
     valueLength = bytes;
   }
 
-  /// Plants a fault, or ends it: some writes count as acknowledged and are not carried out.
-  public void loseWrites(boolean planted) {
-    losing = planted;
+  /// Injects a fault, or ends it: some writes count as acknowledged and are not carried out.
+  public void loseWrites(boolean enabled) {
+    losing = enabled;
   }
 
   // Synchronized: clients add to the sets while a comparison copies them.
@@ -151,10 +151,10 @@ public final class SetWorkload {
     acknowledged.andNot(lost);
   }
 
-  /// Reads everything as soon as the cluster answers, and compares. Writes may go on meanwhile:
+  /// Reads everything as soon as the cluster responds, and compares. Writes may continue meanwhile:
   /// those acknowledged before must be there, later ones may be.
   public Comparison compare(TestClient client, Duration patience) {
-    return Await.await("an answer to reads", patience)
+    return Await.await("a response to reads", patience)
         .ignoreExceptionsInstanceOf(DEngineException.class)
         .until(() -> compareNow(client), _ -> true);
   }
@@ -186,9 +186,9 @@ public final class SetWorkload {
     List<String> unexpected = new ArrayList<>();
     BitSet found = read(client, ReadPolicy.LINEARIZABLE, unexpected);
     missing.andNot(found);
-    BitSet refusedAndFound = copy(refused);
-    refusedAndFound.and(found);
-    refusedAndFound.stream().forEach(number -> unexpected.add("refused: " + number));
+    BitSet rejectedButFound = copy(rejected);
+    rejectedButFound.and(found);
+    rejectedButFound.stream().forEach(number -> unexpected.add("rejected: " + number));
     found.stream()
         .filter(number -> number >= attempted())
         .forEach(number -> unexpected.add("never attempted: " + number));

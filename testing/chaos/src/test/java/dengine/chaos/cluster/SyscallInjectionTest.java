@@ -11,16 +11,16 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the counting of injected system calls in strace's output.
 final class SyscallInjectionTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void beforeStraceHasAttachedNoCallIsChanged() throws Exception {
-    assertThat(SyscallInjection.changedCalls(folder.resolve("node-1.strace"))).isZero();
+    assertThat(SyscallInjection.changedCalls(directory.resolve("node-1.strace"))).isZero();
   }
 
   @Test
   void changedCallsAreCountedAndOthersNot() throws Exception {
-    Path log = folder.resolve("node-1.strace");
+    Path log = directory.resolve("node-1.strace");
     Files.write(
         log,
         List.of(

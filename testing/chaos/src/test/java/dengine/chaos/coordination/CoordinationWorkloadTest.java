@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(120)
 class CoordinationWorkloadTest {
 
-  private static final int MOST_SEEDS = 10;
+  private static final int MAX_SEEDS = 10;
 
   @TempDir Path directory;
 
@@ -62,7 +62,7 @@ class CoordinationWorkloadTest {
 
   private boolean isFound(Protocol protocol, Anomaly anomaly, Subject checker)
       throws InterruptedException {
-    for (int seed = 1; seed <= MOST_SEEDS; seed++) {
+    for (int seed = 1; seed <= MAX_SEEDS; seed++) {
       List<String> violations = run(List.of(protocol), anomaly, seed);
       if (violations.stream().anyMatch(each -> each.startsWith(protocol + " " + checker))) {
         return true;

@@ -80,7 +80,7 @@ final class SampleHistory {
   }
 
   /// One that does not tell where it began.
-  static Session begunAnew(PagedScan scan, long complete, End end, WatchEvent... events) {
+  static Session rescanned(PagedScan scan, long complete, End end, WatchEvent... events) {
     return new Session(
         0, scan.firstRevision(), 0, Optional.of(scan), Arrays.asList(events), complete, end);
   }
@@ -126,20 +126,20 @@ final class SampleHistory {
     return all;
   }
 
-  static Operation put(Bytes key, String value, Answer answer) {
-    return new Operation(1, 0, 1, new Call.Put(key, Bytes.of(value)), answer);
+  static Operation put(Bytes key, String value, Answer result) {
+    return new Operation(1, 0, 1, new Call.Put(key, Bytes.of(value)), result);
   }
 
-  static Operation delete(Bytes key, Answer answer) {
-    return new Operation(1, 0, 1, new Call.Delete(key), answer);
+  static Operation delete(Bytes key, Answer result) {
+    return new Operation(1, 0, 1, new Call.Delete(key), result);
   }
 
-  static Operation swap(String expected, String value, Answer answer) {
+  static Operation swap(String expected, String value, Answer result) {
     return new Operation(
         1,
         0,
         1,
         new Call.CompareAndSwap(A, Optional.of(Bytes.of(expected)), Bytes.of(value)),
-        answer);
+        result);
   }
 }

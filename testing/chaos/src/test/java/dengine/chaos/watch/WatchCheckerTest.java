@@ -169,7 +169,7 @@ class WatchCheckerTest {
             putEvent(5, B, "never tried", null),
             putEvent(5, B, "a1", null), // of another key
             putEvent(5, B, "b8", null), // rejected
-            putEvent(7, A, "refused", null), // a refused swap
+            putEvent(7, A, "refused", null), // a failed swap
             deleteEvent(7, A, null), // no client deleted it
             deleteEvent(5, B, null))) { // acknowledged, but there was nothing
       List<WatchEvent> events = new ArrayList<>(List.of(A1, B2, A3, B4, A6));

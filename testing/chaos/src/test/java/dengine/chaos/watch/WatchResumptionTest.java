@@ -10,7 +10,7 @@ import static dengine.chaos.watch.SampleHistory.B4;
 import static dengine.chaos.watch.SampleHistory.FULL;
 import static dengine.chaos.watch.SampleHistory.PLAIN;
 import static dengine.chaos.watch.SampleHistory.WRITES;
-import static dengine.chaos.watch.SampleHistory.begunAnew;
+import static dengine.chaos.watch.SampleHistory.rescanned;
 import static dengine.chaos.watch.SampleHistory.check;
 import static dengine.chaos.watch.SampleHistory.delete;
 import static dengine.chaos.watch.SampleHistory.deleteEvent;
@@ -193,18 +193,18 @@ class WatchResumptionTest {
             new WatchEvent[] {A3, B4, A6},
             new WatchEvent[] {B4, A6})) {
       assertThat(
-              check(WRITES, history(PLAIN, first, begunAnew(scan, 7, End.COMPLETE, events)))
+              check(WRITES, history(PLAIN, first, rescanned(scan, 7, End.COMPLETE, events)))
                   .violations())
           .isEmpty();
     }
     assertThat(
-            kinds(check(WRITES, history(PLAIN, first, begunAnew(scan, 7, End.COMPLETE, A3, A6)))))
+            kinds(check(WRITES, history(PLAIN, first, rescanned(scan, 7, End.COMPLETE, A3, A6)))))
         .containsExactly(Kind.GAP, Kind.WRONG_END);
     assertThat(
             kinds(
                 check(
                     WRITES,
-                    history(PLAIN, first, begunAnew(scan, 7, End.COMPLETE, A3, B2, B4, A6)))))
+                    history(PLAIN, first, rescanned(scan, 7, End.COMPLETE, A3, B2, B4, A6)))))
         .containsExactly(Kind.DISORDER);
     assertThat(
             kinds(
@@ -213,7 +213,7 @@ class WatchResumptionTest {
                     history(
                         PLAIN,
                         first,
-                        begunAnew(scan, 7, End.COMPLETE, putEvent(2, B, "a1", null), B4, A6)))))
+                        rescanned(scan, 7, End.COMPLETE, putEvent(2, B, "a1", null), B4, A6)))))
         .as("no client wrote it")
         .containsExactly(Kind.PHANTOM);
   }

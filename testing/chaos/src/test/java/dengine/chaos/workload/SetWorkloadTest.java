@@ -61,10 +61,10 @@ class SetWorkloadTest {
 
   @Test
   void aRefusedWriteMustNotBeThere() {
-    store.refuses = true;
+    store.rejects = true;
     writes.write(store);
 
-    assertEquals(List.of("refused: 0"), writes.compare(store, PATIENCE).unexpected());
+    assertEquals(List.of("rejected: 0"), writes.compare(store, PATIENCE).unexpected());
   }
 
   @Test
@@ -86,15 +86,15 @@ class SetWorkloadTest {
     assertEquals(1, writes.compare(store, PATIENCE).unexpected().size());
   }
 
-  /// Keeps what is put, even what it says that it refused.
+  /// Stores every put, even those that it reports as rejected.
   private static final class FaultyStore implements TestClient {
     final TreeMap<Bytes, Bytes> content = new TreeMap<>();
-    boolean refuses;
+    boolean rejects;
 
     @Override
     public long put(Bytes key, Bytes value) {
       content.put(key, value);
-      if (refuses) {
+      if (rejects) {
         throw new NotLeaderException(0, "");
       }
       return 1;

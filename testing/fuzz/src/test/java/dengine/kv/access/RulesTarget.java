@@ -12,7 +12,8 @@ import java.util.Optional;
 /// Decodes access rules.
 public final class RulesTarget implements Target {
 
-  /// Java's `readUTF` makes room for a text of the promised length, at most 64 KiB, six times.
+  /// Java's `readUTF` allocates memory for a text of the promised length, at most 64 KiB, six
+  /// times.
   private static final int CONSTANT_BYTES = 448 << 10;
 
   @Override
@@ -53,7 +54,7 @@ public final class RulesTarget implements Target {
               throw new IllegalStateException("another form of " + rules);
             }
           } catch (IllegalArgumentException e) {
-            // The declared answer to malformed bytes.
+            // The declared exception for malformed bytes.
           }
         });
   }

@@ -19,7 +19,7 @@ public final class Handoffs {
 
   private Handoffs() {}
 
-  /// Counts in plain fields what it is given: right only if there is one runner at a time, which
+  /// Counts in plain fields what it is given: correct only if there is one runner at a time, which
   /// sees what the one before it wrote.
   private static final class Tally {
     private int items;

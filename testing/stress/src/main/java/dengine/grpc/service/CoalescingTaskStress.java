@@ -15,7 +15,7 @@ public final class CoalescingTaskStress {
 
   private CoalescingTaskStress() {}
 
-  /// Two threads add items. The task counts in plain fields, which is right only if one run at a
+  /// Two threads add items. The task counts in plain fields, which is correct only if one run at a
   /// time sees what the one before it wrote.
   @JCStressTest
   @Outcome(id = "4, 1111", expect = Expect.ACCEPTABLE, desc = "each once")

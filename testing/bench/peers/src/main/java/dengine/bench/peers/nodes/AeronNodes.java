@@ -23,7 +23,7 @@ import org.agrona.concurrent.NoOpLock;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /// Aeron Cluster with syncs of its log (level 1), over UDP, without snapshots. Each media driver
-/// and each archive has one thread, as suits a machine with few processors.
+/// and each archive has one thread, as suits a machine with few cores.
 ///
 /// Commands enter a cluster only through a client, so unlike on the other sides they and their
 /// responses cross a socket. The main thread is that client.
@@ -68,8 +68,8 @@ final class AeronNodes implements Nodes {
                 .egressListener((_, _, buffer, offset, _, _) -> responded(buffer.getLong(offset))));
   }
 
-  /// Aeron's parts watch each other, and end for good after some seconds of silence. With these
-  /// timeouts they outlast the other sides' turns, and the first leader stays.
+  /// Aeron's parts watch each other, and shut down permanently after some seconds of silence. With
+  /// these timeouts they outlast the other sides' turns, and the first leader stays.
   private static void outlastSuspensions() {
     Duration timeout = Duration.ofDays(1);
     System.setProperty("aeron.driver.timeout", Long.toString(timeout.toMillis()));
@@ -133,7 +133,7 @@ final class AeronNodes implements Nodes {
     return "aeron:udp?endpoint=" + Loopback.address(port);
   }
 
-  /// The client follows the leader by itself while it polls.
+  /// The client follows the leader automatically while it polls.
   @Override
   public boolean findLeader() {
     client.pollEgress();
@@ -172,9 +172,9 @@ final class AeronNodes implements Nodes {
 
   /// Responses arrive only while the client polls for them.
   @Override
-  public boolean acquire(Semaphore room, Duration patience) {
+  public boolean acquire(Semaphore permits, Duration patience) {
     long start = System.nanoTime();
-    while (!room.tryAcquire()) {
+    while (!permits.tryAcquire()) {
       if (SlotRunner.hasPassed(patience, start)) {
         return false;
       }

@@ -44,7 +44,7 @@ interface Nodes {
   List<Counter> counters();
 
   /// Takes a permit, which a completed command releases. False if none came in time.
-  default boolean acquire(Semaphore room, Duration patience) throws InterruptedException {
-    return room.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS);
+  default boolean acquire(Semaphore permits, Duration patience) throws InterruptedException {
+    return permits.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

@@ -16,11 +16,11 @@ public final class SideMain {
 
   /// Takes the side, the directory for its data, and the one for Aeron's buffers.
   public static void main(String[] arguments) {
-    PrintStream answers = System.out;
+    PrintStream results = System.out;
     System.setOut(System.err); // the engines print, too
     try {
       Nodes nodes = start(Side.valueOf(arguments[0]), Path.of(arguments[1]), Path.of(arguments[2]));
-      serve(new SlotRunner(nodes), answers);
+      serve(new SlotRunner(nodes), results);
       Runtime.getRuntime().halt(0);
     } catch (Throwable failure) {
       failure.printStackTrace(System.err);
@@ -41,11 +41,11 @@ public final class SideMain {
     };
   }
 
-  private static void serve(SlotRunner runner, PrintStream answers) throws Exception {
+  private static void serve(SlotRunner runner, PrintStream results) throws Exception {
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       String[] fields = line.split(" ", 2);
-      answers.println(runner.slot(Integer.parseInt(fields[0]), Duration.parse(fields[1])).line());
+      results.println(runner.slot(Integer.parseInt(fields[0]), Duration.parse(fields[1])).line());
     }
   }
 }

@@ -111,13 +111,13 @@ final class SlotRunner {
       due.remove().run();
     }
     ClosedLoop.Totals totals = run.totals();
-    long unanswered = run.activeCallers();
+    long pending = run.activeCallers();
     acknowledged += totals.succeeded();
-    failed += totals.failed() + unanswered;
+    failed += totals.failed() + pending;
     return new Outcome(
         totals.perSecond(),
-        totals.failed() + unanswered,
-        unanswered > 0 ? "no response" : totals.lastFailure());
+        totals.failed() + pending,
+        pending > 0 ? "no response" : totals.lastFailure());
   }
 
   private static void await(String what, Callable<Boolean> holds) throws Exception {
