@@ -101,7 +101,7 @@ public final class EtcdServices implements AutoCloseable {
       return Level.ANYBODY;
     }
     if (name.equals("Watch")) {
-      return Level.ANYBODY; // the service refuses each watch of a stranger, as etcd does
+      return Level.ANYBODY; // the service rejects each watch of an unauthenticated caller, as etcd does
     }
     if (name.equals("UserGet") || name.equals("RoleGet")) {
       return Level.USER; // their own, which the service checks
@@ -128,7 +128,7 @@ public final class EtcdServices implements AutoCloseable {
     NodeAvailability availability =
         new NodeAvailability(engine.node(), engine.config().raft().electionTimeout());
     this.lasting = new LongLivedStreams(availability::state);
-    transport.server().refuse(lasting::refuses);
+    transport.server().reject(lasting::rejects);
     EmbeddedClient client = engine.client().viaLeader();
     EtcdContext context =
         new EtcdContext(
@@ -160,7 +160,7 @@ public final class EtcdServices implements AutoCloseable {
     guarded.forEach(transport.server()::registerDirect);
     JsonRoutes routes = new JsonRoutes(guarded);
     transport.server().serveHttp(new JsonGateway(routes, new HealthChecks(engine))::serve);
-    client.whenRulesChange(watches::checkRights);
+    client.whenRulesChange(watches::checkPermissions);
     transport.requestCounter().includeWatches(watches::count);
     this.timers =
         timers(

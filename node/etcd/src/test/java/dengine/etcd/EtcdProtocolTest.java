@@ -364,10 +364,10 @@ final class EtcdProtocolTest {
     for (int i = 0; i < 50; i++) {
       put("w/" + i % 7, "" + i);
     }
-    long past = watches.create(watchPrefix("w/").setStartRevision(revision));
+    long historical = watches.create(watchPrefix("w/").setStartRevision(revision));
 
     WatchResponse all = watches.next();
-    assertThat(all.getWatchId()).isEqualTo(past);
+    assertThat(all.getWatchId()).isEqualTo(historical);
     assertThat(all.getEventsList())
         .extracting(event -> event.getKv().getModRevision())
         .hasSize(51)
@@ -446,10 +446,10 @@ final class EtcdProtocolTest {
                 WatchCreateRequest.newBuilder().setKey(utf8("b")).setRangeEnd(utf8("a")))
             .build());
 
-    WatchResponse refused = watches.next();
+    WatchResponse rejected = watches.next();
 
-    assertThat(refused.getCanceled()).isTrue();
-    assertThat(refused.getCancelReason()).isEqualTo("mvcc: watcher range is empty");
+    assertThat(rejected.getCanceled()).isTrue();
+    assertThat(rejected.getCancelReason()).isEqualTo("mvcc: watcher range is empty");
     assertThat(watches.create(watchPrefix("w/"))).isZero();
   }
 

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Small requests with large answers: 2000 keys of one lease, 20 MB together.
+/// Small requests with large responses: 2000 keys of one lease, 20 MB together.
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class LargeAnswersTest {
@@ -183,9 +183,9 @@ final class LargeAnswersTest {
   @Test
   void aStreamForHttp10HasNoChunks() throws IOException {
     try (Socket socket = post("/v3/lease/keepalive HTTP/1.0", "{\"ID\":" + lease + "}")) {
-      String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-      assertThat(answer).doesNotContain("chunked").contains("\r\n\r\n{\"result\":").endsWith("}\n");
+      assertThat(response).doesNotContain("chunked").contains("\r\n\r\n{\"result\":").endsWith("}\n");
     }
   }
 

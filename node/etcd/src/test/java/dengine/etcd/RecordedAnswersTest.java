@@ -39,12 +39,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends the random requests to which etcd 3.7.4 once gave the answers in `answers-of-etcd.txt`,
-/// and expects the same ones: three lines each, with the method, the request and the answer.
+/// Sends the random requests whose responses from etcd 3.7.4 were recorded in
+/// `answers-of-etcd.txt`, and expects the same responses. Each call takes three lines there: the
+/// method, the request and the response.
 ///
-/// Revisions there are numbered by the writes that made them, as etcd's are. Ours leave numbers
-/// out, so they are translated. Left out are the revisions that etcd gives for the parts of a
-/// transaction.
+/// Revisions in that file count the writes that made them, as etcd's do. Ours have gaps, so they
+/// are translated. Left out are the revisions that etcd gives for the parts of a transaction.
 final class RecordedAnswersTest {
 
   private static final Set<String> OF_THE_NODE =
@@ -71,9 +71,9 @@ final class RecordedAnswersTest {
         String request = lines.next();
         String expected = lines.next();
 
-        Object answer = answer(method, request, expected);
+        Object response = call(method, request, expected);
 
-        assertThat(answer)
+        assertThat(response)
             .as("%s: %s %s", number, method.getBareMethodName(), request)
             .isEqualTo(
                 expected.contains(": etcdserver: ")
@@ -91,7 +91,7 @@ final class RecordedAnswersTest {
     }
   }
 
-  /// Writes something, so that there is a past.
+  /// Writes something, so that there is history.
   private long firstRevision() {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     ByteString key = ByteString.copyFromUtf8("a");
@@ -121,24 +121,24 @@ final class RecordedAnswersTest {
     return message.build();
   }
 
-  /// @return our answer in etcd's numbers, or the text of an error
-  private Object answer(MethodDescriptor<Message, Message> method, String request, String expected)
+  /// @return our response in etcd's numbers, or the text of an error
+  private Object call(MethodDescriptor<Message, Message> method, String request, String expected)
       throws TextFormat.ParseException {
     Message sent = translate(parse(request, method.getRequestMarshaller()), this::ours, false);
-    Message answer;
+    Message response;
     try {
-      answer = ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, sent);
-    } catch (StatusRuntimeException refused) {
-      return String.valueOf(refused.getMessage());
+      response = ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, sent);
+    } catch (StatusRuntimeException rejected) {
+      return String.valueOf(rejected.getMessage());
     }
     Message header =
-        (Message) answer.getField(answer.getDescriptorForType().findFieldByName("header"));
+        (Message) response.getField(response.getDescriptorForType().findFieldByName("header"));
     if (expected.startsWith("header:{revision:" + (writes.size() + 1) + "}")) {
       writes.add(((ResponseHeader) header).getRevision());
     }
-    if (answer instanceof LeaseLeasesResponse list) {
+    if (response instanceof LeaseLeasesResponse list) {
       // Their order depends on the time; they were recorded by number.
-      answer =
+      response =
           list.toBuilder()
               .clearLeases()
               .addAllLeases(
@@ -147,7 +147,7 @@ final class RecordedAnswersTest {
                       .toList())
               .build();
     }
-    return translate(answer, this::etcds, true);
+    return translate(response, this::etcds, true);
   }
 
   private long ours(long number) {
@@ -162,26 +162,26 @@ final class RecordedAnswersTest {
   }
 
   /// Translates all revisions in a message, and removes what nodes need not agree on.
-  private static Message translate(Message message, LongUnaryOperator revisions, boolean isAnswer) {
+  private static Message translate(Message message, LongUnaryOperator revisions, boolean isResponse) {
     Message.Builder result = message.toBuilder();
     boolean isPart = message instanceof ResponseOp;
     message
         .getAllFields()
         .forEach(
             (field, value) -> {
-              if (isAnswer && isOfNode(field)) {
+              if (isResponse && isOfNode(field)) {
                 result.clearField(field);
               } else if (value instanceof Long number && field.getName().endsWith("revision")) {
                 result.setField(field, revisions.applyAsLong(number));
               } else if (value instanceof Message inner) {
-                Message translated = translate(inner, revisions, isAnswer);
+                Message translated = translate(inner, revisions, isResponse);
                 result.setField(field, isPart ? withoutHeader(translated) : translated);
               } else if (value instanceof List<?> list
                   && field.getType() == FieldDescriptor.Type.MESSAGE) {
                 result.setField(
                     field,
                     list.stream()
-                        .map(one -> translate((Message) one, revisions, isAnswer))
+                        .map(one -> translate((Message) one, revisions, isResponse))
                         .toList());
               }
             });

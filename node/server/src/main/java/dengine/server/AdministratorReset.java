@@ -51,11 +51,11 @@ record AdministratorReset(EmbeddedEngine engine, Path file) implements Backgroun
               + " configuration now\"",
           lines.get(0).strip());
       return true;
-    } catch (InvalidRequestException refused) {
+    } catch (InvalidRequestException rejected) {
       LOG.log(
           System.Logger.Level.ERROR,
           "event=administrator-not-reset reason=\"{0}\"",
-          refused.getMessage());
+          rejected.getMessage());
       return true;
     } catch (IOException | DEngineException failed) {
       LOG.log(System.Logger.Level.WARNING, "event=administrator-not-reset", failed);

@@ -99,22 +99,22 @@ final class ClusterReporter implements AutoCloseable {
   }
 
   private void warn(Duration waited) {
-    Configuration present = engine.node().membership();
+    Configuration current = engine.node().membership();
     LOG.log(
         System.Logger.Level.WARNING,
         "event=no-leader node={0} seconds={1} index={2} detail=\"{3}\"",
         String.valueOf(engine.nodeId()),
         String.valueOf(waited.toSeconds()),
-        String.valueOf(present.index()),
-        whyThereIsNoLeader(present));
+        String.valueOf(current.index()),
+        whyThereIsNoLeader(current));
   }
 
-  private String whyThereIsNoLeader(Configuration present) {
-    Membership membership = present.membership();
+  private String whyThereIsNoLeader(Configuration current) {
+    Membership membership = current.membership();
     if (membership.equals(Membership.NONE)) {
       return "this node is waiting to be added to the cluster";
     }
-    if (present.isYetToBeFounded()) {
+    if (current.isYetToBeFounded()) {
       return "the cluster starts when all members "
           + membership.members()
           + " are running: start the missing ones. If all are running and can reach each other,"

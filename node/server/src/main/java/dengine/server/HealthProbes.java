@@ -21,22 +21,23 @@ record HealthProbes(EmbeddedEngine engine) {
   /// Longest wait for a majority to confirm that this node leads.
   private static final Duration CONFIRMATION = Duration.ofSeconds(1);
 
-  /// Answers while the node starts, which takes long when it joins a cluster: alive, not ready.
-  static void answerWhileStarting(HttpEndpoints http) {
+  /// Serves the probes while the node starts, which takes long when it joins a cluster: alive, not
+  /// ready.
+  static void serveWhileStarting(HttpEndpoints http) {
     HttpAnswer starting = HttpAnswer.no("phase=starting");
-    http.answer("/livez", _ -> HttpAnswer.yes("phase=starting"));
+    http.serve("/livez", _ -> HttpAnswer.yes("phase=starting"));
     for (String path : List.of("/", "/health", "/readyz", "/primary", "/replica", "/metrics")) {
-      http.answer(path, _ -> starting);
+      http.serve(path, _ -> starting);
     }
   }
 
-  /// Answers with the state of this node from now on.
-  void answer(HttpEndpoints http) {
-    http.answer("/livez", _ -> live());
-    http.answer("/readyz", _ -> ready(now()));
-    http.answer("/health", this::health);
-    http.answer("/primary", _ -> primary());
-    http.answer("/replica", _ -> replica());
+  /// Responds with the state of this node from now on.
+  void register(HttpEndpoints http) {
+    http.serve("/livez", _ -> live());
+    http.serve("/readyz", _ -> ready(now()));
+    http.serve("/health", this::health);
+    http.serve("/primary", _ -> primary());
+    http.serve("/replica", _ -> replica());
   }
 
   /// etcd also serves this on its metrics port, so probes that were written for it ask here.

@@ -17,8 +17,8 @@ import java.util.List;
 /// corrects an address in the log when there is evidence: a peer is connected at the configured
 /// address, or this node's own address in the log belongs to another machine or port.
 ///
-/// Without evidence the log is right: an operator may have moved a member since the configuration
-/// was written.
+/// Without evidence the log is assumed to be correct: an operator may have moved a member since the
+/// configuration was written.
 final class MemberMoves implements BackgroundTasks.Task {
 
   private static final System.Logger LOG = System.getLogger(MemberMoves.class.getName());
@@ -70,7 +70,7 @@ final class MemberMoves implements BackgroundTasks.Task {
 
   /// Corrects the address of a member if it has moved.
   ///
-  /// @return whether the address in the log is right now
+  /// @return whether the address in the log is now correct
   private boolean isSettled(ClusterMember member) {
     String known = addressInLog(member);
     String now = member.address().toString();
@@ -83,7 +83,7 @@ final class MemberMoves implements BackgroundTasks.Task {
       return true;
     }
     if (self ? !isKnownToBeForeign(known) : !reached.equals(now)) {
-      return false; // not connected yet, or the name service does not answer
+      return false; // not connected yet, or the name service does not respond
     }
     try {
       long _ = engine.admin().readdress(member.id(), now);

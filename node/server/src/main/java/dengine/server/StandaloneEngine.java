@@ -98,7 +98,7 @@ public final class StandaloneEngine implements AutoCloseable {
     this.address = transport.address();
     this.loss = LossReport.of("server", engine.nodeId(), StandaloneEngine.class);
     if (http == null) {
-      // With HTTP there is more to release: the probes still answer why the node has stopped.
+      // With HTTP there is more to release: the probes still report why the node has stopped.
       LossReport ended = loss;
       var _ = engine.terminated().whenComplete((_, _) -> ended.ended());
     }
@@ -127,7 +127,7 @@ public final class StandaloneEngine implements AutoCloseable {
       if (config.httpAddress().isPresent()) {
         http =
             HttpEndpoints.listen(config.httpAddress().get(), security.certificates().orElse(null));
-        HealthProbes.answerWhileStarting(http);
+        HealthProbes.serveWhileStarting(http);
       }
       return start(config, security, http);
     } catch (RuntimeException | Error failure) {
@@ -206,11 +206,11 @@ public final class StandaloneEngine implements AutoCloseable {
 
   private void serveHttp(GrpcTransport transport) {
     if (http != null) {
-      new HealthProbes(engine).answer(http);
+      new HealthProbes(engine).register(http);
       EngineMetrics counted = metrics;
       PrometheusMeterRegistry scraped = registry;
       HttpCallers callers = services.httpCallers();
-      http.answer(
+      http.serve(
           "/metrics",
           query ->
               callers
@@ -219,7 +219,7 @@ public final class StandaloneEngine implements AutoCloseable {
                   .orElseGet(() -> HttpAnswer.text(200, scrape(counted, scraped))));
       new ClusterPage(
               engine, callers, statuses, services::activity, config.tls().clientCertificates())
-          .answer(http);
+          .register(http);
     }
     // Last, so that a client whose HTTP request has waited finds the metrics and probes ready.
     transport.server().expectServices(false);

@@ -23,8 +23,8 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
-/// The files in `deploy/` fit the program: queries use metrics that exist, and the configuration is
-/// valid.
+/// The files in `deploy/` match the server: queries use metrics that exist, and the configuration
+/// is valid.
 final class DeployTest {
 
   private static final Path DEPLOY = Document.repository().resolve("deploy");
@@ -37,8 +37,8 @@ final class DeployTest {
   private static MeteredCluster cluster;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    cluster = MeteredCluster.start(folder);
+  static void start(@TempDir Path directory) {
+    cluster = MeteredCluster.start(directory);
   }
 
   @AfterAll

@@ -315,10 +315,10 @@ final class EtcdAccountingTest {
   }
 
   private static TxnRequest readingAt(long revision) {
-    var past = RequestOp.newBuilder().setRequestRange(RANGE.toBuilder().setRevision(revision));
+    var historical = RequestOp.newBuilder().setRequestRange(RANGE.toBuilder().setRevision(revision));
     return TxnRequest.newBuilder()
-        .addSuccess(past)
-        .addSuccess(past)
+        .addSuccess(historical)
+        .addSuccess(historical)
         .addSuccess(RequestOp.newBuilder().setRequestPut(PUT))
         .build();
   }

@@ -50,13 +50,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The HTTP answers of a node to probes, load balancers and metric scrapers.
+/// The HTTP responses of a node to probes, load balancers and metric scrapers.
 @Timeout(120)
 final class HttpEndpointsTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final HttpClient http = HttpClient.newHttpClient();
   private final List<StandaloneEngine> servers = new ArrayList<>();
 
@@ -184,7 +184,7 @@ final class HttpEndpointsTest {
     StandaloneEngine wiped =
         StandaloneEngine.start(
             slowTransfers(3, addresses)
-                .set("cluster.db_root_dir", folder.resolve("empty").toString())
+                .set("cluster.db_root_dir", directory.resolve("empty").toString())
                 .build());
     servers.add(wiped);
 
@@ -278,7 +278,7 @@ final class HttpEndpointsTest {
     assertThat(delete.headers().firstValue("Allow")).contains("GET, HEAD");
   }
 
-  /// Clients may send the next request before they have read the answer to the last one.
+  /// Clients may send the next request before they have read the response to the last one.
   @Test
   void requestsThatComeTogetherAreAnsweredInTheirOrder() throws Exception {
     StandaloneEngine server = start(1, config(1));
@@ -291,10 +291,10 @@ final class HttpEndpointsTest {
             .write((request + " HTTP/1.1\r\nHost: x\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
       }
 
-      BufferedReader answers =
+      BufferedReader responses =
           new BufferedReader(
               new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII));
-      assertThat(answers.lines().filter(line -> line.startsWith("HTTP/1.1 ")).limit(3))
+      assertThat(responses.lines().filter(line -> line.startsWith("HTTP/1.1 ")).limit(3))
           .containsExactly(
               "HTTP/1.1 200 OK", "HTTP/1.1 405 Method Not Allowed", "HTTP/1.1 404 Not Found");
     }
@@ -306,7 +306,7 @@ final class HttpEndpointsTest {
     StandaloneEngine server = start(1, config(1));
     URI uri = uri(server, "/");
     try (Socket client = new Socket(uri.getHost(), uri.getPort())) {
-      assertThat(statusOfPieces(client)).isEqualTo("HTTP/1.1 200 OK");
+      assertThat(statusOfSplitRequest(client)).isEqualTo("HTTP/1.1 200 OK");
     }
   }
 
@@ -315,10 +315,10 @@ final class HttpEndpointsTest {
   @Tag("slow")
   void requestThatComesAfterItsHandshakeIsAnswered() throws Exception {
     CertificateAuthority authority = CertificateAuthority.create("ca", Duration.ofDays(1));
-    Path ca = folder.resolve("ca.crt");
-    authority.own().write(ca, folder.resolve("ca.key"));
-    Path certificate = folder.resolve("node.crt");
-    Path key = folder.resolve("node.key");
+    Path ca = directory.resolve("ca.crt");
+    authority.own().write(ca, directory.resolve("ca.key"));
+    Path certificate = directory.resolve("node.crt");
+    Path key = directory.resolve("node.key");
     authority
         .node("node", List.of("127.0.0.1"), NodeTls.PEER_NAME, Duration.ofDays(1))
         .write(certificate, key);
@@ -344,11 +344,11 @@ final class HttpEndpointsTest {
         (SSLSocket) context.getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
       client.startHandshake();
 
-      assertThat(statusOfPieces(client)).isEqualTo("HTTP/1.1 200 OK");
+      assertThat(statusOfSplitRequest(client)).isEqualTo("HTTP/1.1 200 OK");
     }
   }
 
-  private static String statusOfPieces(Socket client) throws IOException {
+  private static String statusOfSplitRequest(Socket client) throws IOException {
     client.setTcpNoDelay(true);
     client.setSoTimeout(30_000);
     for (byte one : "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII)) {
@@ -402,7 +402,7 @@ final class HttpEndpointsTest {
   void withoutAnAddressNothingListens() {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .build();
     try (StandaloneEngine server = StandaloneEngine.start(config)) {
@@ -420,7 +420,7 @@ final class HttpEndpointsTest {
   private ServerConfigBuilder config(int id) {
     return ServerConfig.builder()
         .set("cluster.node_id", Integer.toString(id))
-        .set("cluster.db_root_dir", folder.resolve("node-" + id).toString())
+        .set("cluster.db_root_dir", directory.resolve("node-" + id).toString())
         .set("cluster.listen_address", "127.0.0.1:0")
         .set("monitoring.http_address", "127.0.0.1:0");
   }

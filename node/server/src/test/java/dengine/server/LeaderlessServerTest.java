@@ -21,11 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class LeaderlessServerTest {
 
   @Test
-  void aNewNodeSendsClientsOfTheOriginalOnToTheNextOne(@TempDir Path folder) throws Exception {
+  void aNewNodeSendsClientsOfTheOriginalOnToTheNextOne(@TempDir Path directory) throws Exception {
     String own = TestPorts.address();
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", own)
             .set(
                 "cluster.initial_cluster",
@@ -36,11 +36,11 @@ final class LeaderlessServerTest {
     ManagedChannel channel = ManagedChannelBuilder.forTarget(own).usePlaintext().build();
 
     try (StandaloneEngine _ = StandaloneEngine.start(config)) {
-      Throwable refusal =
+      Throwable rejection =
           catchThrowable(
               () -> RaftClientServiceGrpc.newBlockingStub(channel).handleClientWrite(put.build()));
 
-      assertThat(Status.fromThrowable(refusal).getCode())
+      assertThat(Status.fromThrowable(rejection).getCode())
           .isEqualTo(Status.Code.FAILED_PRECONDITION);
     } finally {
       channel.shutdownNow();

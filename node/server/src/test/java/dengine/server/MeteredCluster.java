@@ -62,14 +62,14 @@ final class MeteredCluster implements AutoCloseable {
     public void load(InputStream in) {}
   }
 
-  private MeteredCluster(StandaloneEngine leader, StandaloneEngine peer, Path folder) {
+  private MeteredCluster(StandaloneEngine leader, StandaloneEngine peer, Path directory) {
     this.leader = leader;
     this.peer = peer;
     this.embedded = embedded(leader.engine());
     String scraped = leader.scrapeMetrics();
     addTypes(scraped);
     SAMPLE.matcher(scraped).results().map(MatchResult::group).forEach(this::sample);
-    try (var own = Replica.start(EngineConfig.of(folder.resolve("replica")), Stateless::new)) {
+    try (var own = Replica.start(EngineConfig.of(directory.resolve("replica")), Stateless::new)) {
       new EngineMetrics(own).bindTo(replica);
       addTypes(replica.scrape());
     }
@@ -95,24 +95,24 @@ final class MeteredCluster implements AutoCloseable {
     samples.add(begin.substring(0, begin.length() - 1));
   }
 
-  static MeteredCluster start(Path folder) {
-    StandaloneEngine leader = StandaloneEngine.start(config(folder, 1).build());
+  static MeteredCluster start(Path directory) {
+    StandaloneEngine leader = StandaloneEngine.start(config(directory, 1).build());
     try {
       leader.engine().waitReady(Duration.ofSeconds(30));
       StandaloneEngine peer =
-          StandaloneEngine.start(config(folder, 2).set("cluster.join", leader.address()).build());
-      return new MeteredCluster(leader, peer, folder);
+          StandaloneEngine.start(config(directory, 2).set("cluster.join", leader.address()).build());
+      return new MeteredCluster(leader, peer, directory);
     } catch (RuntimeException | Error failure) {
       leader.close();
       throw failure;
     }
   }
 
-  private static ServerConfigBuilder config(Path folder, int id) {
+  private static ServerConfigBuilder config(Path directory, int id) {
     return ServerConfig.builder()
         .set("cluster.node_id", Integer.toString(id))
         .set("cluster.listen_address", "127.0.0.1:0")
-        .set("cluster.db_root_dir", folder.resolve("node-" + id).toString());
+        .set("cluster.db_root_dir", directory.resolve("node-" + id).toString());
   }
 
   List<Meter> meters() {

@@ -24,8 +24,8 @@ final class MetricsReferenceTest {
   private static MeteredCluster cluster;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    cluster = MeteredCluster.start(folder);
+  static void start(@TempDir Path directory) {
+    cluster = MeteredCluster.start(directory);
   }
 
   @AfterAll

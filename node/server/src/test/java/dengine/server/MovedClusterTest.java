@@ -27,7 +27,7 @@ final class MovedClusterTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<StandaloneEngine> servers = new ArrayList<>();
 
   @AfterEach
@@ -69,7 +69,7 @@ final class MovedClusterTest {
               ServerConfig.builder()
                   .set("cluster.node_id", Integer.toString(id))
                   .set("cluster.cluster_id", "c0ffee")
-                  .set("cluster.db_root_dir", folder.resolve("node-" + id).toString())
+                  .set("cluster.db_root_dir", directory.resolve("node-" + id).toString())
                   .set("cluster.listen_address", addresses.get(id - 1))
                   .set("cluster.initial_cluster", "1=%s,2=%s,3=%s".formatted(addresses.toArray()))
                   .build()));

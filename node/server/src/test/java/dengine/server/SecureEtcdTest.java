@@ -46,22 +46,22 @@ final class SecureEtcdTest {
   private String address;
 
   @BeforeAll
-  void start(@TempDir Path folder) throws IOException {
-    authority.own().write(folder.resolve("ca.crt"), folder.resolve("ca.key"));
+  void start(@TempDir Path directory) throws IOException {
+    authority.own().write(directory.resolve("ca.crt"), directory.resolve("ca.key"));
     authority
         .node("node", List.of("127.0.0.1"), NodeTls.PEER_NAME, DAY)
-        .write(folder.resolve("node.crt"), folder.resolve("node.key"));
+        .write(directory.resolve("node.crt"), directory.resolve("node.key"));
     address = TestPorts.address();
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.resolve("data").toString())
+                .set("cluster.db_root_dir", directory.resolve("data").toString())
                 .set("cluster.listen_address", address)
                 .set("cluster.initial_cluster", "1=" + address.replace("127.0.0.1", "localhost"))
                 .set("security.tls.mode", "require")
-                .set("security.tls.authority", folder.resolve("ca.crt").toString())
-                .set("security.tls.certificate", folder.resolve("node.crt").toString())
-                .set("security.tls.key", folder.resolve("node.key").toString())
+                .set("security.tls.authority", directory.resolve("ca.crt").toString())
+                .set("security.tls.certificate", directory.resolve("node.crt").toString())
+                .set("security.tls.key", directory.resolve("node.key").toString())
                 .build());
     var _ = server.engine().waitReady(Duration.ofSeconds(30));
     Auth auth = server.engine().admin().auth();
@@ -181,7 +181,7 @@ final class SecureEtcdTest {
     assertThat(post("bob", "kv/txn", "{'success':[{'request_put':" + join + "}]}"))
         .contains("permission denied");
     assertThat(post("bob", "lease/keepalive", "{'ID':7}")).contains("permission denied");
-    // The first answer begins the stream, so the failure is one of its lines.
+    // The first response begins the stream, so the failure is one of its lines.
     assertThat(post("bob", "lease/keepalive", "{'ID':0}{'ID':7}"))
         .contains("'grpc_code':7", "'http_code':403");
 

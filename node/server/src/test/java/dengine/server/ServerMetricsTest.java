@@ -23,14 +23,14 @@ final class ServerMetricsTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @CsvSource({"1ms, 1", "1h, 0", "0s, 0"})
   void aWriteAppearsInEveryHistogramAndIsSlowAboveTheThreshold(String threshold, int slow) {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .set("monitoring.slow_request_threshold", threshold)
             .build();
@@ -60,7 +60,7 @@ final class ServerMetricsTest {
   void aServerThatHoldsUpgradesReportsThatWithItsRelease() {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .set("cluster.auto_upgrade", "false")
             .build();
@@ -77,7 +77,7 @@ final class ServerMetricsTest {
   void remoteRequestsAreCountedAndThoseOfTheApplicationAreNot() {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .build();
     try (StandaloneEngine server = StandaloneEngine.start(config)) {
@@ -107,14 +107,14 @@ final class ServerMetricsTest {
             .build();
     ManagedChannel channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
     try {
-      var answer =
+      var response =
           RaftClientServiceGrpc.newBlockingStub(channel)
               .withDeadlineAfter(LONG.toSeconds(), TimeUnit.SECONDS)
               .handleClientWrite(
                   ClientWriteRequest.newBuilder()
                       .setCommand(WriteCommand.newBuilder().setInsert(insert))
                       .build());
-      assertThat(answer.getErrorValue()).isZero();
+      assertThat(response.getErrorValue()).isZero();
     } finally {
       channel.shutdownNow();
     }

@@ -36,7 +36,7 @@ final class StandaloneEngineTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aSingleNodeServesAtTheAddressItReports() {
@@ -69,7 +69,7 @@ final class StandaloneEngineTest {
   void aNodeThatFoundsAClusterAloneIsReachedWhereItSays() {
     ServerConfig config =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.toString())
+            .set("cluster.db_root_dir", directory.toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .set("cluster.initial_cluster", "1=first.example:9081")
             .build();
@@ -127,8 +127,8 @@ final class StandaloneEngineTest {
         cluster.db_root_dir = '%s'
         storage.state_machine = 'rocksdb'
         """
-            .formatted(folder.resolve("data"));
-    Path file = Files.writeString(folder.resolve("dengine.toml"), settings);
+            .formatted(directory.resolve("data"));
+    Path file = Files.writeString(directory.resolve("dengine.toml"), settings);
     try (StandaloneEngine server = StandaloneEngine.start(ServerConfig.load(file))) {
       server.engine().waitReady(LONG);
       server.engine().client().put("greeting", "hello");
@@ -152,7 +152,7 @@ final class StandaloneEngineTest {
         .set("cluster.node_id", Integer.toString(id))
         .set("cluster.listen_address", listen)
         .set("cluster.join", seed)
-        .set("cluster.db_root_dir", folder.resolve("node-" + id).toString())
+        .set("cluster.db_root_dir", directory.resolve("node-" + id).toString())
         .build();
   }
 
@@ -162,13 +162,13 @@ final class StandaloneEngineTest {
       ManagedChannel channel =
           NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
       try {
-        Iterator<HealthCheckResponse> answers =
+        Iterator<HealthCheckResponse> responses =
             HealthGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(LONG.toSeconds(), TimeUnit.SECONDS)
                 .watch(HealthCheckRequest.getDefaultInstance());
-        ServingStatus status = answers.next().getStatus();
+        ServingStatus status = responses.next().getStatus();
         while (status != ServingStatus.SERVING) {
-          status = answers.next().getStatus();
+          status = responses.next().getStatus();
         }
 
         assertThat(status).isEqualTo(ServingStatus.SERVING);
@@ -189,7 +189,7 @@ final class StandaloneEngineTest {
       server.engine().waitReady(LONG);
       assertThat(server.engine().client().get("greeting")).isPresent();
     }
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder)) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       assertThat(engine.client().get("greeting")).isPresent();
     }
@@ -199,7 +199,7 @@ final class StandaloneEngineTest {
   void twoNodesThatFoundClustersAloneFoundTwoClusters() {
     ServerConfig other =
         ServerConfig.builder()
-            .set("cluster.db_root_dir", folder.resolve("other").toString())
+            .set("cluster.db_root_dir", directory.resolve("other").toString())
             .set("cluster.listen_address", "127.0.0.1:0")
             .build();
     try (StandaloneEngine one = StandaloneEngine.start(config("127.0.0.1:0"));
@@ -214,7 +214,7 @@ final class StandaloneEngineTest {
     try (StandaloneEngine server = StandaloneEngine.start(config("127.0.0.1:0"))) {
       ServerConfig same =
           ServerConfig.builder()
-              .set("cluster.db_root_dir", folder.resolve("other").toString())
+              .set("cluster.db_root_dir", directory.resolve("other").toString())
               .set("cluster.listen_address", server.address())
               .build();
 
@@ -262,7 +262,7 @@ final class StandaloneEngineTest {
 
   private ServerConfig config(String listen) {
     return ServerConfig.builder()
-        .set("cluster.db_root_dir", folder.toString())
+        .set("cluster.db_root_dir", directory.toString())
         .set("cluster.listen_address", listen)
         .build();
   }

@@ -42,7 +42,7 @@ final class UnclosedServerTest {
   private static final Logger LOGGER = Logger.getLogger(LossReport.class.getName());
   private static final int COLLECTIONS = 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final BlockingQueue<LogRecord> records = new LinkedBlockingQueue<>();
   private final Handler heard =
       new Handler() {
@@ -88,17 +88,17 @@ final class UnclosedServerTest {
   private record Left(Node node, String http) {}
 
   private Left startAndLose() {
-    StandaloneEngine server = StandaloneEngine.start(config(folder, "127.0.0.1:0", "127.0.0.1:0"));
+    StandaloneEngine server = StandaloneEngine.start(config(directory, "127.0.0.1:0", "127.0.0.1:0"));
     server.engine().waitReady(LONG);
     return new Left(server.engine().node(), server.httpAddress().orElseThrow());
   }
 
   @Test
   void aServerThatWasClosedOrStoppedOrIsInUseIsNotReported() throws Exception {
-    StandaloneEngine.start(config(folder.resolve("closed"), "127.0.0.1:0", "127.0.0.1:0")).close();
-    startAndStopInside(config(folder.resolve("stopped"), "127.0.0.1:0", "")).join();
+    StandaloneEngine.start(config(directory.resolve("closed"), "127.0.0.1:0", "127.0.0.1:0")).close();
+    startAndStopInside(config(directory.resolve("stopped"), "127.0.0.1:0", "")).join();
     try (StandaloneEngine used =
-        StandaloneEngine.start(config(folder.resolve("used"), "127.0.0.1:0", "127.0.0.1:0"))) {
+        StandaloneEngine.start(config(directory.resolve("used"), "127.0.0.1:0", "127.0.0.1:0"))) {
       assertThat(laterReports()).isEmpty();
       assertThat(used.terminated()).isNotDone();
     }
@@ -106,7 +106,7 @@ final class UnclosedServerTest {
 
   @Test
   void aServerWhoseNodeStoppedAndThatStillAnswersWhyIsReported() throws Exception {
-    startAndStopInside(config(folder, "127.0.0.1:0", "127.0.0.1:0")).join();
+    startAndStopInside(config(directory, "127.0.0.1:0", "127.0.0.1:0")).join();
 
     assertThat(text(afterCollection())).contains("UnclosedServerTest.startAndStopInside");
   }
@@ -123,18 +123,18 @@ final class UnclosedServerTest {
     String address = TestPorts.address();
     String http = TestPorts.address();
 
-    Launcher.java(Careless.class, folder.resolve("data").toString(), address, http)
+    Launcher.java(Careless.class, directory.resolve("data").toString(), address, http)
         .run()
         .requireSuccess();
 
     try (StandaloneEngine again =
-        StandaloneEngine.start(config(folder.resolve("data"), address, http))) {
+        StandaloneEngine.start(config(directory.resolve("data"), address, http))) {
       again.engine().waitReady(LONG);
       assertThat(again.engine().client().get("greeting")).isPresent();
     }
   }
 
-  /// A program that uses a server and returns without closing it.
+  /// An application that uses a server and returns without closing it.
   static final class Careless {
     private Careless() {}
 

@@ -43,12 +43,12 @@ final class WrongPasswordsTest {
       auth.enable();
       ManagedChannel channel =
           NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
-      var signIn = SignInRequest.newBuilder().setUser("root").setPassword("a guess").build();
+      var login = SignInRequest.newBuilder().setUser("root").setPassword("a guess").build();
       var authenticate =
           AuthenticateRequest.newBuilder().setName("root").setPassword("a guess").build();
 
       List<Status.Code> first =
-          guess(() -> dengine.proto.v1.AuthGrpc.newBlockingStub(channel).signIn(signIn));
+          guess(() -> dengine.proto.v1.AuthGrpc.newBlockingStub(channel).signIn(login));
       List<Status.Code> then =
           guess(() -> AuthGrpc.newBlockingStub(channel).authenticate(authenticate));
       channel.shutdownNow();

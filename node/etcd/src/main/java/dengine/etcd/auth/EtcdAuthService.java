@@ -67,7 +67,7 @@ import java.util.stream.Stream;
 /// Implements etcd's Auth service on the node's own users and roles. etcd's role `root` is our
 /// [Role#ADMIN].
 public record EtcdAuthService(
-    EtcdContext context, OperatorCalls calls, CallerAware engine, PasswordAuthenticator signIns)
+    EtcdContext context, OperatorCalls calls, CallerAware engine, PasswordAuthenticator authenticator)
     implements AuthGrpc.AsyncService {
 
   private <R> void change(StreamObserver<R> caller, Consumer<Auth> change, R response) {
@@ -100,7 +100,7 @@ public record EtcdAuthService(
         });
   }
 
-  /// While users have to sign in, the user `root` and its role stay.
+  /// While authentication is enabled, the user `root` and its role cannot be removed.
   private static void keepRoot(Auth auth, String... names) {
     if (Stream.of(names).allMatch(ROOT::equals) && auth.isEnabled()) {
       throw invalid("invalid auth management");
@@ -164,7 +164,7 @@ public record EtcdAuthService(
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> caller) {
-    new Logins(context, engine::rules, signIns).authenticate(request, caller);
+    new Logins(context, engine::rules, authenticator).authenticate(request, caller);
   }
 
   @Override
@@ -178,7 +178,7 @@ public record EtcdAuthService(
           if (findUser(auth, request.getName()).isPresent()) {
             throw precondition("user name already exists");
           }
-          refuseHash(request.getHashedPassword());
+          rejectHash(request.getHashedPassword());
           auth.addUser(
               request.getName(),
               request.getOptions().getNoPassword()
@@ -188,7 +188,7 @@ public record EtcdAuthService(
         AuthUserAddResponse.newBuilder().setHeader(context.header()).build());
   }
 
-  private static void refuseHash(String hash) {
+  private static void rejectHash(String hash) {
     if (!hash.isEmpty()) {
       throw invalid("d-engine does not accept etcd's password hashes; send the password itself");
     }
@@ -240,7 +240,7 @@ public record EtcdAuthService(
     change(
         caller,
         auth -> {
-          refuseHash(request.getHashedPassword());
+          rejectHash(request.getHashedPassword());
           auth.setPassword(
               user(auth, request.getName()).name(),
               Optional.of(request.getPassword().toCharArray()));

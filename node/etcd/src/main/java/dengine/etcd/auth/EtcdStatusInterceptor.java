@@ -19,7 +19,7 @@ public final class EtcdStatusInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    SignInRefusal refusal = SignInRefusal.of(headers);
+    SignInRefusal rejection = SignInRefusal.of(headers);
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
@@ -28,19 +28,19 @@ public final class EtcdStatusInterceptor implements ServerInterceptor {
             boolean retryableLogin =
                 status.getCode() == Status.Code.UNAVAILABLE
                     && call.getMethodDescriptor().getFullMethodName().equals(AUTHENTICATE);
-            super.close(retryableLogin ? status : etcds(status, refusal), trailers);
+            super.close(retryableLogin ? status : etcds(status, rejection), trailers);
           }
         },
         headers);
   }
 
-  private static Status etcds(Status status, SignInRefusal refusal) {
+  private static Status etcds(Status status, SignInRefusal rejection) {
     String text = status.getDescription();
     if (status.isOk() || text == null || text.startsWith(PREFIX)) {
       return status;
     }
     return switch (status.getCode()) {
-      case UNAUTHENTICATED -> refusal.status();
+      case UNAUTHENTICATED -> rejection.status();
       case PERMISSION_DENIED ->
           Status.PERMISSION_DENIED.withDescription(EtcdErrors.PERMISSION_DENIED);
       case UNKNOWN -> status; // of locks and elections

@@ -41,7 +41,7 @@ record Logins(EtcdContext context, Supplier<AccessRules> rules, PasswordAuthenti
     String origin = RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall());
     context
         .responder()
-        .answer(
+        .respond(
             caller,
             () -> token(request, origin),
             token ->

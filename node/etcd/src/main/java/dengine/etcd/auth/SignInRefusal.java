@@ -29,7 +29,7 @@ public enum SignInRefusal {
     return code.toStatus().withDescription(text);
   }
 
-  /// As the answer to a request for a watch.
+  /// The error as it appears in the response to a watch request.
   public String cancelReason() {
     return "rpc error: code = " + codeInGo + " desc = " + text;
   }

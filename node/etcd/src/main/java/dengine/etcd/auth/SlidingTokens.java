@@ -57,12 +57,12 @@ public final class SlidingTokens implements ServerInterceptor {
     if (known != null && now.isBefore(known.issued.plus(RENEWAL))) {
       return known.token;
     }
-    AccessRules present = rules.get();
-    var caller = Token.verify(known == null ? token : known.token, present, now);
+    AccessRules current = rules.get();
+    var caller = Token.verify(known == null ? token : known.token, current, now);
     if (caller.isEmpty()) {
       return token;
     }
-    Successor next = new Successor(Token.issue(caller.get(), present, now), now);
+    Successor next = new Successor(Token.issue(caller.get(), current, now), now);
     successors.putLast(token, next);
     if (successors.size() > MAX_TOKENS) {
       successors.pollFirstEntry();

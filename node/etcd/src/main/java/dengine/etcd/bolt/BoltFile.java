@@ -12,7 +12,7 @@ import java.util.Objects;
 /// The file stays mapped until this object, and every key and value from it, is garbage-collected.
 public final class BoltFile {
 
-  /// The file is no file of bbolt, or damaged.
+  /// The file is not a bbolt file, or is corrupt.
   public static final class DamagedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -39,7 +39,7 @@ public final class BoltFile {
   private final long pages;
   private final long root;
 
-  /// Visited pages, so that a damaged tree cannot lead in circles.
+  /// Visited pages, so that a corrupt tree cannot lead in circles.
   private long visited;
 
   private BoltFile(ByteBuffer[] windows) {
@@ -52,7 +52,7 @@ public final class BoltFile {
 
   /// Opens a file.
   ///
-  /// @throws DamagedException if it is none of bbolt
+  /// @throws DamagedException if it is not a bbolt file
   public static BoltFile open(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
       long size = channel.size();
@@ -71,7 +71,7 @@ public final class BoltFile {
     if (isMeta(content, 0)) {
       newest = PageFormat.slice(content, PageFormat.PAGE_HEADER, PageFormat.META_BYTES);
     }
-    // If the first is damaged, nothing says where the second is.
+    // If the first is corrupt, nothing says where the second is.
     for (int size = SMALLEST_PAGE; size <= LARGEST_PAGE; size <<= 1) {
       if (isMeta(content, size)) {
         ByteBuffer second =
@@ -104,7 +104,7 @@ public final class BoltFile {
 
   /// Visits the keys of a bucket; none if there is no such bucket.
   ///
-  /// @throws DamagedException if the file is damaged
+  /// @throws DamagedException if the file is corrupt
   public void forEach(String bucket, Visitor visitor) {
     ByteBuffer name = StandardCharsets.UTF_8.encode(bucket);
     visited = 0;

@@ -17,7 +17,7 @@ import java.util.function.Function;
 /// @param node for the headers of responses
 /// @param store what this node has applied
 /// @param pipelines forward to the leader whatever it has to decide
-/// @param responder answers calls on the threads of the network
+/// @param responder responds to calls on the network threads
 /// @param memory where events count until they are read
 /// @param history begins with the first call
 public record EtcdContext(
@@ -49,14 +49,14 @@ public record EtcdContext(
   /// error for its failure.
   ///
   /// @param steps see [RequestPipeline#submitSteps]
-  public <T, R> void answer(
+  public <T, R> void respond(
       StreamObserver<R> caller,
       Metering metering,
       Function<RequestPipeline, CompletableFuture<T>> steps,
       Function<T, R> body) {
     RequestPipeline pipeline = pipelines.forCall();
     var unused = history.begin();
-    responder.answer(
+    responder.respond(
         caller,
         () -> pipeline.submitSteps(metering, steps),
         body,

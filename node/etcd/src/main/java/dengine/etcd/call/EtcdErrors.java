@@ -81,7 +81,7 @@ public final class EtcdErrors {
     return error(Status.INVALID_ARGUMENT, "etcdserver: " + text);
   }
 
-  /// Whether the engine has refused a request for the value of this field.
+  /// Whether the engine has rejected a request for the value of this field.
   public static boolean isAbout(Throwable failure, String field) {
     return WireError.unwrap(failure) instanceof InvalidRequestException invalid
         && String.valueOf(invalid.getMessage()).startsWith(field + " = ");
@@ -134,7 +134,8 @@ public final class EtcdErrors {
       // No timeout, and no other attempt helps: the caller has to learn what does.
       case ClusterUnavailableException unused when message.contains("cluster version") ->
           error(Status.UNAVAILABLE, message);
-      // It took place, but there is no memory for its answer: not a code that invites a retry.
+      // The request took effect, but there is no memory for its response. The code must not invite
+      // a retry.
       case OutcomeUnknownException unused
           when failure.getCause() instanceof ResponseUnavailableException ->
           error(Status.UNKNOWN, message);

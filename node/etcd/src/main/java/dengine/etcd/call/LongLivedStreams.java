@@ -56,7 +56,7 @@ public final class LongLivedStreams implements ServerInterceptor {
 
   /// Whether a gRPC call with this path belongs at another node. A stopped or removed etcd closes
   /// its port, so its clients see no errors.
-  public boolean refuses(CharSequence path) {
+  public boolean rejects(CharSequence path) {
     return goneStatus(path) != null && ETCD_PATH.matcher(path).matches();
   }
 
@@ -166,7 +166,7 @@ public final class LongLivedStreams implements ServerInterceptor {
       this.requiresLeader = requiresLeader;
     }
 
-    /// A client that does not read its answers is not read either: they would pile up.
+    /// A client that does not read its responses is not read either: they would pile up.
     @Override
     @SuppressWarnings("UnsynchronizedOverridesSynchronized") // see readOn
     public void request(int messages) {

@@ -46,7 +46,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   /// How the caller has reached this node.
   ///
-  /// @param scheme of URLs: clients go on with these
+  /// @param scheme the scheme of the URLs, which clients use for their further calls
   /// @param host the address of this machine to which it has connected
   private record Route(String scheme, String host) {
 

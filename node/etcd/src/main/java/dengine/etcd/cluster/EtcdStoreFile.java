@@ -36,8 +36,8 @@ final class EtcdStoreFile implements Closeable {
   private static final int LEASE_ID = 1;
   private static final int LEASE_SECONDS = 2;
 
-  /// etcd has no keys that end by themselves. Here all that end at the same time get a lease, which
-  /// has this and the time as its number.
+  /// etcd has no keys that expire without a lease. In the exported file, all keys that expire at
+  /// the same time share a lease, whose id consists of this bit and that time.
   private static final long TIMED = 1L << 62;
 
   /// The most that a record's metadata takes here beyond what a [Footprint] counts for it.

@@ -199,11 +199,11 @@ public record MaintenanceService(
         .own()
         .save(
             caller,
-            piece ->
+            chunk ->
                 SnapshotResponse.newBuilder()
-                    .setBlob(piece)
+                    .setBlob(chunk)
                     .setVersion(VERSION)
-                    .setRemainingBytes(left.addAndGet(-piece.size()))
+                    .setRemainingBytes(left.addAndGet(-chunk.size()))
                     .build(),
             (admin, out) -> {
               try {

@@ -155,8 +155,8 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
             passed, (one, unused) -> take.accept(one), connection.eventLoop());
     var unused =
         passed.exceptionally(
-            defect -> {
-              connection.pipeline().fireExceptionCaught(defect);
+            bug -> {
+              connection.pipeline().fireExceptionCaught(bug);
               return null;
             });
   }
@@ -209,7 +209,7 @@ final class GatewayCall<Q, R> extends ServerCall<Q, R> {
 
   private void closed(Status status) {
     if (end()) {
-      // The answer counts against the node's memory until the service hears of the end.
+      // The response counts against the node's memory until the service hears of the end.
       var unused = finish(status).addListener(ignored -> listener.onComplete());
     }
   }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// Converts an HTTP request to the headers and messages of a gRPC call.
 final class JsonRequests {
 
-  /// Most JSON values of a request. Each is two bytes of text and a hundred as an object, and they
-  /// are parsed before it is known who asks.
+  /// The maximum number of JSON values of a request. Each is two bytes of text and a hundred as an
+  /// object, and they are parsed before it is known who asks.
   private static final int MAX_VALUES = 32 << 10;
 
   private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
@@ -62,7 +62,7 @@ final class JsonRequests {
 
   /// The messages in the body: one, or for a stream any number behind each other.
   ///
-  /// @throws io.grpc.StatusRuntimeException if the request is refused
+  /// @throws io.grpc.StatusRuntimeException if the request is rejected
   static List<Message> messages(FullHttpRequest request, Route route) {
     // Any page may have a browser post to this machine, even with the certificate of its user.
     if (request.headers().contains("sec-fetch-site", "cross-site", true)) {

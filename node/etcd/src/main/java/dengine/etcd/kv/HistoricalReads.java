@@ -37,7 +37,7 @@ final class HistoricalReads {
     this.maxBytes = maxBytes;
   }
 
-  /// Reads the past ranges of both branches.
+  /// Reads the historical ranges of both branches.
   static CompletableFuture<HistoricalReads> read(
       TxnRequest request,
       KeyValueStore store,
@@ -50,20 +50,20 @@ final class HistoricalReads {
     if (wanted.size() > Math.max(Limits.MOST_PARTS, 2 * store.limits().maxOperations())) {
       throw EtcdErrors.tooManyOperations();
     }
-    HistoricalReads past =
+    HistoricalReads historical =
         new HistoricalReads(
             Math.min(Limits.LARGEST_RESPONSE, MemoryShare.RESPONSE.of(store.memoryBudget())));
     return CompletableFuture.allOf(
             wanted.stream()
-                .map(range -> reader.apply(range).handle((r, e) -> past.add(range, r, e)))
+                .map(range -> reader.apply(range).handle((r, e) -> historical.add(range, r, e)))
                 .toArray(CompletableFuture[]::new))
-        .thenApply(unused -> past);
+        .thenApply(unused -> historical);
   }
 
   private static void collect(TxnRequest request, List<RangeRequest> wanted) {
     for (List<RequestOp> branch : List.of(request.getSuccessList(), request.getFailureList())) {
       for (RequestOp one : branch) {
-        if (isPast(one.getRequestRange())) {
+        if (isHistorical(one.getRequestRange())) {
           wanted.add(one.getRequestRange());
         }
         collect(one.getRequestTxn(), wanted);
@@ -71,7 +71,7 @@ final class HistoricalReads {
     }
   }
 
-  static boolean isPast(RangeRequest range) {
+  static boolean isHistorical(RangeRequest range) {
     return range.getRevision() > 0;
   }
 

@@ -37,7 +37,7 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.REQUEST,
         pipeline -> read(pipeline, request),
@@ -59,14 +59,14 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
   @Override
   public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> caller) {
     if (RangeStream.hasPages(request)) {
-      // Counting checks the rights, and finds the revision at which all pages are read.
+      // Counting checks permissions, and finds the revision at which all pages are read.
       RangeRequest count = request.toBuilder().setCountOnly(true).build();
       RequestPipeline pipeline = context.pipelines().forCall();
       new RangeStream(context, caller, request)
           .start(() -> pipeline.submitSteps(Metering.REQUEST, steps -> read(steps, count)));
       return;
     }
-    context.answer(
+    context.respond(
         caller,
         Metering.REQUEST,
         pipeline -> read(pipeline, request),
@@ -79,7 +79,7 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> caller) {
     if (request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease()) {
-      context.answer(
+      context.respond(
           caller,
           Metering.WRITE,
           pipeline ->
@@ -89,7 +89,7 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
           result -> messages().put(context.header(result.revision()), request, result));
       return;
     }
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline -> pipeline.submit(plainPut(request)),
@@ -109,7 +109,7 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request))
             .build();
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline -> transact(pipeline, alone, HistoricalReads.NONE),
@@ -123,20 +123,21 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         isReadOnly(request) ? Metering.REQUEST : Metering.WRITE,
         pipeline ->
             HistoricalReads.read(request, context.store(), range -> read(pipeline, range))
-                .thenCompose(past -> transact(pipeline, request, past)),
+                .thenCompose(historical -> transact(pipeline, request, historical)),
         done -> response(request, done));
   }
 
-  /// A transaction that has taken place. Its response is made only if there is room for it.
-  private record Done(TransactionResult result, HistoricalReads past) implements ResultSize.Known {
+  /// A transaction that has taken place. Its response is built only if there is enough memory for
+  /// it.
+  private record Done(TransactionResult result, HistoricalReads historical) implements ResultSize.Known {
     @Override
     public long bytes() {
-      return ResultSize.of(result) + past.bytes();
+      return ResultSize.of(result) + historical.bytes();
     }
   }
 
@@ -146,12 +147,12 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   private TxnResponse response(TxnRequest request, Done done) {
     ResponseHeader header = context.header(done.result.revision());
-    return messages().response(header, request, done.result, done.past);
+    return messages().response(header, request, done.result, done.historical);
   }
 
   private CompletableFuture<Done> transact(
-      RequestPipeline pipeline, TxnRequest request, HistoricalReads past) {
-    Transaction transaction = messages().transaction(request, past);
+      RequestPipeline pipeline, TxnRequest request, HistoricalReads historical) {
+    Transaction transaction = messages().transaction(request, historical);
     return submit(
             pipeline,
             isReadOnly(request)
@@ -159,12 +160,13 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
                 : new Request.Commit(transaction))
         .thenApply(
             result -> {
-              past.check(request, result);
-              return new Done(result, past);
+              historical.check(request, result);
+              return new Done(result, historical);
             });
   }
 
-  /// [Transaction#isReadOnly] for etcd's message. The transaction itself lacks the past ranges.
+  /// [Transaction#isReadOnly] for etcd's message. The transaction itself lacks the historical
+  /// ranges.
   private static boolean isReadOnly(TxnRequest request) {
     return request.getSuccessCount() + request.getFailureCount() > 0
         && operations(request).allMatch(RequestOp::hasRequestRange);
@@ -195,7 +197,7 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline -> compact(pipeline, request.getRevision()),

@@ -42,7 +42,7 @@ public final class RangePages {
     return more && (query.limit() == 0 || read < query.limit());
   }
 
-  /// Whether the range goes on behind the last page.
+  /// Whether the range continues after the last page.
   boolean more() {
     return more;
   }

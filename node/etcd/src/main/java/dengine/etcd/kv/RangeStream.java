@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Sends a range of any size in pages, each when the client has read the one before. As in etcd,
 /// only the last one has header, count and `more`.
 ///
-/// A page counts as an unread answer from before it is read until the client has it. The lock
+/// A page counts as an unread response from before it is read until the client has it. The lock
 /// guards that count, and which thread reads the next page.
 final class RangeStream {
 
@@ -44,7 +44,7 @@ final class RangeStream {
     this.caller = Calls.serverSide(caller);
   }
 
-  /// Whether the answer comes in the order in which the store has the keys.
+  /// Whether the response comes in the order in which the store has the keys.
   static boolean hasPages(RangeRequest request) {
     return !request.getCountOnly()
         && request.getSortTarget() == RangeRequest.SortTarget.KEY
@@ -72,7 +72,7 @@ final class RangeStream {
     long own = memory.unread(connection);
     long expected = all.count() == 0 ? 0 : RangePages.PAGE_BYTES;
     if (expected > 0 && !memory.hasRoomBeside(own, expected)) {
-      throw UnreadAnswers.refusal(true, expected, own, memory);
+      throw UnreadAnswers.outOfMemory(true, expected, own, memory);
     }
     charge(expected);
     RangeQuery query = KvMessages.query(request);

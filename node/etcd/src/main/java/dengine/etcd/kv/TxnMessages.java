@@ -37,15 +37,15 @@ import java.util.stream.Stream;
 /// @param maxOperations see [dengine.kv.Limits#maxOperations]
 record TxnMessages(int maxOperations) {
 
-  /// @param past what has been read already. A branch for which that failed does nothing
-  Transaction transaction(TxnRequest request, HistoricalReads past) {
+  /// @param historical what has been read already. A branch for which that failed does nothing
+  Transaction transaction(TxnRequest request, HistoricalReads historical) {
     Transaction all = transaction(request);
     return new Transaction(
         all.conditions(),
-        past.failure(request.getSuccessList()).isPresent()
+        historical.failure(request.getSuccessList()).isPresent()
             ? never(all.operations())
             : all.operations(),
-        past.failure(request.getFailureList()).isPresent()
+        historical.failure(request.getFailureList()).isPresent()
             ? never(all.alternatives())
             : all.alternatives());
   }
@@ -119,7 +119,7 @@ record TxnMessages(int maxOperations) {
     for (RequestOp request : requests) {
       switch (request.getRequestCase()) {
         case REQUEST_RANGE -> {
-          if (!HistoricalReads.isPast(request.getRequestRange())) {
+          if (!HistoricalReads.isHistorical(request.getRequestRange())) {
             operations.add(Operation.query(KvMessages.query(request.getRequestRange())));
           }
         }
@@ -183,8 +183,8 @@ record TxnMessages(int maxOperations) {
 
   /// The response to a transaction, whose results are in the order of the requests.
   TxnResponse response(
-      ResponseHeader header, TxnRequest request, TransactionResult result, HistoricalReads past) {
-    return new Results(header, result, past).response(request);
+      ResponseHeader header, TxnRequest request, TransactionResult result, HistoricalReads historical) {
+    return new Results(header, result, historical).response(request);
   }
 
   /// The response to a put that is a transaction of its own.
@@ -200,16 +200,16 @@ record TxnMessages(int maxOperations) {
     private final ResponseHeader inner;
 
     private final TransactionResult result;
-    private final HistoricalReads past;
+    private final HistoricalReads historical;
     private final Iterator<RangeResult> ranges;
     private final Iterator<Long> removed;
     private final Iterator<TransactionResult> nested;
 
-    Results(ResponseHeader header, TransactionResult result, HistoricalReads past) {
+    Results(ResponseHeader header, TransactionResult result, HistoricalReads historical) {
       this.header = header;
       this.inner = ResponseHeader.newBuilder().setRevision(header.getRevision()).build();
       this.result = result;
-      this.past = past;
+      this.historical = historical;
       this.ranges = result.ranges().iterator();
       this.removed = result.removed().iterator();
       this.nested = result.nested().iterator();
@@ -223,29 +223,29 @@ record TxnMessages(int maxOperations) {
       if (isHalved(done)) {
         for (TxnRequest half : halves(done)) {
           response.addAllResponses(
-              new Results(inner, nested.next(), past).response(half).getResponsesList());
+              new Results(inner, nested.next(), historical).response(half).getResponsesList());
         }
         return response.build();
       }
       for (RequestOp one : done) {
-        ResponseOp.Builder answer = ResponseOp.newBuilder();
+        ResponseOp.Builder opResponse = ResponseOp.newBuilder();
         switch (one.getRequestCase()) {
           case REQUEST_RANGE ->
-              answer.setResponseRange(
+              opResponse.setResponseRange(
                   KvMessages.response(
                       inner,
-                      HistoricalReads.isPast(one.getRequestRange())
-                          ? past.result(one.getRequestRange())
+                      HistoricalReads.isHistorical(one.getRequestRange())
+                          ? historical.result(one.getRequestRange())
                           : ranges.next()));
-          case REQUEST_PUT -> answer.setResponsePut(put(inner, one.getRequestPut()));
+          case REQUEST_PUT -> opResponse.setResponsePut(put(inner, one.getRequestPut()));
           case REQUEST_DELETE_RANGE ->
-              answer.setResponseDeleteRange(delete(inner, one.getRequestDeleteRange()));
+              opResponse.setResponseDeleteRange(delete(inner, one.getRequestDeleteRange()));
           case REQUEST_TXN ->
-              answer.setResponseTxn(
-                  new Results(inner, nested.next(), past).response(one.getRequestTxn()));
+              opResponse.setResponseTxn(
+                  new Results(inner, nested.next(), historical).response(one.getRequestTxn()));
           case REQUEST_NOT_SET -> {}
         }
-        response.addResponses(answer);
+        response.addResponses(opResponse);
       }
       return response.build();
     }

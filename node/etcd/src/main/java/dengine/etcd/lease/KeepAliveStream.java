@@ -12,17 +12,18 @@ import java.util.function.LongFunction;
 /// One client's lease keepalive stream. Each response is sent as soon as it is ready.
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
-  /// Most renewals of one stream that are under way; further ones are not read.
+  /// The maximum number of in-flight renewals of one stream; further ones are not read.
   private static final int MAX_WAITING = 1024;
 
-  /// After so many answers it asks for as many requests: asking is a task for the network's thread.
+  /// After this many responses, the stream asks for the same number of requests. It asks in batches
+  /// because each time costs a task on the network thread.
   private static final int READ_TOGETHER = 64;
 
   private final EtcdContext context;
   private final LongFunction<CompletableFuture<Long>> renewals;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> caller;
   private int waiting;
-  private int answered;
+  private int responded;
   private boolean ended;
   private boolean over;
 
@@ -66,9 +67,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
               .setTTL(seconds)
               .build());
       waiting--;
-      answered++;
-      if (answered == READ_TOGETHER) {
-        answered = 0;
+      responded++;
+      if (responded == READ_TOGETHER) {
+        responded = 0;
         caller.request(READ_TOGETHER);
       }
       endIfDone();

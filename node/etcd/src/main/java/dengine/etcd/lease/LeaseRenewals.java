@@ -29,10 +29,11 @@ import java.util.stream.Collectors;
 /// Renewing twice does no harm, so a renewal is retried after a lost leader or an overload.
 final class LeaseRenewals {
 
-  /// How long attempts go on, as in etcd.
+  /// How long a renewal is retried, as in etcd.
   private static final Duration DEADLINE = Duration.ofSeconds(7);
 
-  /// Then another attempt begins beside the last one: a leader that is cut off sends no refusal.
+  /// After this time another attempt starts in parallel with the last one, because a leader that is
+  /// cut off sends no rejection.
   private static final long PATIENCE_MILLIS = 1000;
 
   /// Not the common pool or virtual threads: an application that keeps them busy would let leases
@@ -113,9 +114,9 @@ final class LeaseRenewals {
 
   /// Sends the renewals of one user, and completes when that request has ended.
   private CompletableFuture<?> send(List<Waiting> batch) {
-    CompletableFuture<List<LeaseStatus>> answer = new CompletableFuture<>();
-    attempt(batch, nanoTime.getAsLong(), answer);
-    return answer
+    CompletableFuture<List<LeaseStatus>> outcome = new CompletableFuture<>();
+    attempt(batch, nanoTime.getAsLong(), outcome);
+    return outcome
         .thenAccept(
             leases -> {
               for (int i = 0; i < batch.size(); i++) {
@@ -143,10 +144,10 @@ final class LeaseRenewals {
     }
   }
 
-  /// The first attempt that succeeds gives the answer, even if it is slow.
+  /// The first attempt that succeeds provides the outcome, even if it is slow.
   private void attempt(
-      List<Waiting> batch, long begun, CompletableFuture<List<LeaseStatus>> answer) {
-    if (answer.isDone()) {
+      List<Waiting> batch, long begun, CompletableFuture<List<LeaseStatus>> outcome) {
+    if (outcome.isDone()) {
       return;
     }
     CompletableFuture<List<LeaseStatus>> attempt;
@@ -158,7 +159,7 @@ final class LeaseRenewals {
     } catch (RuntimeException failure) {
       attempt = CompletableFuture.failedFuture(failure);
     }
-    var unused = attempt.thenAccept(answer::complete);
+    var unused = attempt.thenAccept(outcome::complete);
     var unused2 =
         attempt
             .copy()
@@ -166,7 +167,7 @@ final class LeaseRenewals {
             .whenComplete(
                 (result, failure) -> {
                   if (failure != null) {
-                    failed(batch, begun, answer, failure);
+                    failed(batch, begun, outcome, failure);
                   }
                 });
   }
@@ -174,7 +175,7 @@ final class LeaseRenewals {
   private void failed(
       List<Waiting> batch,
       long begun,
-      CompletableFuture<List<LeaseStatus>> answer,
+      CompletableFuture<List<LeaseStatus>> outcome,
       Throwable failure) {
     Throwable cause = WireError.unwrap(failure);
     boolean silent = cause instanceof TimeoutException;
@@ -185,9 +186,9 @@ final class LeaseRenewals {
             || cause instanceof RateLimitedException
             || cause instanceof ClusterUnavailableException;
     if (mayPass && nanoTime.getAsLong() - begun < DEADLINE.toNanos()) {
-      AFTER_A_PAUSE.execute(() -> attempt(batch, begun, answer));
+      AFTER_A_PAUSE.execute(() -> attempt(batch, begun, outcome));
     } else {
-      answer.completeExceptionally(
+      outcome.completeExceptionally(
           silent ? new OutcomeUnknownException("no leader responded in time") : failure);
     }
   }

@@ -54,7 +54,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline -> grant(pipeline, request),
@@ -88,7 +88,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline ->
@@ -111,7 +111,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     return new KeepAliveStream(context, id -> renew(pipeline, who, id), Calls.serverSide(caller));
   }
 
-  /// The id 0 is answered without a log entry, so that request is not a write.
+  /// The id 0 is handled without a log entry, so that request is not a write.
   private static Metering metering(long id) {
     return id == 0 ? Metering.REQUEST : Metering.WRITE;
   }
@@ -127,7 +127,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         metering(request.getID()),
         pipeline ->
@@ -160,7 +160,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.REQUEST,
         pipeline -> pipeline.submit(new Request.Lease(new LeaseRequest.ListAll())),

@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
 /// when its caller disconnects.
 public final class BlockingCalls {
 
-  /// Most calls that wait.
+  /// The maximum number of waiting calls.
   private static final int MAX_CALLS = 10_000;
 
   private final Semaphore permits;
   private final Function<Caller, Client> clients;
   private final RequestPipelines pipelines;
 
-  /// @param clients with the rights of a caller
+  /// @param clients provides a client with the permissions of a caller
   public BlockingCalls(Function<Caller, Client> clients, RequestPipelines pipelines) {
     this(clients, pipelines, MAX_CALLS);
   }

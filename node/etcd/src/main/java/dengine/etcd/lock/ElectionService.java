@@ -81,7 +81,7 @@ public record ElectionService(
 
   @Override
   public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline -> {
@@ -113,7 +113,7 @@ public record ElectionService(
   @Override
   public void resign(ResignRequest request, StreamObserver<ResignResponse> caller) {
     LeaderKey leader = request.getLeader();
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline ->
@@ -141,7 +141,7 @@ public record ElectionService(
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.REQUEST,
         pipeline ->

@@ -45,7 +45,7 @@ public record LockService(
 
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> caller) {
-    context.answer(
+    context.respond(
         caller,
         Metering.WRITE,
         pipeline -> pipeline.submit(new Request.Delete(KvMessages.key(request.getKey()))),

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// handled on the dispatcher's thread, like everything else here.
 final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.Receiver {
 
-  /// Most requests of one stream that wait for the dispatcher; further ones are not read.
+  /// The maximum number of requests of one stream that wait for the dispatcher; further ones are
+  /// not read.
   private static final int MAX_WAITING = 32;
 
   /// Larger responses are sent in parts, to clients that ask for that.
@@ -78,7 +79,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   /// No further request may get a response: clients match responses to requests by their order.
   private boolean isEnding;
 
-  /// Bytes of the last response, if there was no room for it.
+  /// The size of the last response, if there was not enough memory for it.
   private long postponed;
 
   EtcdWatchStream(
@@ -158,7 +159,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
     }
   }
 
-  /// As in etcd, a compacted watch gets an answer too, and an unknown one gets none.
+  /// As in etcd, a compacted watch gets a response too, and an unknown one gets none.
   private void cancel(long id) {
     EtcdWatch watch = watches.remove(id);
     if (watch != null) {
@@ -181,12 +182,12 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
       return;
     }
     KeyRange keys = range(request);
-    String refusal =
+    String reason =
         request.getStartRevision() < 0
             ? EtcdErrors.COMPACTED
-            : now.mayReadAll(who, keys) ? refusal(request.getWatchId(), keys) : DENIED;
-    if (!refusal.isEmpty()) {
-      reject(keys, refusal);
+            : now.mayReadAll(who, keys) ? rejectionReason(request.getWatchId(), keys) : DENIED;
+    if (!reason.isEmpty()) {
+      reject(keys, reason);
       return;
     }
     long id = request.getWatchId();
@@ -220,29 +221,29 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
     caller.onNext(created);
   }
 
-  private void reject(KeyRange keys, String refusal) {
-    audit(keys, refusal);
+  private void reject(KeyRange keys, String reason) {
+    audit(keys, reason);
     caller.onNext(
         response(NO_WATCH, dispatch.revision())
             .setCreated(true)
             .setCanceled(true)
-            .setCancelReason(refusal)
+            .setCancelReason(reason)
             .build());
   }
 
-  private void audit(KeyRange keys, String refusal) {
+  private void audit(KeyRange keys, String reason) {
     Outcome outcome = pipeline.track(Metering.NONE, "watch-range", keys::toString);
-    if (refusal.isEmpty()) {
+    if (reason.isEmpty()) {
       outcome.report(null);
     } else {
-      boolean permitted = !refusal.equals(DENIED);
+      boolean permitted = !reason.equals(DENIED);
       outcome.report(
           (permitted ? Status.INVALID_ARGUMENT : Status.PERMISSION_DENIED).asRuntimeException());
     }
   }
 
   /// Why a watch cannot be; empty if it can.
-  private String refusal(long id, KeyRange keys) {
+  private String rejectionReason(long id, KeyRange keys) {
     if (!keys.isBeforeEnd(keys.from())) {
       return "mvcc: watcher range is empty";
     }
@@ -381,7 +382,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
   }
 
   /// Ends the watches that the client may no longer have.
-  void checkRights() {
+  void checkPermissions() {
     AccessRules now = rules.get();
     // An error on a stream that jetcd has abandoned would end the watch that took its place.
     if (watches.isEmpty() || endIfStranger(now)) {

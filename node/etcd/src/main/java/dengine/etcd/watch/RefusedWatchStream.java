@@ -16,23 +16,23 @@ import java.util.function.BooleanSupplier;
 /// Another stream's thread may end it: hence the lock.
 final class RefusedWatchStream implements StreamObserver<WatchRequest> {
 
-  /// Then the stream fails, so that answers which are not read take little memory.
+  /// After this many requests the stream fails, so that unread responses take little memory.
   private static final int MAX_REQUESTS = 16;
 
   private final ServerCallStreamObserver<WatchResponse> caller;
-  private final SignInRefusal refusal;
-  private final BooleanSupplier needsSignIn;
+  private final SignInRefusal rejection;
+  private final BooleanSupplier needsAuthentication;
   private int requests;
   private boolean over;
 
-  /// @param needsSignIn whether the caller is still unknown
+  /// @param needsAuthentication whether the caller is still unknown
   RefusedWatchStream(
       ServerCallStreamObserver<WatchResponse> caller,
-      SignInRefusal refusal,
-      BooleanSupplier needsSignIn) {
+      SignInRefusal rejection,
+      BooleanSupplier needsAuthentication) {
     this.caller = caller;
-    this.refusal = refusal;
-    this.needsSignIn = needsSignIn;
+    this.rejection = rejection;
+    this.needsAuthentication = needsAuthentication;
     caller.disableAutoRequest();
     caller.request(MAX_REQUESTS + 1);
   }
@@ -43,10 +43,10 @@ final class RefusedWatchStream implements StreamObserver<WatchRequest> {
       return;
     }
     requests++;
-    if (!needsSignIn.getAsBoolean()) {
+    if (!needsAuthentication.getAsBoolean()) {
       fail(Status.UNAVAILABLE.withDescription("the caller is now authorized; try again"));
     } else if (requests > MAX_REQUESTS) {
-      fail(refusal.status());
+      fail(rejection.status());
     } else if (request.hasCreateRequest()) {
       caller.onNext(
           WatchResponse.newBuilder()
@@ -54,7 +54,7 @@ final class RefusedWatchStream implements StreamObserver<WatchRequest> {
               .setWatchId(EtcdWatchStream.NO_WATCH)
               .setCreated(true)
               .setCanceled(true)
-              .setCancelReason(refusal.cancelReason())
+              .setCancelReason(rejection.cancelReason())
               .build());
     }
   }

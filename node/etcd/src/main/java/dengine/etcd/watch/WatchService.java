@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 /// Implements etcd's Watch service.
 public final class WatchService extends WatchGrpc.WatchImplBase {
 
-  /// What the caller hears if it is no user.
-  private static final Context.Key<SignInRefusal> REFUSAL =
+  /// The error that the caller gets if it is not a user.
+  private static final Context.Key<SignInRefusal> REJECTION =
       Context.keyWithDefault("refusal", SignInRefusal.NO_TOKEN);
 
   /// How long a watch that would be denied waits for the node to catch up.
@@ -58,8 +58,8 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
 
   /// The service, which tells callers with an invalid token from those without one.
   public BindableService withRefusals() {
-    var refusals = Calls.withValue(REFUSAL, (unused, headers) -> SignInRefusal.of(headers));
-    return () -> ServerInterceptors.intercept(this, refusals);
+    var rejections = Calls.withValue(REJECTION, (unused, headers) -> SignInRefusal.of(headers));
+    return () -> ServerInterceptors.intercept(this, rejections);
   }
 
   @Override
@@ -68,20 +68,20 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       throw new IllegalArgumentException("not a server call: " + caller);
     }
     Caller who = CallerInterceptor.ofThisCall();
-    SignInRefusal refusal = REFUSAL.get();
+    SignInRefusal rejection = REJECTION.get();
     SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     Place place = limit.take(origin).orElse(null);
     if (place == null) {
-      RefusedWatchStream none = new RefusedWatchStream(call, refusal, () -> true);
-      none.fail(limit.refusal());
+      RefusedWatchStream none = new RefusedWatchStream(call, rejection, () -> true);
+      none.fail(limit.rejection());
       return none;
     }
     if (isStranger(who, rules.get())) {
-      AuditLog.refused(
+      AuditLog.rejected(
           "",
           RemoteAddressInterceptor.host(origin),
           WatchGrpc.getWatchMethod().getFullMethodName());
-      return DenialBarrier.denyingAll(refuse(call, who, refusal, place), this::catchUp);
+      return DenialBarrier.denyingAll(reject(call, who, rejection, place), this::catchUp);
     }
     EtcdWatchStream stream =
         new EtcdWatchStream(context, hub, call, who, rules, place, streams::remove);
@@ -101,13 +101,13 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     return now.isEnabled() && !now.knows(who);
   }
 
-  private RefusedWatchStream refuse(
+  private RefusedWatchStream reject(
       ServerCallStreamObserver<WatchResponse> call,
       Caller who,
-      SignInRefusal refusal,
+      SignInRefusal rejection,
       Place place) {
     RefusedWatchStream stream =
-        new RefusedWatchStream(call, refusal, () -> isStranger(who, rules.get()));
+        new RefusedWatchStream(call, rejection, () -> isStranger(who, rules.get()));
     call.setOnCancelHandler(place::release);
     call.setOnCloseHandler(place::release);
     place.spend(stream::end);
@@ -119,9 +119,9 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     return hub.dispatch.size();
   }
 
-  /// Rights have changed.
-  public void checkRights() {
-    hub.dispatch.execute(() -> streams.forEach(EtcdWatchStream::checkRights));
+  /// Checks the watches again after permissions have changed.
+  public void checkPermissions() {
+    hub.dispatch.execute(() -> streams.forEach(EtcdWatchStream::checkPermissions));
   }
 
   /// Tells clients that ask for it that their watches are alive.

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 /// Limits the number of watch streams. On one connection they may take three quarters of its calls:
 /// jetcd opens one for each watch, and calls beyond the connection's limit wait without an error.
 ///
-/// A stream that can never have a watch again is *spent*. jetcd leaves one open after each refusal,
-/// and reports its end as the end of the watch, so it ends only when its place is needed.
+/// A stream that can never have a watch again is *spent*. jetcd leaves one open after each
+/// rejection, and reports its end as the end of the watch, so it ends only when its slot is needed.
 ///
 /// Any thread; the lock keeps both maps in step.
 final class WatchStreamLimit {
 
-  private final int mostPerConnection;
-  private final int mostSpent;
+  private final int maxPerConnection;
+  private final int maxSpent;
 
   /// Number of streams by connection.
   private final Map<Optional<SocketAddress>, Integer> connections = new HashMap<>();
@@ -28,21 +28,21 @@ final class WatchStreamLimit {
   /// How to end each spent stream, the oldest first.
   private final SequencedMap<Place, Runnable> spent = new LinkedHashMap<>();
 
-  /// @param maxCallsPerConnection as the transport was configured; also the most spent streams of
-  ///     all connections together, which callers without a sign-in can open
+  /// @param maxCallsPerConnection as the transport was configured; also the maximum number of spent
+  ///     streams across all connections, which unauthenticated callers can open
   WatchStreamLimit(int maxCallsPerConnection) {
-    this.mostPerConnection = maxCallsPerConnection - maxCallsPerConnection / 4;
-    this.mostSpent = maxCallsPerConnection;
+    this.maxPerConnection = maxCallsPerConnection - maxCallsPerConnection / 4;
+    this.maxSpent = maxCallsPerConnection;
   }
 
-  /// Counts a new stream; empty if its connection has no room.
+  /// Counts a new stream; empty if its connection is at its limit.
   ///
   /// @param origin remote address of the connection, if known
   Optional<Place> take(@Nullable SocketAddress origin) {
     Place place = new Place(Optional.ofNullable(origin));
     Runnable displaced = () -> {};
     synchronized (this) {
-      if (connections.getOrDefault(place.connection, 0) >= mostPerConnection) {
+      if (connections.getOrDefault(place.connection, 0) >= maxPerConnection) {
         Optional<Place> oldest =
             spent.keySet().stream()
                 .filter(one -> one.connection.equals(place.connection))
@@ -65,10 +65,10 @@ final class WatchStreamLimit {
   }
 
   /// The error for a stream that got no place.
-  Status refusal() {
+  Status rejection() {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "etcdserver: too many watch streams on this connection, permitted: "
-            + mostPerConnection
+            + maxPerConnection
             + "; put several watches on one stream, or use another connection");
   }
 
@@ -83,11 +83,11 @@ final class WatchStreamLimit {
 
     /// The stream can never have a watch again.
     ///
-    /// @param end ends it when its place is needed; any thread runs that
+    /// @param end ends it when its slot is needed; any thread runs that
     void spend(Runnable end) {
       Runnable displaced = () -> {};
       synchronized (WatchStreamLimit.this) {
-        if (!released && spent.putIfAbsent(this, end) == null && spent.size() > mostSpent) {
+        if (!released && spent.putIfAbsent(this, end) == null && spent.size() > maxSpent) {
           displaced = displace(spent.firstEntry().getKey());
         }
       }

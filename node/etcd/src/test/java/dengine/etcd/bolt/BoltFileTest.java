@@ -25,7 +25,7 @@ final class BoltFileTest {
   private static final int LARGE = 20_000;
   private static final int PAGE = 4096;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void bucketsOfAnySizeComeBack() throws IOException {
@@ -66,7 +66,7 @@ final class BoltFileTest {
 
   @Test
   void noBranchHasASingleChild() throws IOException {
-    // Each value fills a leaf, and a branch has room for 204 of them.
+    // Each value fills a leaf, and a branch has space for 204 of them.
     var entries = IntStream.range(0, 205).mapToObj(i -> Map.entry(key(i), new byte[3000]));
 
     byte[] file = Files.readAllBytes(write(Map.of("a", Bucket.of(entries.toList()))));
@@ -80,7 +80,7 @@ final class BoltFileTest {
   }
 
   private Path write(Map<String, Bucket> buckets) throws IOException {
-    Path path = Files.createTempFile(folder, "bolt", ".db");
+    Path path = Files.createTempFile(directory, "bolt", ".db");
     BoltWriter writer = new BoltWriter(buckets);
     try (OutputStream out = Files.newOutputStream(path)) {
       writer.writeTo(out);

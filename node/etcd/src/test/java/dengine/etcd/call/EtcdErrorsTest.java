@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 final class EtcdErrorsTest {
 
-  private static Status withoutRoom(boolean read) {
-    return EtcdErrors.of(UnreadAnswers.refusal(read, 1 << 20, 0, new RequestMemory())).getStatus();
+  private static Status withoutMemory(boolean read) {
+    return EtcdErrors.of(UnreadAnswers.outOfMemory(read, 1 << 20, 0, new RequestMemory())).getStatus();
   }
 
   @Test
@@ -26,8 +26,8 @@ final class EtcdErrorsTest {
 
   @Test
   void aWriteWhoseAnswerHasNoRoomIsNotCalledRefused() {
-    assertThat(withoutRoom(true).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    assertThat(withoutRoom(false).getCode()).isEqualTo(Status.Code.UNKNOWN);
-    assertThat(withoutRoom(false).getDescription()).contains("was executed");
+    assertThat(withoutMemory(true).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(withoutMemory(false).getCode()).isEqualTo(Status.Code.UNKNOWN);
+    assertThat(withoutMemory(false).getDescription()).contains("was executed");
   }
 }

@@ -104,11 +104,11 @@ final class LongLivedStreamsTest {
   @Test
   void aRemovedNodeStillServesOperatorsAndAnIsolatedLearnerReads() {
     state = State.REMOVED;
-    assertThat(streams.refuses("/etcdserverpb.KV/Range")).isTrue();
-    assertThat(streams.refuses("/dengine.v1.Admin/Status")).isFalse();
+    assertThat(streams.rejects("/etcdserverpb.KV/Range")).isTrue();
+    assertThat(streams.rejects("/dengine.v1.Admin/Status")).isFalse();
 
     state = State.ISOLATED_LEARNER;
-    assertThat(streams.refuses("/etcdserverpb.KV/Range")).isFalse();
-    assertThat(streams.refuses("/v3lockpb.Lock/Lock")).isTrue();
+    assertThat(streams.rejects("/etcdserverpb.KV/Range")).isFalse();
+    assertThat(streams.rejects("/v3lockpb.Lock/Lock")).isTrue();
   }
 }

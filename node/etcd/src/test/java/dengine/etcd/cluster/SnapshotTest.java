@@ -36,12 +36,12 @@ final class SnapshotTest {
 
   private static final int KEYS = 500;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void theFileHasAllKeysInTheOrderOfTheirChanges()
       throws IOException, NoSuchAlgorithmException, InterruptedException {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(folder.resolve("data"));
+    try (EmbeddedEngine engine = EmbeddedEngine.start(directory.resolve("data"));
         EtcdServer server = EtcdServer.start(engine, "127.0.0.1:0")) {
       engine.waitReady(Duration.ofSeconds(30));
       EmbeddedClient client = engine.client();
@@ -58,7 +58,7 @@ final class SnapshotTest {
       long last =
           client.async().numbered(new WriteNumber(session, 1, 0)).delete(Bytes.of("k8")).join();
 
-      Path file = folder.resolve("etcd.db");
+      Path file = directory.resolve("etcd.db");
       download(server.address(), file);
 
       List<KeyValue> found = new ArrayList<>();
@@ -113,14 +113,14 @@ final class SnapshotTest {
       throws IOException, NoSuchAlgorithmException {
     ManagedChannel channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
     try {
-      Iterator<SnapshotResponse> pieces =
+      Iterator<SnapshotResponse> chunks =
           MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
       ByteArrayOutputStream content = new ByteArrayOutputStream();
-      SnapshotResponse last = pieces.next();
-      while (pieces.hasNext()) {
+      SnapshotResponse last = chunks.next();
+      while (chunks.hasNext()) {
         content.write(last.getBlob().toByteArray());
-        SnapshotResponse next = pieces.next();
-        assertThat(last.getRemainingBytes() == 0).isEqualTo(!pieces.hasNext());
+        SnapshotResponse next = chunks.next();
+        assertThat(last.getRemainingBytes() == 0).isEqualTo(!chunks.hasNext());
         last = next;
       }
       assertThat(last.getBlob().toByteArray())

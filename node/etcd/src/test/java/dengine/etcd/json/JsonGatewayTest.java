@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What programs without gRPC, such as Patroni, rely on.
+/// What applications without gRPC, such as Patroni, rely on.
 @Timeout(60)
 final class JsonGatewayTest {
 
@@ -230,13 +230,13 @@ final class JsonGatewayTest {
     URI target = URI.create("http://" + server.address());
     try (Socket socket = new Socket(target.getHost(), target.getPort())) {
       socket.getOutputStream().write(requests.toString().getBytes(StandardCharsets.US_ASCII));
-      String answers =
+      String responses =
           new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
 
       // Each has the version that the one before it wrote.
       List<String> versions =
           Pattern.compile("\"version\":\"([0-9]+)\"")
-              .matcher(answers)
+              .matcher(responses)
               .results()
               .map(found -> found.group(1))
               .toList();

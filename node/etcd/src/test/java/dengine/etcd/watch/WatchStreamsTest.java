@@ -58,7 +58,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Who gets a stream of watches, and what keeps a watch going. A connection has room for 8 calls.
+/// Who gets a stream of watches, and what keeps a watch going. A connection allows 8 concurrent
+/// calls.
 @Timeout(60)
 final class WatchStreamsTest {
 
@@ -144,7 +145,7 @@ final class WatchStreamsTest {
     auth.enable();
   }
 
-  private static WatchResponse refusal(String reason) {
+  private static WatchResponse rejection(String reason) {
     return WatchResponse.newBuilder()
         .setHeader(ResponseHeader.getDefaultInstance())
         .setWatchId(-1)
@@ -154,7 +155,8 @@ final class WatchStreamsTest {
         .build();
   }
 
-  /// Its pages are read past the rules, so all depends on the check at its beginning.
+  /// Its pages are read without checking the rules, so everything depends on the check at its
+  /// start.
   @Test
   void aStreamOfARangeTakesTheRightToAllOfIt() {
     engine.client().put("b", "secret");
@@ -191,14 +193,14 @@ final class WatchStreamsTest {
     requireUsers();
     Stream expired = open("old.1");
     WatchResponse invalid =
-        refusal("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
+        rejection("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
 
     assertThat(expired.create(of("a"))).isEqualTo(invalid);
     engine.client().put("a", "secret");
     expired.askForProgress();
 
     assertThat(expired.create(of("a").setStartRevision(1))).isEqualTo(invalid);
-    assertThat(open().create(of("a"))).isEqualTo(refusal(NO_USER));
+    assertThat(open().create(of("a"))).isEqualTo(rejection(NO_USER));
   }
 
   @Test
@@ -222,7 +224,7 @@ final class WatchStreamsTest {
 
     assertThatThrownBy(early::next).hasMessageContainingAll("UNAVAILABLE", "authenticate again");
     Stream late = open();
-    assertThat(late.create(of("a"))).isEqualTo(refusal(NO_USER));
+    assertThat(late.create(of("a"))).isEqualTo(rejection(NO_USER));
     engine.admin().auth().disable();
 
     assertThatThrownBy(() -> late.create(of("a"))).hasMessageStartingWith("UNAVAILABLE");
@@ -340,7 +342,7 @@ final class WatchStreamsTest {
     }
   }
 
-  /// jetcd leaves one behind with each watch that is refused.
+  /// jetcd leaves one behind with each watch that is rejected.
   @Test
   void streamsThatCanHaveNoWatchMakeRoomForNewOnes() throws Exception {
     Stream abandoned = open();
@@ -349,7 +351,7 @@ final class WatchStreamsTest {
     requireUsers();
 
     for (int i = 0; i < 2 * CALLS; i++) {
-      assertThat(open().create(of("a"))).isEqualTo(refusal(NO_USER));
+      assertThat(open().create(of("a"))).isEqualTo(rejection(NO_USER));
     }
 
     assertThat(abandoned.next()).isNull();
@@ -373,7 +375,7 @@ final class WatchStreamsTest {
         .returns(id, WatchResponse::getWatchId)
         .returns(true, WatchResponse::getCanceled)
         .returns(0L, WatchResponse::getCompactRevision);
-    assertThat(stream.next().getWatchId()).as("one answer only").isEqualTo(-1);
+    assertThat(stream.next().getWatchId()).as("only one response").isEqualTo(-1);
   }
 
   @Test

@@ -31,23 +31,24 @@ import org.jspecify.annotations.Nullable;
 /// Any thread.
 public final class AdminCalls implements AutoCloseable {
 
-  /// Most changes under way. Each call waits until its change is done.
+  /// The maximum number of changes in flight. Each call waits until its change is done.
   static final int MAX_CHANGES = 64;
 
-  /// Most reads under way. They have a bound of their own, so that operators can look at a cluster
-  /// however much is being changed.
+  /// The maximum number of reads in flight. Reads have their own limit, so that operators can
+  /// inspect a cluster however many changes are running.
   static final int MAX_READS = 256;
 
-  /// Most callers that wait for a snapshot. They share the few that are written.
+  /// The maximum number of callers that wait for a snapshot. They share the few that are written.
   static final int MAX_SNAPSHOTS = 16;
 
   /// Longest time a caller may wait for a snapshot.
   static final Duration LONGEST_SNAPSHOT = Duration.ofDays(1);
 
-  /// Most callers that watch the members.
+  /// The maximum number of callers that watch the members.
   static final int MAX_WATCHES = 256;
 
-  /// Most snapshots that are sent at a time. Each keeps its file open until it is sent.
+  /// The maximum number of snapshots that are sent at a time. Each keeps its file open until it is
+  /// sent.
   static final int MAX_SAVES = 4;
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -68,7 +69,7 @@ public final class AdminCalls implements AutoCloseable {
             MAX_WATCHES, "the members", admin::watchMembership, unused -> false, Optional::empty);
   }
 
-  /// Runs an operation that changes the cluster, and answers with its result or its failure.
+  /// Runs an operation that changes the cluster, and responds with its result or its failure.
   ///
   /// @param operation receives an admin with the deadline of the call
   public <R> void change(StreamObserver<R> caller, Function<Admin, R> operation) {
@@ -84,7 +85,7 @@ public final class AdminCalls implements AutoCloseable {
     // Not an interrupt, which would close files that the operation is using.
     Context.CancellableContext context = Context.ROOT.withCancellation();
     if (caller instanceof ServerCallStreamObserver<R> call) {
-      // Without a handler, answering a caller that has gone away would throw.
+      // Without a handler, responding to a caller that has gone away would throw.
       call.setOnCancelHandler(context::close);
     }
     Admin within = admin.withDeadline(timeLeft());
@@ -119,7 +120,7 @@ public final class AdminCalls implements AutoCloseable {
       return;
     }
     if (caller instanceof ServerCallStreamObserver<R> call) {
-      // The caller has gone, and its place is free for another one. The snapshot itself goes on.
+      // The caller has gone, and its place is free for another one. The snapshot itself continues.
       call.setOnCancelHandler(thread::interrupt);
     }
     thread.start();
@@ -134,7 +135,7 @@ public final class AdminCalls implements AutoCloseable {
   void save(StreamObserver<SaveSnapshotResponse> caller) {
     save(
         caller,
-        piece -> SaveSnapshotResponse.newBuilder().setPiece(piece).build(),
+        chunk -> SaveSnapshotResponse.newBuilder().setPiece(chunk).build(),
         (patient, out) -> {
           Snapshot snapshot = patient.saveSnapshot(out);
           return digest ->
@@ -161,18 +162,18 @@ public final class AdminCalls implements AutoCloseable {
 
   /// Sends a file, no faster than the caller reads it.
   ///
-  /// @param response makes the response with a piece
+  /// @param response builds the response that carries a chunk
   public <R> void save(
       StreamObserver<R> caller, Function<ByteString, R> response, Download<R> file) {
     ServerCallStreamObserver<R> call = Calls.serverSide(caller);
-    SnapshotOutputStream<R> pieces =
+    SnapshotOutputStream<R> chunks =
         new SnapshotOutputStream<>(call, options.maxDeadline(), response);
     start(
         caller,
         saves,
         () -> {
           try {
-            pieces.finish(file.writeTo(admin.withDeadline(LONGEST_SNAPSHOT), pieces));
+            chunks.finish(file.writeTo(admin.withDeadline(LONGEST_SNAPSHOT), chunks));
           } catch (IOException e) {
             caller.onError(Status.CANCELLED.withDescription(e.getMessage()).asRuntimeException());
           }
@@ -186,7 +187,7 @@ public final class AdminCalls implements AutoCloseable {
     }
   }
 
-  /// @return a thread to be started, or null if the caller was refused
+  /// @return a thread to be started, or null if the caller was rejected
   private <R> @Nullable Thread prepare(StreamObserver<R> caller, Semaphore permits, Runnable work) {
     if (!permits.tryAcquire()) {
       var tooMany =

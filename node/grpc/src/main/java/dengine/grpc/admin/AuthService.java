@@ -22,8 +22,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// The service `dengine.v1.Auth`: authenticates users, and lets administrators manage them.
 ///
-/// @param signIns those of the node, however users reach it
-public record AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenticator signIns)
+/// @param authenticator the node's authenticator, shared by all protocols through which users reach
+///     it
+public record AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenticator authenticator)
     implements AuthGrpc.AsyncService {
 
   @Override
@@ -49,7 +50,7 @@ public record AuthService(AdminCalls calls, CallerAware engine, PasswordAuthenti
     if (!rules.isEnabled()) {
       return CompletableFuture.completedFuture("");
     }
-    return signIns
+    return authenticator
         .authenticate(request.getUser(), request.getPassword().toCharArray(), origin, rules)
         .thenApply(who -> Token.issue(who, rules, Instant.now()));
   }

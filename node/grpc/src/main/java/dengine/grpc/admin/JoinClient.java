@@ -49,9 +49,9 @@ public final class JoinClient {
   private static final long FIRST_WAIT_MILLIS = 50;
   private static final int MAX_DOUBLINGS = 5;
 
-  /// Least time between two log lines. An operator who waits for a node to start needs to see soon
-  /// what keeps it, but not every attempt. A first failure is ordinary while a leader is elected or
-  /// another node joins; further ones are warnings.
+  /// The minimum time between two log lines. An operator who waits for a node to start needs to see
+  /// soon what keeps it, but not every attempt. A first failure is ordinary while a leader is
+  /// elected or another node joins; further ones are warnings.
   private static final long LOG_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /// Characters that end a line or change its layout.
@@ -96,7 +96,7 @@ public final class JoinClient {
   /// @param security protects the connections to them
   /// @param machine the name of the node's state machine; empty for the key-value store
   /// @throws InvalidRequestException if the cluster runs another kind of state machine
-  /// @throws ClusterUnavailableException if none answers in time; the message says why
+  /// @throws ClusterUnavailableException if none responds in time; the message says why
   public static Cluster find(
       List<String> seeds, PeerSecurity security, String machine, Duration timeout) {
     return new JoinClient(seeds, security, timeout)
@@ -112,9 +112,9 @@ public final class JoinClient {
   /// @param machine the name of its state machine; empty for the key-value store
   /// @param newest the highest cluster version that the node can run
   /// @return the members, with the new one
-  /// @throws InvalidRequestException if the cluster refuses the node for good
-  /// @throws MembershipChangeRefusedException if the cluster refuses because it would lose its
-  ///     quorum
+  /// @throws InvalidRequestException if the cluster rejects the node permanently
+  /// @throws MembershipChangeRefusedException if the cluster rejects the node because it would lose
+  ///     its quorum
   /// @throws ClusterUnavailableException if it did not succeed in time; the message says why. The
   ///     node may have become a member nevertheless, and joining again does no harm
   public static Cluster join(
@@ -159,15 +159,15 @@ public final class JoinClient {
   }
 
   private static Cluster ask(ManagedChannel channel, JoinRequest request, Deadline longest) {
-    JoinResponse answer =
+    JoinResponse response =
         ClusterManagementServiceGrpc.newBlockingStub(channel)
             .withDeadline(longest)
             .joinCluster(request);
-    if (!answer.getSuccess()) {
-      throw new InvalidRequestException(answer.getError());
+    if (!response.getSuccess()) {
+      throw new InvalidRequestException(response.getError());
     }
     return new Cluster(
-        answer.getClusterId(), answer.getLeaderId(), addresses(answer.getConfig().getNodesList()));
+        response.getClusterId(), response.getLeaderId(), addresses(response.getConfig().getNodesList()));
   }
 
   private static Map<Integer, String> addresses(List<NodeMeta> nodes) {
@@ -196,8 +196,8 @@ public final class JoinClient {
                 .build();
         long left = Math.min(LONGEST_CALL.toNanos(), deadline - System.nanoTime());
         return question.apply(channel, Deadline.after(left, TimeUnit.NANOSECONDS));
-      } catch (StatusRuntimeException refusal) {
-        handleRefusal(asked, refusal);
+      } catch (StatusRuntimeException rejection) {
+        handleRejection(asked, rejection);
       } finally {
         if (channel != null) {
           channel.shutdownNow();
@@ -207,10 +207,10 @@ public final class JoinClient {
   }
 
   /// Chooses the next member to ask, and waits before the next attempt.
-  private void handleRefusal(String asked, StatusRuntimeException refusal) {
+  private void handleRejection(String asked, StatusRuntimeException rejection) {
     attempts++;
-    Failure failure = failure(refusal);
-    String why = text(refusal.getStatus());
+    Failure failure = failure(rejection);
+    String why = text(rejection.getStatus());
     // An attempt that was cut short by the deadline says less than the one before it.
     if (lastFailure.isEmpty() || deadline - System.nanoTime() > 0) {
       lastFailure = asked + " said: " + why;
@@ -271,14 +271,14 @@ public final class JoinClient {
         Math.max(0, TimeUnit.NANOSECONDS.toSeconds(deadline - System.nanoTime())));
   }
 
-  private static Failure failure(StatusRuntimeException refusal) {
-    Metadata trailers = refusal.getTrailers();
+  private static Failure failure(StatusRuntimeException rejection) {
+    Metadata trailers = rejection.getTrailers();
     byte[] encoded = trailers == null ? null : trailers.get(WireError.FAILURE_TRAILER);
-    if (encoded == null && refusal.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
+    if (encoded == null && rejection.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
       return Failure.newBuilder()
           .setOutcome(Failure.Outcome.OUTCOME_REJECTED)
           .setCode(ErrorCode.INVALID_REQUEST)
-          .setMessage(String.valueOf(refusal.getStatus().getDescription()))
+          .setMessage(String.valueOf(rejection.getStatus().getDescription()))
           .build();
     }
     try {
@@ -289,8 +289,8 @@ public final class JoinClient {
   }
 
   private void pause() {
-    long most = FIRST_WAIT_MILLIS << Math.min(attempts, MAX_DOUBLINGS);
-    long wait = most / 2 + ThreadLocalRandom.current().nextLong(most / 2 + 1);
+    long maxWait = FIRST_WAIT_MILLIS << Math.min(attempts, MAX_DOUBLINGS);
+    long wait = maxWait / 2 + ThreadLocalRandom.current().nextLong(maxWait / 2 + 1);
     if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait) - deadline > 0) {
       throw new ClusterUnavailableException(
           "no member of the cluster accepted the join request; tried "

@@ -165,8 +165,8 @@ public record JoinRequests(
       return ClusterManagementServiceGrpc.newBlockingStub(channel)
           .withDeadlineAfter(admin.deadline().toNanos(), TimeUnit.NANOSECONDS)
           .joinCluster(request.toBuilder().setForwarded(true).build());
-    } catch (StatusRuntimeException refusal) {
-      throw refusal.getStatus().asRuntimeException(WireError.ownTrailers(refusal.getTrailers()));
+    } catch (StatusRuntimeException rejection) {
+      throw rejection.getStatus().asRuntimeException(WireError.ownTrailers(rejection.getTrailers()));
     } finally {
       channel.shutdownNow();
     }

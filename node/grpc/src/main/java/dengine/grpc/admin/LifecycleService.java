@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// `STOPPED` is never sent. It means that everything was released, and a node releases its
 /// connections first: peers elect sooner when they break, so they must not last until the log is
-/// synced and closed, which a broken disk may prevent for ever. A program that needs the data after
-/// the node must wait for its lock, or for the end of the process.
+/// synced and closed, which a broken disk may prevent indefinitely. An application that needs the
+/// data after the node must wait for its lock, or for the end of the process.
 public final class LifecycleService extends LifecycleImplBase implements AutoCloseable {
 
-  /// Most callers that watch this node.
+  /// The maximum number of callers that watch this node.
   static final int MAX_WATCHES = 1024;
 
   private static final long HEALTH_MILLIS = 500;
@@ -83,8 +83,8 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
     }
   }
 
-  /// Updates the health service. An update that is under way at the end must not follow the last
-  /// one: it could say that the node serves.
+  /// Updates the health service. An update that is still in progress at shutdown must not follow
+  /// the last one: it could say that the node serves.
   private static final class HealthUpdater {
     private final GrpcServer server;
     private final Lifecycle lifecycle;

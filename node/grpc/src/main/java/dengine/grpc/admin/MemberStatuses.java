@@ -24,22 +24,22 @@ import org.jspecify.annotations.Nullable;
 /// closed. Blocks; any thread.
 public final class MemberStatuses implements AutoCloseable {
 
-  /// What a member answered, or did not.
+  /// A member's response, or the lack of one.
   public sealed interface Report {
 
     /// The member that was asked.
     ClusterMember member();
   }
 
-  /// An answer.
-  public record Answered(ClusterMember member, StatusResponse status) implements Report {}
+  /// The member responded.
+  public record Responded(ClusterMember member, StatusResponse status) implements Report {}
 
-  /// No answer.
+  /// The member did not respond.
   ///
   /// @param reason why, for operators
   public record Silent(ClusterMember member, String reason) implements Report {}
 
-  private record Asked(ClusterMember member, ListenableFuture<StatusResponse> answer) {}
+  private record Asked(ClusterMember member, ListenableFuture<StatusResponse> response) {}
 
   private final Function<String, ManagedChannel> dial;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
@@ -52,7 +52,7 @@ public final class MemberStatuses implements AutoCloseable {
 
   /// Asks all members at once, as one of their peers, which needs no user.
   ///
-  /// @param patience longest wait for an answer
+  /// @param patience the maximum time to wait for a response
   public List<Report> ask(List<ClusterMember> members, Duration patience) {
     forgetAllBut(members);
     List<Report> reports = new ArrayList<>();
@@ -75,7 +75,7 @@ public final class MemberStatuses implements AutoCloseable {
 
   private Report report(Asked asked) {
     try {
-      return new Answered(asked.member(), asked.answer().get());
+      return new Responded(asked.member(), asked.response().get());
     } catch (ExecutionException failure) {
       // Its name may lead to another machine by now, which only a new connection finds out.
       forget(asked.member().address());
@@ -97,8 +97,8 @@ public final class MemberStatuses implements AutoCloseable {
 
   /// Looks names up without holding the lock: that may take long, and [#close] must not wait.
   private ManagedChannel channel(String address) {
-    ManagedChannel present = known(address);
-    return present == null ? keep(address, dial.apply(address)) : present;
+    ManagedChannel current = known(address);
+    return current == null ? keep(address, dial.apply(address)) : current;
   }
 
   private synchronized @Nullable ManagedChannel known(String address) {

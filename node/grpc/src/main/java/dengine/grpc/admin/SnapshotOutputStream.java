@@ -20,22 +20,22 @@ import java.util.function.Function;
 /// @param <R> a response of the call
 final class SnapshotOutputStream<R> extends OutputStream {
 
-  /// Bytes of a piece. gRPC buffers little more than one, so that a snapshot stays on disk until
-  /// the caller reads it.
-  static final int PIECE_BYTES = 128 << 10;
+  /// The size of a chunk in bytes. gRPC buffers little more than one chunk, so that a snapshot
+  /// stays on disk until the caller reads it.
+  static final int CHUNK_BYTES = 128 << 10;
 
   private final ServerCallStreamObserver<R> caller;
   private final Function<ByteString, R> response;
   private final long stallNanos;
   private final MessageDigest digest;
   private final Semaphore wakeUps = new Semaphore(0);
-  private byte[] piece = new byte[PIECE_BYTES];
+  private byte[] chunk = new byte[CHUNK_BYTES];
   private int filled;
 
   /// Must be created while the call's handler runs: only then handlers may be set.
   ///
   /// @param stall longest time in which the caller may read nothing
-  /// @param response makes the response with a piece
+  /// @param response builds the response that carries a chunk
   SnapshotOutputStream(
       ServerCallStreamObserver<R> caller, Duration stall, Function<ByteString, R> response) {
     this.caller = caller;
@@ -63,11 +63,11 @@ final class SnapshotOutputStream<R> extends OutputStream {
   public void write(byte[] bytes, int offset, int length) throws IOException {
     int done = 0;
     while (done < length) {
-      int part = Math.min(length - done, piece.length - filled);
-      System.arraycopy(bytes, offset + done, piece, filled, part);
+      int part = Math.min(length - done, chunk.length - filled);
+      System.arraycopy(bytes, offset + done, chunk, filled, part);
       filled += part;
       done += part;
-      if (filled == piece.length) {
+      if (filled == chunk.length) {
         send();
       }
     }
@@ -75,27 +75,27 @@ final class SnapshotOutputStream<R> extends OutputStream {
 
   /// Ends the call after the last byte.
   ///
-  /// @param last makes the last response with the SHA-256 of all pieces
+  /// @param last makes the last response with the SHA-256 of all chunks
   void finish(Function<ByteString, R> last) throws IOException {
     if (filled > 0) {
       send();
     }
-    awaitRoom();
+    awaitCapacity();
     caller.onNext(last.apply(UnsafeByteOperations.unsafeWrap(digest.digest())));
     caller.onCompleted();
   }
 
   private void send() throws IOException {
-    awaitRoom();
-    byte[] full = filled == piece.length ? piece : Arrays.copyOf(piece, filled);
+    awaitCapacity();
+    byte[] full = filled == chunk.length ? chunk : Arrays.copyOf(chunk, filled);
     digest.update(full);
     caller.onNext(response.apply(UnsafeByteOperations.unsafeWrap(full)));
     // The array belongs to the network now.
-    piece = new byte[PIECE_BYTES];
+    chunk = new byte[CHUNK_BYTES];
     filled = 0;
   }
 
-  private void awaitRoom() throws IOException {
+  private void awaitCapacity() throws IOException {
     long start = System.nanoTime();
     wakeUps.drainPermits();
     while (!caller.isReady()) {

@@ -26,7 +26,7 @@ final class StateFeed<S> implements AutoCloseable {
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  private final int most;
+  private final int maxCallers;
   private final String what;
   private final Function<Consumer<S>, Admin.Watching> source;
   private final Predicate<S> last;
@@ -35,33 +35,33 @@ final class StateFeed<S> implements AutoCloseable {
   private final Set<Stream<?>> open = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  /// @param most number of callers at a time
+  /// @param maxCallers the maximum number of concurrent callers
   /// @param what name of the state, for error messages
   /// @param source subscribes to the state; may block
   /// @param last whether a state is the last one; the call ends after it
   /// @param lastState the last state for callers when the services are closed before that, if any
   StateFeed(
-      int most,
+      int maxCallers,
       String what,
       Function<Consumer<S>, Admin.Watching> source,
       Predicate<S> last,
       Supplier<Optional<S>> lastState) {
-    this.most = most;
+    this.maxCallers = maxCallers;
     this.what = what;
     this.source = source;
     this.last = last;
     this.lastState = lastState;
-    this.free = new Semaphore(most);
+    this.free = new Semaphore(maxCallers);
   }
 
-  /// Streams the present state and every change of it, until either side ends the call.
+  /// Streams the current state and every change of it, until either side ends the call.
   <R> void open(StreamObserver<R> caller, Function<S, R> body) {
     ServerCallStreamObserver<R> call = Calls.serverSide(caller);
     if (!free.tryAcquire()) {
       caller.onError(
           WireError.of(
                   new RateLimitedException(
-                      "too many watchers: " + most + " callers are already watching " + what,
+                      "too many watchers: " + maxCallers + " callers are already watching " + what,
                       RETRY_AFTER))
               .asDetailedStatus());
       return;
@@ -84,11 +84,11 @@ final class StateFeed<S> implements AutoCloseable {
   /// The stream of one caller. States that the caller does not read yet wait here; when there are
   /// too many, only the newest is kept.
   ///
-  /// The engine reports states on one thread, and the network on another that there is room. The
-  /// lock is held only while waiting states are handed over.
+  /// The engine reports states on one thread, and the network reports on another that it can send
+  /// again. The lock is held only while waiting states are handed over.
   private final class Stream<R> {
 
-    /// Most states that wait for one caller.
+    /// The maximum number of states that wait for one caller.
     static final int MAX_WAITING = 64;
 
     private final ServerCallStreamObserver<R> caller;

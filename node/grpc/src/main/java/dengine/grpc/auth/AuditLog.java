@@ -21,10 +21,10 @@ public final class AuditLog {
     return LOGGER.isLoggable(System.Logger.Level.DEBUG);
   }
 
-  /// Writes down a call that was refused before it reached a service.
+  /// Records a call that was rejected before it reached a service.
   ///
-  /// @param user empty if the caller has not signed in
-  public static void refused(String user, String origin, String call) {
+  /// @param user empty if the caller has not authenticated
+  public static void rejected(String user, String origin, String call) {
     if (isOn()) {
       write(new Caller(user, 0), origin, call, "-", "PermissionDenied");
     }
@@ -32,7 +32,7 @@ public final class AuditLog {
 
   /// Writes one line.
   ///
-  /// @param result `ok`, or why it was refused
+  /// @param result `ok`, or why it was rejected
   public static void write(Caller caller, String origin, String call, String what, String result) {
     // As one text: with arguments, logging libraries look for places in it where others would go.
     LOGGER.log(

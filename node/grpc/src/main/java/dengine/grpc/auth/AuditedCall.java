@@ -43,7 +43,7 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   /// Wraps a service so that the lines say what is asked of it. This has to be where requests are
-  /// parsed, behind everything that refuses calls.
+  /// parsed, behind everything that rejects calls.
   public static ServerServiceDefinition around(ServerServiceDefinition service) {
     return ServerInterceptors.intercept(
         service,
@@ -83,9 +83,9 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   static String subject(Object request) {
     return switch (request) {
       // Anyone may send one, of any length.
-      case SignInRequest signIn ->
+      case SignInRequest login ->
           AuditLog.quoted(
-              signIn.getUser().substring(0, Math.min(LONGEST_NAME, signIn.getUser().length())));
+              login.getUser().substring(0, Math.min(LONGEST_NAME, login.getUser().length())));
       case ChangeUsersRequest change -> text(withoutPassword(change));
       case ChangeMembersRequest change -> text(change);
       case TransferLeadershipRequest transfer -> text(transfer);

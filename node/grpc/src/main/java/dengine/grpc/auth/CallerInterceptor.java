@@ -62,7 +62,7 @@ public final class CallerInterceptor implements ServerInterceptor {
     return engine == null ? AccessRules.NONE : engine.rules();
   }
 
-  /// Who makes the call that is being handled; nobody while users do not have to sign in.
+  /// The caller of the call that is being handled; nobody while authentication is disabled.
   public static Caller ofThisCall() {
     Caller caller = CALLER.get();
     return caller == null ? Caller.NOBODY : caller;
@@ -80,7 +80,7 @@ public final class CallerInterceptor implements ServerInterceptor {
     }
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (!trust.isAdmitted(session)) {
-      AuditLog.refused(
+      AuditLog.rejected(
           "",
           RemoteAddressInterceptor.host(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
           call.getMethodDescriptor().getFullMethodName());
@@ -105,7 +105,7 @@ public final class CallerInterceptor implements ServerInterceptor {
   /// Nodes and operators ask for these before there is a leader, and learn no data by them.
   private static boolean isForFindingTheCluster(ServerCall<?, ?> call) {
     return MethodPermission.of(call.getMethodDescriptor().getFullMethodName())
-        .filter(right -> right.peers() && !right.isForAdministrators())
+        .filter(permission -> permission.peers() && !permission.isForAdministrators())
         .isPresent();
   }
 
@@ -114,8 +114,8 @@ public final class CallerInterceptor implements ServerInterceptor {
     AccessRules now = rules();
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     String method = call.getMethodDescriptor().getFullMethodName();
-    Optional<MethodPermission> right = MethodPermission.of(method);
-    if (right.filter(MethodPermission::isForAdministrators).isPresent()) {
+    Optional<MethodPermission> permission = MethodPermission.of(method);
+    if (permission.filter(MethodPermission::isForAdministrators).isPresent()) {
       if (engine == null && !trust.isPeer(session)) {
         return Calls.reject(
             call,
@@ -127,7 +127,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             call, Status.UNAVAILABLE.withDescription("the node has just been elected; try again"));
       }
       // A node that joins gets all data, so with TLS that takes a node's certificate in any case.
-      if (!now.isEnabled() && right.get().peers() && !trust.isPeer(session)) {
+      if (!now.isEnabled() && permission.get().peers() && !trust.isPeer(session)) {
         return Calls.reject(
             call,
             Status.PERMISSION_DENIED.withDescription("only cluster nodes may call this method"));
@@ -138,20 +138,20 @@ public final class CallerInterceptor implements ServerInterceptor {
     }
     Caller caller = caller(headers, session, now);
     boolean permitted =
-        right
+        permission
             .filter(one -> one.permits(now, caller) || (one.peers() && trust.isPeer(session)))
             .isPresent();
     if (!permitted) {
-      String purpose = right.map(one -> one.purpose(now)).orElse("call " + method);
+      String purpose = permission.map(one -> one.purpose(now)).orElse("call " + method);
       return end(call, now.denial(caller, purpose));
     }
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
   }
 
   private static <Q> ServerCall.Listener<Q> end(ServerCall<Q, ?> call, DEngineException why) {
-    StatusRuntimeException refusal = WireError.of(why).asDetailedStatus();
-    Metadata trailers = refusal.getTrailers();
-    call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
+    StatusRuntimeException rejection = WireError.of(why).asDetailedStatus();
+    Metadata trailers = rejection.getTrailers();
+    call.close(rejection.getStatus(), trailers == null ? new Metadata() : trailers);
     return new ServerCall.Listener<>() {};
   }
 

@@ -10,10 +10,10 @@ public interface ConnectionTrust {
   /// Whether a node of the cluster has opened the connection. Without TLS, anyone may be one.
   boolean isPeer(@Nullable SSLSession session);
 
-  /// Whether its certificate comes from the clients' authority, and so names a user.
+  /// Whether its certificate was issued by the client CA, and so names a user.
   boolean isClient(@Nullable SSLSession session);
 
-  /// Whether it may make calls at all. The handshake lets in whoever the authority of peers has
-  /// signed, which may be a whole company.
+  /// Whether it may make calls at all. The handshake admits any certificate that the peer CA has
+  /// signed, which may cover a whole company.
   boolean isAdmitted(@Nullable SSLSession session);
 }

@@ -21,12 +21,13 @@ public final class HttpCallers {
   private static final String BASIC = "Basic ";
 
   private final Supplier<AccessRules> rules;
-  private final PasswordAuthenticator signIns;
+  private final PasswordAuthenticator authenticator;
 
-  /// @param signIns those of the node, so that guesses over HTTP and gRPC count together
-  public HttpCallers(Supplier<AccessRules> rules, PasswordAuthenticator signIns) {
+  /// @param authenticator the node's authenticator, so that guesses over HTTP and gRPC count
+  ///     together
+  public HttpCallers(Supplier<AccessRules> rules, PasswordAuthenticator authenticator) {
     this.rules = rules;
-    this.signIns = signIns;
+    this.authenticator = authenticator;
   }
 
   /// The rules of this moment.
@@ -34,7 +35,7 @@ public final class HttpCallers {
     return rules.get();
   }
 
-  /// Who asks; [Caller#NOBODY] without a sign-in. May take a tenth of a second.
+  /// Identifies the caller; [Caller#NOBODY] without authentication. May take a tenth of a second.
   ///
   /// @param authorization the header of that name
   /// @param origin where the request comes from
@@ -46,12 +47,12 @@ public final class HttpCallers {
     if (token.isPresent()) {
       Optional<Caller> caller = Token.verify(token.get(), now, Instant.now());
       if (caller.isEmpty()) {
-        AuditLog.refused("", origin, "http-sign-in");
+        AuditLog.rejected("", origin, "http-sign-in");
       }
       return caller.orElse(Caller.NOBODY);
     }
     return header.regionMatches(true, 0, BASIC, 0, BASIC.length())
-        ? signIn(header.substring(BASIC.length()).strip(), origin, now)
+        ? authenticateBasic(header.substring(BASIC.length()).strip(), origin, now)
         : Caller.NOBODY;
   }
 
@@ -72,12 +73,12 @@ public final class HttpCallers {
       return now.mayMonitor(caller)
           ? Optional.empty()
           : Optional.of(String.valueOf(now.denial(caller, "see metrics").getMessage()));
-    } catch (DEngineException refused) {
-      return Optional.of(String.valueOf(refused.getMessage()));
+    } catch (DEngineException rejected) {
+      return Optional.of(String.valueOf(rejected.getMessage()));
     }
   }
 
-  private Caller signIn(String encoded, String origin, AccessRules now) {
+  private Caller authenticateBasic(String encoded, String origin, AccessRules now) {
     String pair;
     try {
       pair = new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
@@ -90,14 +91,14 @@ public final class HttpCallers {
     }
     String user = pair.substring(0, colon);
     try {
-      return signIns.signIn(user, pair.substring(colon + 1).toCharArray(), origin, now);
-    } catch (PermissionDeniedException | RateLimitedException refused) {
+      return authenticator.authenticateBlocking(user, pair.substring(colon + 1).toCharArray(), origin, now);
+    } catch (PermissionDeniedException | RateLimitedException rejected) {
       if (AuditLog.isOn()) {
-        String result = refused.getClass().getSimpleName().replace("Exception", "");
+        String result = rejected.getClass().getSimpleName().replace("Exception", "");
         String who = AuditedCall.subject(SignInRequest.newBuilder().setUser(user).build());
         AuditLog.write(Caller.NOBODY, origin, "http-sign-in", who, result);
       }
-      throw refused;
+      throw rejected;
     }
   }
 }

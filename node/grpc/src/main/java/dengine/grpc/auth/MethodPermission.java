@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// checked where the keys are read and written.
 ///
 /// @param level the least that a user needs
-/// @param peers whether nodes of the cluster may call it as well, who are no users
+/// @param peers whether nodes of the cluster, which are not users, may call it as well
 public record MethodPermission(Level level, boolean peers) {
 
   /// What a caller has to be.
@@ -84,7 +84,8 @@ public record MethodPermission(Level level, boolean peers) {
     put(level, false, methods);
   }
 
-  /// The right of a method; empty for one that nobody has thought of, which a test finds.
+  /// The permission that a method requires. Empty if the method was overlooked, which a test
+  /// detects.
   public static Optional<MethodPermission> of(String fullMethodName) {
     return Optional.ofNullable(ALL.get(fullMethodName));
   }

@@ -60,7 +60,7 @@ public final class PasswordAuthenticator {
   private static final String DIGEST = "HmacSHA256";
 
   /// @param count of wrong passwords in a row
-  /// @param until when further ones are refused
+  /// @param until the time until which further attempts are rejected
   private record Failures(int count, long until) {}
 
   private record Login(
@@ -91,8 +91,8 @@ public final class PasswordAuthenticator {
   private final SequencedMap<String, Failures> failures = new LinkedHashMap<>();
 
   /// Browsers and metric scrapers send their password with every request, and checking it takes a
-  /// tenth of a second. So those that were right are known for a while: by a digest with a secret
-  /// of this process, with the generation of the account.
+  /// tenth of a second. Correct passwords are therefore cached for a while. The key is a digest
+  /// made with a secret of this process, and the value is the generation of the account.
   private final SequencedMap<String, Long> known = new LinkedHashMap<>();
 
   private final byte[] secret = new byte[32];
@@ -108,7 +108,7 @@ public final class PasswordAuthenticator {
   }
 
   /// Like [#authenticate], but waits for the result and throws its failure.
-  public Caller signIn(String user, char[] password, String origin, AccessRules rules) {
+  public Caller authenticateBlocking(String user, char[] password, String origin, AccessRules rules) {
     try {
       return authenticate(user, password, origin, rules).join();
     } catch (CompletionException failed) {
@@ -129,7 +129,7 @@ public final class PasswordAuthenticator {
     Login login = new Login(user, password, origin, rules, new CompletableFuture<>());
     boolean isKnown = isKnown(digest(user, password), rules.account(user));
     try {
-      refuseWhilePaused(login);
+      rejectWhilePaused(login);
       synchronized (queues) {
         // Only an address's first login may skip the queue. Otherwise it could test many guesses
         // before the first of them has counted as a failure. While the queue is full, no failure
@@ -180,7 +180,7 @@ public final class PasswordAuthenticator {
   }
 
   private Caller check(Login login) {
-    refuseWhilePaused(login); // the logins before it may have failed
+    rejectWhilePaused(login); // the logins before it may have failed
     Optional<Account> account = login.rules.account(login.user);
     PasswordHash hash = account.flatMap(Account::password).orElseGet(PasswordHash::ofNobody);
     String digest = digest(login.user, login.password);
@@ -230,12 +230,12 @@ public final class PasswordAuthenticator {
     }
   }
 
-  private void refuseWhilePaused(Login login) {
-    refuseWhilePaused(login.who());
-    refuseWhilePaused(login.origin);
+  private void rejectWhilePaused(Login login) {
+    rejectWhilePaused(login.who());
+    rejectWhilePaused(login.origin);
   }
 
-  private void refuseWhilePaused(String who) {
+  private void rejectWhilePaused(String who) {
     synchronized (failures) {
       Failures known = failures.get(who);
       long left = known == null ? 0 : known.until - nanoTime.getAsLong();

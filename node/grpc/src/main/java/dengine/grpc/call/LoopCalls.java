@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
 /// one task and flushed together.
 final class LoopCalls {
 
-  /// So many answers are written at a time. Then the loop looks at its sockets.
-  private static final int MAX_ANSWERS = 256;
+  /// The maximum number of responses written in one batch. After that, the loop polls its sockets.
+  private static final int MAX_RESPONSES = 256;
 
   private final EventExecutor loop;
 
   /// Owned by the event loop.
   private List<Runnable> starting = new ArrayList<>();
 
-  private final Queue<Runnable> answers = new ConcurrentLinkedQueue<>();
-  private final EventLoopTask answering;
+  private final Queue<Runnable> responses = new ConcurrentLinkedQueue<>();
+  private final EventLoopTask responding;
 
   private LoopCalls(EventExecutor loop) {
     this.loop = loop;
-    this.answering = new EventLoopTask(loop, this::answerAll);
+    this.responding = new EventLoopTask(loop, this::respondAll);
   }
 
   /// The calls of the event loop whose thread this is; null on any other thread.
@@ -61,20 +61,20 @@ final class LoopCalls {
     operations.forEach(Runnable::run);
   }
 
-  /// Answers a call soon. Any thread.
-  void answer(Runnable answer) {
-    answers.add(answer);
-    answering.request();
+  /// Schedules the response to a call. Any thread.
+  void respond(Runnable response) {
+    responses.add(response);
+    responding.request();
   }
 
-  private void answerAll() {
-    for (int i = 0; i < MAX_ANSWERS; i++) {
-      Runnable next = answers.poll();
+  private void respondAll() {
+    for (int i = 0; i < MAX_RESPONSES; i++) {
+      Runnable next = responses.poll();
       if (next == null) {
         return;
       }
       next.run();
     }
-    answering.request();
+    responding.request();
   }
 }

@@ -12,8 +12,8 @@ import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
 
 /// Reports a request that cannot be parsed with the status that the marshaller threw. gRPC parses
-/// where it expects no failure: it would log each one with a stack trace, and answer `UNKNOWN`. So
-/// gRPC passes the bytes through, and they are parsed here.
+/// where it expects no failure: it would log each one with a stack trace, and respond with
+/// `UNKNOWN`. So gRPC passes the bytes through, and they are parsed here.
 public final class ParseErrorInterceptor implements ServerInterceptor {
 
   /// Passes messages through unparsed.
@@ -41,8 +41,8 @@ public final class ParseErrorInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    ServerCall<Q, R> refusable = new CloseOnceCall<>(call);
-    return new Requests<>(refusable, next.startCall(refusable, headers));
+    ServerCall<Q, R> rejectable = new CloseOnceCall<>(call);
+    return new Requests<>(rejectable, next.startCall(rejectable, headers));
   }
 
   /// Delivers the requests of one call, until one cannot be parsed.

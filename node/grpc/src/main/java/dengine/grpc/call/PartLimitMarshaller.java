@@ -111,18 +111,18 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
   ///
   /// @throws io.grpc.StatusRuntimeException if it has too many
   public static void requireFewParts(byte[] message, Descriptor type) {
-    int most = FREE_PARTS + message.length / BYTES_PER_PART;
+    int maxParts = FREE_PARTS + message.length / BYTES_PER_PART;
     int parts;
     try {
-      parts = parts(CodedInputStream.newInstance(message), type, most);
+      parts = parts(CodedInputStream.newInstance(message), type, maxParts);
     } catch (IOException e) {
       return; // The parser fails at the same place, with a better message.
     }
-    if (parts > most) {
+    if (parts > maxParts) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription(
               "a request of %d bytes has more than %d parts: split it"
-                  .formatted(message.length, most))
+                  .formatted(message.length, maxParts))
           .asRuntimeException();
     }
   }
@@ -135,10 +135,10 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
             && !(field.isPackable() && wire == WireFormat.WIRETYPE_LENGTH_DELIMITED));
   }
 
-  /// Counts parts, until there are more than `most`.
-  private static int parts(CodedInputStream in, Descriptor type, int most) throws IOException {
+  /// Counts parts, until there are more than `maxParts`.
+  private static int parts(CodedInputStream in, Descriptor type, int maxParts) throws IOException {
     int parts = 0;
-    for (int tag = in.readTag(); tag != 0 && parts <= most; tag = in.readTag()) {
+    for (int tag = in.readTag(); tag != 0 && parts <= maxParts; tag = in.readTag()) {
       FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
       int wire = WireFormat.getTagWireType(tag);
       if (wire == WireFormat.WIRETYPE_START_GROUP) {
@@ -152,8 +152,8 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
       }
       if (field != null && inner) {
         int limit = in.pushLimit(in.readRawVarint32());
-        int inside = parts(in, field.getMessageType(), most - parts);
-        if (inside > most - parts) {
+        int inside = parts(in, field.getMessageType(), maxParts - parts);
+        if (inside > maxParts - parts) {
           return Integer.MAX_VALUE;
         }
         parts += inside;

@@ -21,8 +21,8 @@ public final class ProtoValues {
   public static Scan scan(
       ByteString prefix, Optional<ByteString> from, int limit, ReadPolicy policy) {
     // Numbers on the wire are unsigned: one that does not fit into an int exceeds every limit.
-    int most = limit == 0 ? Scan.MAX_LIMIT : limit < 0 ? Integer.MAX_VALUE : limit;
-    return new Scan(bytes(prefix), from.map(ProtoValues::bytes), most, policy);
+    int max = limit == 0 ? Scan.MAX_LIMIT : limit < 0 ? Integer.MAX_VALUE : limit;
+    return new Scan(bytes(prefix), from.map(ProtoValues::bytes), max, policy);
   }
 
   /// Checks a revision.

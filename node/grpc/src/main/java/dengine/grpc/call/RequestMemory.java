@@ -24,7 +24,7 @@ public final class RequestMemory {
   private static final int LITTLE_OWN = 16 << 10;
   private static final int LITTLE_MORE = 64 << 10;
 
-  /// Counting the buffers takes microseconds, so an answer is used for a while.
+  /// Measuring the buffers takes microseconds, so the result is cached for a while.
   private static final long VALID_NANOS = 1_000_000;
 
   private final AtomicLong held = new AtomicLong();
@@ -32,8 +32,8 @@ public final class RequestMemory {
   private final Map<@Nullable SocketAddress, Unread> unread = new HashMap<>();
   private final AtomicBoolean shortage = new AtomicBoolean();
   private final Semaphore spareWrites = new Semaphore(2);
-  private final long mostHeld;
-  private final long mostBuffered;
+  private final long maxHeld;
+  private final long maxBuffered;
   private final long maxEventBytes;
 
   /// Netty's buffer pool belongs to the whole JVM, so its use is not compared with one budget.
@@ -61,8 +61,8 @@ public final class RequestMemory {
   /// @param buffers this node's network buffers
   /// @param allBuffers the network buffers of the whole JVM
   public RequestMemory(long heap, long buffers, long allBuffers) {
-    this.mostHeld = MemoryShare.REQUESTS.of(heap);
-    this.mostBuffered = MemoryShare.ARRIVING_REQUESTS.of(buffers);
+    this.maxHeld = MemoryShare.REQUESTS.of(heap);
+    this.maxBuffered = MemoryShare.ARRIVING_REQUESTS.of(buffers);
     this.maxEventBytes = MemoryShare.EVENTS_IN_FLIGHT.of(buffers);
     this.maxPooledBytes = MemoryShare.ARRIVING_REQUESTS.of(allBuffers);
   }
@@ -72,17 +72,17 @@ public final class RequestMemory {
     return maxEventBytes;
   }
 
-  /// Counts bytes of requests and answers; negative ones when they are done.
+  /// Counts bytes of requests and responses. Pass a negative number when they are done.
   public void hold(long bytes) {
     held.addAndGet(bytes);
   }
 
   /// The bytes that all clients share.
   public long limit() {
-    return mostHeld;
+    return maxHeld;
   }
 
-  /// Bytes of requests and answers under way.
+  /// Bytes of requests and responses in flight.
   public long held() {
     return held.get();
   }
@@ -93,19 +93,20 @@ public final class RequestMemory {
     processed.addAndGet(bytes);
   }
 
-  /// Whether a client that already has this much processed may start more. The less is left, the
-  /// less each may have. A client that asks for little at a time is always served: those that do
-  /// not read their answers must not keep it from the others.
+  /// Whether a client that already has `own` bytes being processed may start more. The less memory
+  /// is left, the less each client may have. A client that asks for little at a time is always
+  /// served: clients that do not read their responses must not starve the others.
   public boolean hasRoomBeside(long own, long more) {
-    boolean room = own < mostHeld - processed.get() || (own < LITTLE_OWN && more <= LITTLE_MORE);
-    if (!room && own < LITTLE_OWN) {
+    boolean fits = own < maxHeld - processed.get() || (own < LITTLE_OWN && more <= LITTLE_MORE);
+    if (!fits && own < LITTLE_OWN) {
       shortage.set(true);
     }
-    return room;
+    return fits;
   }
 
-  /// Takes one of a few places for writes that found no room: answers can keep the memory for long,
-  /// while a write ends by itself. [#spareWriteEnded] gives it back.
+  /// Takes one of a few spare slots for writes that found no free memory. Unread responses can hold
+  /// memory for a long time, whereas a write completes without the client's help.
+  /// [#spareWriteEnded] returns the slot.
   public boolean takeSpareWrite() {
     return spareWrites.tryAcquire();
   }
@@ -117,21 +118,21 @@ public final class RequestMemory {
 
   /// Whether nothing more may arrive until some of what waits here has started.
   public boolean isFull() {
-    return held.get() - processed.get() > mostHeld;
+    return held.get() - processed.get() > maxHeld;
   }
 
-  /// Whether a client that had nothing yet has found no room since this was last asked.
+  /// Whether a client that held nothing yet has found no free memory since the last call.
   public boolean takeShortage() {
     return shortage.getAndSet(false);
   }
 
   /// Whether results are so far beyond what was expected of them that no large one may be kept.
   public boolean isOverdrawn() {
-    return processed.get() > 2 * mostHeld;
+    return processed.get() > 2 * maxHeld;
   }
 
-  /// Counts answers of a connection, which are held and processed too, until its client has read
-  /// them; negative bytes then.
+  /// Counts a connection's responses, as both held and processed, until its client has read them.
+  /// Pass a negative number at that point.
   public void countUnread(@Nullable SocketAddress connection, long bytes) {
     hold(bytes);
     process(bytes);
@@ -147,30 +148,30 @@ public final class RequestMemory {
     }
   }
 
-  /// Bytes of answers that the client of this connection has not read yet.
+  /// Bytes of responses that the client of this connection has not read yet.
   public long unread(@Nullable SocketAddress connection) {
     synchronized (unread) {
-      Unread answers = unread.get(connection);
-      return answers == null ? 0 : answers.bytes;
+      Unread responses = unread.get(connection);
+      return responses == null ? 0 : responses.bytes;
     }
   }
 
-  /// Whether answers wait for this connection, and its client has read none for too long.
+  /// Whether responses wait for this connection, and its client has read none for too long.
   ///
   /// @param nanos what it gets for each [#SLOWEST_BYTES]
   public boolean isOverdue(SocketAddress connection, long nanos) {
     synchronized (unread) {
-      Unread answers = unread.get(connection);
-      return answers != null
-          && System.nanoTime() - answers.since > nanos * Math.ceilDiv(answers.bytes, SLOWEST_BYTES);
+      Unread responses = unread.get(connection);
+      return responses != null
+          && System.nanoTime() - responses.since > nanos * Math.ceilDiv(responses.bytes, SLOWEST_BYTES);
     }
   }
 
   private record Unread(long bytes, long since) {}
 
-  /// Most bytes of requests that have begun to arrive.
+  /// The maximum total size of requests that have begun to arrive.
   public long mostArriving() {
-    return mostBuffered;
+    return maxBuffered;
   }
 
   /// Whether half of all network buffers are in use, for whatever.

@@ -11,12 +11,12 @@ import java.time.Duration;
 /// @param defaultDeadline timeout of a call without a deadline
 /// @param maxDeadline longest timeout of any call, whatever its deadline, except for taking a
 ///     snapshot; also the longest time in which the receiver of a snapshot may read nothing
-/// @param maxInFlight most commands of one session that are being processed or whose replies wait
-///     to be read
-/// @param maxInFlightBytes most bytes of those commands and replies; beyond it no further command
-///     starts
-/// @param maxValueBytes most bytes of a value that the store accepts, sent to clients; 0 if they
-///     are not to know it
+/// @param maxInFlight the maximum number of commands of one session that are being processed or
+///     whose replies wait to be read
+/// @param maxInFlightBytes the maximum size in bytes of those commands and replies; beyond it no
+///     further command starts
+/// @param maxValueBytes the maximum size in bytes of a value that the store accepts, sent to
+///     clients; 0 if the limit is not disclosed to them
 public record ServiceOptions(
     ReadPolicy defaultPolicy,
     boolean allowClientOverride,

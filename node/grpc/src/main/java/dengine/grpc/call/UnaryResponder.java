@@ -28,10 +28,10 @@ public final class UnaryResponder {
     this.ofThisLoop = ThreadLocal.withInitial(() -> LoopCalls.ofThisThread(network));
   }
 
-  /// Starts an operation, and answers with its result.
+  /// Starts an operation, and responds with its result.
   ///
   /// @param failed ends the call after a failure, in the form that the caller's protocol has for it
-  public <T, R> void answer(
+  public <T, R> void respond(
       StreamObserver<R> caller,
       Supplier<CompletableFuture<T>> operation,
       Function<T, R> body,
@@ -50,7 +50,7 @@ public final class UnaryResponder {
     if (calls == null) {
       run(counted, finish, network);
     } else {
-      calls.start(() -> run(counted, finish, calls::answer));
+      calls.start(() -> run(counted, finish, calls::respond));
     }
   }
 
@@ -60,7 +60,7 @@ public final class UnaryResponder {
       ServerCallStreamObserver<?> call, Supplier<CompletableFuture<T>> operation) {
     UnreadAnswers.Charge charge = unread.new Charge(RemoteAddressInterceptor.ofThisCall());
     Runnable release = charge::release;
-    // Without a handler, answering a caller that has gone away would also throw.
+    // Without a handler, responding to a caller that has gone away would also throw.
     call.setOnCancelHandler(release);
     call.setOnCloseHandler(release);
     return () -> {
@@ -85,11 +85,11 @@ public final class UnaryResponder {
   private static <T> void run(
       Supplier<CompletableFuture<T>> operation,
       BiConsumer<T, @Nullable Throwable> finish,
-      Executor answers) {
+      Executor responseExecutor) {
     CompletableFuture<T> future = start(operation);
-    // The call was answered by then: the future that follows is not needed.
+    // The response has been sent by then, so the resulting future is not needed.
     CompletableFuture<T> unused =
-        future.isDone() ? future.whenComplete(finish) : future.whenCompleteAsync(finish, answers);
+        future.isDone() ? future.whenComplete(finish) : future.whenCompleteAsync(finish, responseExecutor);
   }
 
   /// Starts an operation. An exception thrown at once counts as a failed future.

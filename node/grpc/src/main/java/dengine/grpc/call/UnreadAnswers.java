@@ -9,7 +9,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the results of unary calls against the [RequestMemory], from when they exist until their
-/// calls are over. A small request may have a large answer, so a client that asks faster than it
+/// calls are over. A small request may have a large response, so a client that asks faster than it
 /// reads would otherwise fill the server's memory.
 ///
 /// Any thread. The lock orders a result with the end of its call; small results do not take it.
@@ -40,7 +40,7 @@ public final class UnreadAnswers {
 
     /// Counts the result of the call.
     ///
-    /// @return the failure to answer with instead, if there is no room for it
+    /// @return the failure to respond with instead, if there is not enough memory for the result
     @Nullable RuntimeException take(@Nullable Object result) {
       long size = ResultSize.of(result);
       if (size <= SMALL_BYTES) {
@@ -52,14 +52,14 @@ public final class UnreadAnswers {
         if (released || !memory.hasRoomBeside(own, size)) {
           boolean read =
               result instanceof Values || result instanceof Page || result instanceof RangeResult;
-          return refusal(read, size, own, memory);
+          return outOfMemory(read, size, own, memory);
         }
         count(size);
         return null;
       }
     }
 
-    /// The answer has left, or its caller has.
+    /// The response was sent, or its caller has gone away.
     void release() {
       released = true;
       if (large) {
@@ -75,9 +75,9 @@ public final class UnreadAnswers {
     }
   }
 
-  /// What a caller gets instead of an answer for which there is no room. Only a read may be called
-  /// rejected: anything else has taken effect.
-  public static RuntimeException refusal(boolean read, long size, long own, RequestMemory memory) {
+  /// The failure that a caller gets when there is not enough memory for its response. Only a read
+  /// may be reported as rejected: anything else has taken effect.
+  public static RuntimeException outOfMemory(boolean read, long size, long own, RequestMemory memory) {
     String why =
         ("not enough memory for a response of %d bytes: %d bytes are unread on"
                 + " this connection, and all clients share %d bytes of the memory budget;"

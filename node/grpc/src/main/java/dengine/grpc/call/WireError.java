@@ -160,7 +160,7 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
     return status.toStatus().withDescription(failure.getMessage()).asRuntimeException(trailers());
   }
 
-  /// The trailers of another node's answer that may be passed on. The others belong to its
+  /// The trailers of another node's response that may be passed on. The others belong to its
   /// connection.
   public static Metadata ownTrailers(@Nullable Metadata trailers) {
     Metadata own = new Metadata();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// runs on the connection's event loop. The response is buffered until the call is closed.
 public final class DirectCall<Q, R> extends ServerCall<Q, R> {
 
-  /// When the caller of the present call gives up. Not gRPC's own, which would take a timer for
+  /// When the caller of the current call gives up. Not gRPC's own, which would take a timer for
   /// each call.
   public static final Context.Key<Deadline> DEADLINE = Context.key("dengine-deadline");
 
@@ -59,8 +59,8 @@ public final class DirectCall<Q, R> extends ServerCall<Q, R> {
         listener.onMessage(method.parseRequest(content));
         listener.onHalfClose();
       }
-    } catch (RuntimeException defect) {
-      LOGGER.log(System.Logger.Level.ERROR, "a call failed with an unexpected exception", defect);
+    } catch (RuntimeException bug) {
+      LOGGER.log(System.Logger.Level.ERROR, "a call failed with an unexpected exception", bug);
       if (!closed) {
         close(Status.UNKNOWN.withDescription("Application error processing RPC"), new Metadata());
       }
@@ -82,7 +82,7 @@ public final class DirectCall<Q, R> extends ServerCall<Q, R> {
     }
   }
 
-  /// The stream is closed: the answer was written, or nobody waits for it any more.
+  /// The stream is closed: the response was written, or nobody waits for it any more.
   void streamClosed() {
     cancelled = cancelled || !closed;
     context.run(cancelled ? listener::onCancel : listener::onComplete);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param deadline when the caller gives up; null for never
 /// @param authorization who calls, if the request says so
 /// @param token the same, as etcd's clients say it
-/// @param hasLeader whether a client of etcd wants a refusal from a node that knows no leader
+/// @param hasLeader whether a client of etcd wants the call rejected if the node knows no leader
 /// @param bytes about the memory that the headers take
 record PlainHeaders(
     @Nullable Deadline deadline,
@@ -26,7 +26,7 @@ record PlainHeaders(
   /// Larger headers are left to gRPC, and to the limit of the metadata.
   private static final int MAX_BYTES = 4096;
 
-  /// What headers take beside the values whose length the client chooses.
+  /// The memory that headers take in addition to the values whose length the client chooses.
   private static final int FIXED_BYTES = 256;
 
   /// Method, scheme, authority and path.

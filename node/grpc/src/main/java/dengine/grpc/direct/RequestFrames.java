@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Recognizes requests of [DirectMethods] among the frames of one connection: plain headers, and
-/// one frame with one whole message. Everything else goes on to gRPC, as if it had just come. The
-/// connection's event loop calls it.
+/// one frame with one whole message. Everything else is passed to gRPC, as if it had just arrived.
+/// The connection's event loop calls it.
 final class RequestFrames extends Http2FrameListenerDecorator {
 
   private static final short DEFAULT_WEIGHT = 16;
@@ -30,7 +30,7 @@ final class RequestFrames extends Http2FrameListenerDecorator {
   static final int PREFIX_BYTES = 5;
 
   /// Headers that wait for their messages take no more than this: their caller is not known yet.
-  /// Further ones go to gRPC, which refuses a stranger at once.
+  /// Further ones go to gRPC, which rejects an unauthenticated caller immediately.
   private static final int MAX_WAITING_BYTES = 128 << 10;
 
   /// Deadlines are checked at most this often.

@@ -109,7 +109,7 @@ final class ResponseFrames {
       Status status,
       Metadata trailers) {
     // A stream is open while its request is being read. If it ended then, a connection that is
-    // about to close would not wait for the answer.
+    // about to close would not wait for the response.
     if (context().executor().inEventLoop() && stream.state() != Http2Stream.State.OPEN) {
       writeNow(stream, headers, message, status, trailers);
     } else {
@@ -141,7 +141,7 @@ final class ResponseFrames {
     }
     if (!flushing) {
       flushing = true;
-      // Behind the answers that are there already.
+      // Runs after the responses that are already queued.
       context().executor().execute(flush);
     }
   }
@@ -163,7 +163,7 @@ final class ResponseFrames {
     }
   }
 
-  /// Whether the receiver has room for a message, and nothing else waits for that.
+  /// Whether the receiver has capacity for a message, and nothing else waits for that.
   private boolean fits(Http2Stream stream, int bytes) {
     Http2RemoteFlowController flow = handler.encoder().flowController();
     return !tableChanged

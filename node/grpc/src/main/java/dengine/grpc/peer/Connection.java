@@ -19,7 +19,7 @@ interface Connection {
   /// Callbacks of a connection, always on the event loop.
   interface Owner {
 
-    /// The peer accepted the connection, or there is room in its window again.
+    /// The peer accepted the connection, or its window has free space again.
     void ready(Connection from);
 
     /// The peer reported how full its state is.
@@ -34,7 +34,7 @@ interface Connection {
   /// @param attempt number of the attempt, which selects one of several addresses of a name
   void open(int attempt);
 
-  /// Whether the peer accepted the connection and there is room in its window.
+  /// Whether the peer accepted the connection and its window has free space.
   boolean canSend();
 
   void send(Packet packet);
@@ -51,7 +51,7 @@ interface Connection {
     return false;
   }
 
-  /// Checks whether the peer still answers. Called twice a second.
+  /// Checks whether the peer still responds. Called twice a second.
   void checkAlive();
 
   /// Closes the connection at once, without a callback.

@@ -21,13 +21,13 @@ final class FrameReader {
 
   /// Takes bytes up to the end of the next frame.
   ///
-  /// @param most the longest permitted frame
+  /// @param maxBytes the longest permitted frame
   /// @return its content from 0 to the limit, valid until the next call or until `in` is released;
   ///     null if more must come first
-  @Nullable ByteBuffer next(ByteBuf in, int most) throws MalformedPacketException {
+  @Nullable ByteBuffer next(ByteBuf in, int maxBytes) throws MalformedPacketException {
     ByteBuffer content = partial;
     if (content == null) {
-      if (!readLength(in, most)) {
+      if (!readLength(in, maxBytes)) {
         return null;
       }
       if (in.readableBytes() >= length) {
@@ -43,8 +43,8 @@ final class FrameReader {
   }
 
   /// The same as a copy.
-  byte @Nullable [] nextCopy(ByteBuf in, int most) throws MalformedPacketException {
-    ByteBuffer content = next(in, most);
+  byte @Nullable [] nextCopy(ByteBuf in, int maxBytes) throws MalformedPacketException {
+    ByteBuffer content = next(in, maxBytes);
     if (content == null) {
       return null;
     }
@@ -53,17 +53,17 @@ final class FrameReader {
     return copy;
   }
 
-  private boolean readLength(ByteBuf in, int most) throws MalformedPacketException {
+  private boolean readLength(ByteBuf in, int maxBytes) throws MalformedPacketException {
     for (; lengthBytes < Integer.BYTES; lengthBytes++) {
       if (!in.isReadable()) {
         return false;
       }
       length = length << Byte.SIZE | in.readUnsignedByte();
     }
-    if (length < 0 || length > most) {
+    if (length < 0 || length > maxBytes) {
       throw new MalformedPacketException(
           "a frame of %s bytes exceeds the limit of %d"
-              .formatted(Integer.toUnsignedString(length), most));
+              .formatted(Integer.toUnsignedString(length), maxBytes));
     }
     lengthBytes = 0;
     return true;

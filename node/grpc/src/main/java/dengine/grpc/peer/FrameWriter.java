@@ -56,9 +56,9 @@ final class FrameWriter {
     frame.writeInt(content.length());
     try {
       content.writeTo(frame.internalNioBuffer(Integer.BYTES, content.length()));
-    } catch (RuntimeException defect) {
+    } catch (RuntimeException bug) {
       frame.release();
-      throw defect;
+      throw bug;
     }
     return frame.writerIndex(Integer.BYTES + content.length());
   }

@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
 /// so both kinds pass the same checks. Owned by the connection's event loop.
 final class FramedCall extends ChannelInboundHandlerAdapter {
 
-  /// First byte of an answer: the handshake is accepted.
+  /// First byte of a response: the handshake is accepted.
   static final byte ACCEPTED = 1;
 
-  /// First byte of an answer: an echo follows.
+  /// First byte of a response: an echo follows.
   static final byte ECHO = 2;
 
-  /// First byte of the last answer: the reason follows, as text.
+  /// First byte of the last response: the reason follows, as text.
   static final byte ENDED = 3;
 
-  /// Most bytes of an answer.
-  static final int ANSWER_BYTES = 4096;
+  /// The maximum size of a response in bytes.
+  static final int MAX_RESPONSE_BYTES = 4096;
 
   private static final System.Logger LOGGER = System.getLogger(FramedCall.class.getName());
   private static final long CHECK_SECONDS = 5;
@@ -120,16 +120,16 @@ final class FramedCall extends ChannelInboundHandlerAdapter {
 
   private void end(ChannelHandlerContext context, Status status) {
     ended = true;
-    answer(context, ENDED, PeerLink.reason(status).getBytes(UTF_8));
+    respond(context, ENDED, PeerLink.reason(status).getBytes(UTF_8));
     var unused = context.close();
   }
 
-  private static void answer(ChannelHandlerContext context, byte kind, byte[] content) {
-    // A peer that reads no answers gets no more.
+  private static void respond(ChannelHandlerContext context, byte kind, byte[] content) {
+    // A peer that reads no responses gets no more.
     if (context.channel().isWritable()) {
-      int length = Math.min(content.length, ANSWER_BYTES - 1);
-      byte[] answer = ByteBuffer.allocate(1 + length).put(kind).put(content, 0, length).array();
-      var unused = context.writeAndFlush(FrameWriter.frame(context.channel(), answer));
+      int length = Math.min(content.length, MAX_RESPONSE_BYTES - 1);
+      byte[] response = ByteBuffer.allocate(1 + length).put(kind).put(content, 0, length).array();
+      var unused = context.writeAndFlush(FrameWriter.frame(context.channel(), response));
     }
   }
 
@@ -147,12 +147,12 @@ final class FramedCall extends ChannelInboundHandlerAdapter {
 
     @Override
     public void sendHeaders(Metadata headers) {
-      answer(context, ACCEPTED, new byte[0]);
+      respond(context, ACCEPTED, new byte[0]);
     }
 
     @Override
     public void sendMessage(byte[] echo) {
-      answer(context, ECHO, echo);
+      respond(context, ECHO, echo);
     }
 
     @Override

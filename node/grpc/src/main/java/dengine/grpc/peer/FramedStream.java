@@ -27,22 +27,22 @@ import org.jspecify.annotations.Nullable;
 /// HTTP/2. The other end is a [FramedCall].
 final class FramedStream implements PacketStream {
 
-  /// How the connection begins. For any server of HTTP this is a whole, wrong request, so it
-  /// answers or closes at once.
+  /// The first bytes of the connection. To any HTTP server this is a complete but invalid request,
+  /// so it responds or closes the connection immediately.
   static final String PREFACE = "DENGINE-PEER-FRAMES / 1\r\n\r\n";
 
   private final EventLoop loop;
   private final @Nullable SslContext tls;
   private final Listener listener;
   private final Runnable notUnderstood;
-  private final FrameReader answers = new FrameReader();
+  private final FrameReader responses = new FrameReader();
   private volatile @Nullable Channel channel;
   private volatile @Nullable FrameWriter writer;
   private boolean ended;
 
-  /// @param tls null for a connection in the clear
+  /// @param tls null for a plaintext connection
   /// @param notUnderstood called in place of the listener if somebody is at the address, but does
-  ///     not answer in frames
+  ///     not respond in frames
   FramedStream(
       EventLoop loop, @Nullable SslContext tls, Listener listener, Runnable notUnderstood) {
     this.loop = loop;
@@ -77,7 +77,7 @@ final class FramedStream implements PacketStream {
             .option(
                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                 new WriteBufferWaterMark(WINDOW_BYTES / 2, WINDOW_BYTES))
-            .handler(new Answers(socket, handshake))
+            .handler(new ResponseHandler(socket, handshake))
             .connect(target)
             .addListener(
                 connected -> {
@@ -88,16 +88,16 @@ final class FramedStream implements PacketStream {
   }
 
   @Override
-  public boolean hasRoom() {
-    Channel present = channel;
-    return present != null && present.isWritable();
+  public boolean hasCapacity() {
+    Channel current = channel;
+    return current != null && current.isWritable();
   }
 
   @Override
   public void send(Packet packet) {
-    FrameWriter present = writer;
-    if (present != null) {
-      present.write(packet);
+    FrameWriter current = writer;
+    if (current != null) {
+      current.write(packet);
     }
   }
 
@@ -108,25 +108,25 @@ final class FramedStream implements PacketStream {
 
   @Override
   public boolean sendAtOnce(Packet packet) {
-    FrameWriter present = writer;
-    return present != null && present.tryWrite(packet);
+    FrameWriter current = writer;
+    return current != null && current.tryWrite(packet);
   }
 
   @Override
   public void close() {
     ended = true;
     writer = null;
-    Channel present = channel;
-    ChannelHandlerContext first = present == null ? null : present.pipeline().firstContext();
+    Channel current = channel;
+    ChannelHandlerContext first = current == null ? null : current.pipeline().firstContext();
     if (first != null) {
-      var unused = first.close(); // past TLS, which would wait until all is written
+      var unused = first.close(); // bypasses TLS, which would wait until all is written
     }
   }
 
   @Override
   public boolean awaitClosed(long millis) throws InterruptedException {
-    Channel present = channel;
-    return present == null || present.closeFuture().await(millis, TimeUnit.MILLISECONDS);
+    Channel current = channel;
+    return current == null || current.closeFuture().await(millis, TimeUnit.MILLISECONDS);
   }
 
   private void end(String why) {
@@ -149,12 +149,12 @@ final class FramedStream implements PacketStream {
     return "UNAVAILABLE io exception (" + cause.getMessage() + ")";
   }
 
-  private final class Answers extends ChannelInboundHandlerAdapter {
+  private final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
     private final SocketChannel socket;
     private final Handshake handshake;
 
-    Answers(SocketChannel socket, Handshake handshake) {
+    ResponseHandler(SocketChannel socket, Handshake handshake) {
       this.socket = socket;
       this.handshake = handshake;
     }
@@ -170,9 +170,9 @@ final class FramedStream implements PacketStream {
       ByteBuf in = (ByteBuf) bytes;
       try {
         while (in.isReadable() && !ended) {
-          byte[] answer = answers.nextCopy(in, FramedCall.ANSWER_BYTES);
-          if (answer != null) {
-            take(context.channel(), answer);
+          byte[] response = responses.nextCopy(in, FramedCall.MAX_RESPONSE_BYTES);
+          if (response != null) {
+            take(context.channel(), response);
           }
         }
       } catch (MalformedPacketException e) {
@@ -182,15 +182,15 @@ final class FramedStream implements PacketStream {
       }
     }
 
-    private void take(Channel from, byte[] answer) {
-      byte kind = answer.length == 0 ? 0 : answer[0];
+    private void take(Channel from, byte[] response) {
+      byte kind = response.length == 0 ? 0 : response[0];
       if (kind == FramedCall.ACCEPTED && writer == null) {
         writer = new FrameWriter(from, tls == null ? socket : null);
         listener.accepted();
       } else if (kind == FramedCall.ECHO && writer != null) {
-        listener.echoed(Arrays.copyOfRange(answer, 1, answer.length));
+        listener.echoed(Arrays.copyOfRange(response, 1, response.length));
       } else if (kind == FramedCall.ENDED) {
-        end(new String(answer, 1, answer.length - 1, UTF_8));
+        end(new String(response, 1, response.length - 1, UTF_8));
       } else {
         broke("a response of unknown type " + kind);
       }
@@ -200,7 +200,7 @@ final class FramedStream implements PacketStream {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
       if (context.channel().isWritable()) {
-        loop.execute(listener::hasRoom);
+        loop.execute(listener::capacityAvailable);
       }
     }
 

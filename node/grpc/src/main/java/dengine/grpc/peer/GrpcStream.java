@@ -23,7 +23,7 @@ final class GrpcStream implements PacketStream {
   private volatile @Nullable ManagedChannel channel;
   private @Nullable ClientCall<byte[], byte[]> call;
 
-  /// @param tls null for a connection in the clear
+  /// @param tls null for a plaintext connection
   GrpcStream(EventLoop loop, @Nullable SslContext tls, Listener listener) {
     this.loop = loop;
     this.tls = tls;
@@ -47,12 +47,12 @@ final class GrpcStream implements PacketStream {
     ClientCall<byte[], byte[]> started =
         opened.newCall(Handshake.LINK, CallOptions.DEFAULT.withOnReadyThreshold(WINDOW_BYTES));
     call = started;
-    started.start(new Answers(started), handshake.headers());
+    started.start(new ResponseListener(started), handshake.headers());
     started.request(1);
   }
 
   @Override
-  public boolean hasRoom() {
+  public boolean hasCapacity() {
     return call != null && call.isReady();
   }
 
@@ -65,24 +65,24 @@ final class GrpcStream implements PacketStream {
 
   @Override
   public void close() {
-    ManagedChannel present = channel;
-    if (present != null) {
-      present.shutdownNow();
+    ManagedChannel current = channel;
+    if (current != null) {
+      current.shutdownNow();
     }
   }
 
   @Override
   public boolean awaitClosed(long millis) throws InterruptedException {
-    ManagedChannel present = channel;
-    return present == null || present.awaitTermination(millis, TimeUnit.MILLISECONDS);
+    ManagedChannel current = channel;
+    return current == null || current.awaitTermination(millis, TimeUnit.MILLISECONDS);
   }
 
-  private final class Answers extends ClientCall.Listener<byte[]> {
+  private final class ResponseListener extends ClientCall.Listener<byte[]> {
 
-    private final ClientCall<byte[], byte[]> answered;
+    private final ClientCall<byte[], byte[]> observedCall;
 
-    Answers(ClientCall<byte[], byte[]> answered) {
-      this.answered = answered;
+    ResponseListener(ClientCall<byte[], byte[]> observedCall) {
+      this.observedCall = observedCall;
     }
 
     @Override
@@ -92,13 +92,13 @@ final class GrpcStream implements PacketStream {
 
     @Override
     public void onReady() {
-      listener.hasRoom();
+      listener.capacityAvailable();
     }
 
     @Override
     public void onMessage(byte[] echo) {
       listener.echoed(echo);
-      answered.request(1);
+      observedCall.request(1);
     }
 
     @Override

@@ -103,8 +103,8 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  /// Listens on the configured address. Peers and clients may connect at once: peers are refused
-  /// until [#start], and each service answers as soon as it is registered.
+  /// Listens on the configured address. Peers and clients may connect at once: peers are rejected
+  /// until [#start], and each service responds as soon as it is registered.
   ///
   /// @throws BindException if the address is not available
   public static GrpcTransport listen(TransportOptions options) throws IOException {
@@ -187,7 +187,7 @@ public final class GrpcTransport implements Transport {
     return security;
   }
 
-  /// The node's certificates; empty if it speaks in the clear only.
+  /// The node's certificates; empty if it uses plaintext only.
   public Optional<NodeCertificates> certificates() {
     return security.certificates();
   }
@@ -267,7 +267,7 @@ public final class GrpcTransport implements Transport {
     fallbacks.put(id, address);
   }
 
-  /// The address at which a peer is connected at present, if it is.
+  /// The address at which a peer is currently connected, if it is.
   public Optional<String> connectedTo(int id) {
     PeerLink link = peerLinks.get(id);
     return link == null ? Optional.empty() : Optional.ofNullable(link.connectedTo());

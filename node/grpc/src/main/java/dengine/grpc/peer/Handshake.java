@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The headers with which every connection between peers begins: cluster, sender, addressee and
 /// protocol version. Each end compares them with its own identity, so that a message meant for
-/// another node or another cluster is refused, not processed (rule L15; etcd #17081).
+/// another node or another cluster is rejected, not processed (rule L15; etcd #17081).
 ///
 /// @param cluster the sender's cluster id
 /// @param from the sender's node id
@@ -93,11 +93,11 @@ record Handshake(long cluster, int from, int to, int version) {
     }
   }
 
-  /// [Status#OK], or the reason why a node refuses this connection.
+  /// [Status#OK], or the reason why a node rejects this connection.
   Status check(long ownCluster, int ownId, MachineKind ownMachine) {
     int protocol = version & 0xff;
     if (protocol != PeerCodec.VERSION) {
-      return refused(
+      return rejected(
           "peer protocol version is "
               + protocol
               + ", node "
@@ -106,18 +106,18 @@ record Handshake(long cluster, int from, int to, int version) {
               + PeerCodec.VERSION);
     }
     if (cluster != ownCluster) {
-      return refused(
+      return rejected(
           "cluster id is " + cluster + ", node " + ownId + " belongs to cluster " + ownCluster);
     }
     if (to != ownId) {
-      return refused("meant for node " + to + ", this is node " + ownId);
+      return rejected("meant for node " + to + ", this is node " + ownId);
     }
     if (from < 1 || from == ownId) {
-      return refused("sent by node " + from + ", which cannot be a peer of node " + ownId);
+      return rejected("sent by node " + from + ", which cannot be a peer of node " + ownId);
     }
     int tag = version >>> Byte.SIZE;
     if (tag != ownMachine.tag()) {
-      return refused(
+      return rejected(
           "node "
               + from
               + " runs "
@@ -131,7 +131,7 @@ record Handshake(long cluster, int from, int to, int version) {
     return Status.OK;
   }
 
-  private static Status refused(String why) {
+  private static Status rejected(String why) {
     return Status.FAILED_PRECONDITION.withDescription("connection refused: " + why);
   }
 

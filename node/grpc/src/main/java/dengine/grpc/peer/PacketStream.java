@@ -14,7 +14,7 @@ interface PacketStream {
 
     void accepted();
 
-    void hasRoom();
+    void capacityAvailable();
 
     void echoed(byte[] echo);
 
@@ -23,7 +23,7 @@ interface PacketStream {
 
   void open(InetSocketAddress target, Handshake handshake);
 
-  boolean hasRoom();
+  boolean hasCapacity();
 
   void send(Packet packet);
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// messages: u8 type, fields in the order in which they are written here
 /// ```
 ///
-/// The checksum is needed because TCP's 16-bit one lets through about one damaged segment in
+/// The checksum is needed because TCP's 16-bit one lets through about one corrupt segment in
 /// 65,536.
 final class PeerCodec {
 
@@ -34,13 +34,13 @@ final class PeerCodec {
 
   static final int HEADER_BYTES = 8;
 
-  /// Flag: the receiver answers this packet at once with an empty one.
+  /// Flag: the receiver immediately responds to this packet with an empty one.
   static final byte ECHO = 1;
 
   /// Bytes of a capacity in an echo: used, limit.
   static final int CAPACITY_BYTES = 2 * Long.BYTES;
 
-  /// Most messages in one packet.
+  /// The maximum number of messages in one packet.
   static final int MAX_MESSAGES = 0xffff;
 
   static final int CRC_AT = 4;
@@ -71,17 +71,17 @@ final class PeerCodec {
   /// position in the message.
   static final int ENTRY_BYTES = 8 + 8 + 1 + 4;
 
-  /// Most messages with members in one packet. Once decoded they take many times their bytes, so a
-  /// packet full of them would take a hundred times its size.
+  /// The maximum number of messages with members in one packet. Once decoded they take many times
+  /// their bytes, so a packet full of them would take a hundred times its size.
   static final int MAX_WITH_MEMBERS = 1;
 
-  /// Most founders in one introduction.
+  /// The maximum number of initial members in one introduction.
   static final int MAX_FOUNDERS = 1024;
 
-  /// Bytes of one founder in an introduction: id, incarnation.
-  static final int FOUNDER_BYTES = 4 + 8;
+  /// Bytes of one initial member in an introduction: id, incarnation.
+  static final int INITIAL_MEMBER_BYTES = 4 + 8;
 
-  /// Most bytes of a text in UTF-8: an address, a reason.
+  /// The maximum size of a text in UTF-8: an address, a reason.
   static final int MAX_TEXT_BYTES = 1024;
 
   private PeerCodec() {}
@@ -107,7 +107,7 @@ final class PeerCodec {
           case Message.OfferSnapshot m ->
               2 * 8 + 16 + 2 * 8 + 4 + m.point().membership().encode().length + 2 * 8;
           case Message.Introduce m ->
-              2 * 8 + 1 + 4 + FOUNDER_BYTES * m.heard().size() + 4 + address(m).length;
+              2 * 8 + 1 + 4 + INITIAL_MEMBER_BYTES * m.heard().size() + 4 + address(m).length;
           case Message.Recognize m -> 2 * 8 + 1;
           case Message.NotMember m -> 2 * 8;
           case Message.Transfer.Ask m -> 2 * 8 + 16 + 2 * 8 + 4;
@@ -132,7 +132,7 @@ final class PeerCodec {
   /// The packet with these messages. The list must not change until the packet is written.
   ///
   /// @param bytes the sum of the messages' [#size]
-  /// @param echo whether the receiver answers at once
+  /// @param echo whether the receiver responds immediately
   static Packet packet(List<Message> messages, int bytes, boolean echo) {
     return new MessagePacket(messages, HEADER_BYTES + bytes, echo);
   }
@@ -211,7 +211,7 @@ final class PeerCodec {
     return packet;
   }
 
-  /// The capacity in an echo; null if it has none, or is damaged.
+  /// The capacity in an echo; null if it has none, or is corrupt.
   static @Nullable Capacity capacity(byte[] echo) {
     if (echo.length < HEADER_BYTES + CAPACITY_BYTES) {
       return null;
@@ -400,7 +400,7 @@ final class PeerCodec {
       int count = Short.toUnsignedInt(in.getShort());
       in.position(HEADER_BYTES);
       // The shortest message has nine bytes.
-      requireRoom(count, 9);
+      requireRemaining(count, 9);
       List<Message> messages = new ArrayList<>(count);
       for (int i = 0; i < count; i++) {
         messages.add(message());
@@ -469,7 +469,7 @@ final class PeerCodec {
       long commit = count();
       long sentAt = in.getLong();
       int number = in.getInt();
-      requireRoom(number, ENTRY_BYTES);
+      requireRemaining(number, ENTRY_BYTES);
       List<Entry> entries = new ArrayList<>(number);
       long index = previous.index();
       for (int i = 0; i < number; i++) {
@@ -493,9 +493,9 @@ final class PeerCodec {
     private Message introduce() throws MalformedPacketException {
       long term = count();
       long incarnation = in.getLong();
-      boolean founded = flag();
+      boolean bootstrapped = flag();
       int number = in.getInt();
-      requireRoom(number, FOUNDER_BYTES);
+      requireRemaining(number, INITIAL_MEMBER_BYTES);
       if (number > MAX_FOUNDERS) {
         throw new MalformedPacketException("an introduction with " + number + " initial members");
       }
@@ -506,7 +506,7 @@ final class PeerCodec {
           throw new MalformedPacketException("not a node id, or repeated: " + id);
         }
       }
-      return new Message.Introduce(term, incarnation, heard, founded, text());
+      return new Message.Introduce(term, incarnation, heard, bootstrapped, text());
     }
 
     private Message ask() throws MalformedPacketException {
@@ -536,7 +536,7 @@ final class PeerCodec {
 
     private byte[] bytes() throws MalformedPacketException {
       int length = in.getInt();
-      requireRoom(length, 1);
+      requireRemaining(length, 1);
       byte[] bytes = new byte[length];
       in.get(bytes);
       return bytes;
@@ -552,7 +552,7 @@ final class PeerCodec {
     private byte[] payload() throws MalformedPacketException {
       byte[] payload = bytes();
       if (payload.length > Entry.MAX_PAYLOAD_BYTES) {
-        // The log refuses an entry of this size, and a log that fails stops the node.
+        // The log rejects an entry of this size, and a log that fails stops the node.
         throw new MalformedPacketException(
             "entry of %d bytes, permitted: at most %d"
                 .formatted(payload.length, Entry.MAX_PAYLOAD_BYTES));
@@ -589,7 +589,7 @@ final class PeerCodec {
       return flag == 1;
     }
 
-    private void requireRoom(int number, int bytesEach) throws MalformedPacketException {
+    private void requireRemaining(int number, int bytesEach) throws MalformedPacketException {
       if (number < 0 || number > in.remaining() / bytesEach) {
         throw new MalformedPacketException(
             number + " items of " + bytesEach + " bytes or more, but " + in.remaining() + " left");

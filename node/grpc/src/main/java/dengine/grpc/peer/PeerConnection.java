@@ -40,7 +40,7 @@ final class PeerConnection implements Connection {
 
   private long checkedAt;
 
-  /// @param tls null for a connection in the clear
+  /// @param tls null for a plaintext connection
   PeerConnection(
       String address,
       @Nullable SslContext tls,
@@ -101,28 +101,28 @@ final class PeerConnection implements Connection {
 
   @Override
   public boolean canSend() {
-    PacketStream present = stream;
-    return accepted && !closed && present != null && present.hasRoom();
+    PacketStream current = stream;
+    return accepted && !closed && current != null && current.hasCapacity();
   }
 
   @Override
   public void send(Packet packet) {
-    PacketStream present = stream;
-    if (present != null && !closed) {
-      present.send(packet);
+    PacketStream current = stream;
+    if (current != null && !closed) {
+      current.send(packet);
     }
   }
 
   @Override
   public boolean maySendAtOnce() {
-    PacketStream present = stream;
-    return present != null && present.maySendAtOnce();
+    PacketStream current = stream;
+    return current != null && current.maySendAtOnce();
   }
 
   @Override
   public boolean sendAtOnce(Packet packet) {
-    PacketStream present = stream;
-    return present != null && present.sendAtOnce(packet);
+    PacketStream current = stream;
+    return current != null && current.sendAtOnce(packet);
   }
 
   /// Without this check, a connection whose other end vanished silently would look healthy until
@@ -153,16 +153,16 @@ final class PeerConnection implements Connection {
   @Override
   public void close() {
     closed = true;
-    PacketStream present = stream;
-    if (present != null) {
-      present.close();
+    PacketStream current = stream;
+    if (current != null) {
+      current.close();
     }
   }
 
   @Override
   public boolean awaitClosed(long millis) throws InterruptedException {
-    PacketStream present = stream;
-    return present == null || present.awaitClosed(millis);
+    PacketStream current = stream;
+    return current == null || current.awaitClosed(millis);
   }
 
   private void onLoop(Runnable step) {
@@ -202,7 +202,7 @@ final class PeerConnection implements Connection {
     }
 
     @Override
-    public void hasRoom() {
+    public void capacityAvailable() {
       onLoop(
           () -> {
             if (accepted && !closed) {

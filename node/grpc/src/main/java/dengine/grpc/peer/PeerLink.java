@@ -90,11 +90,11 @@ final class PeerLink implements Connection.Owner {
 
   /// The same, but on the calling thread if they are few and no earlier message waits.
   void sendAll(List<Message> messages) {
-    Connection present = connection;
+    Connection current = connection;
     // In this order: a message leaves the queue only after `draining` is set.
-    if (present != null && present.maySendAtOnce() && sendQueue.isEmpty() && !draining) {
+    if (current != null && current.maySendAtOnce() && sendQueue.isEmpty() && !draining) {
       Packet packet = SendQueue.smallPacket(messages);
-      if (packet != null && present.sendAtOnce(packet)) {
+      if (packet != null && current.sendAtOnce(packet)) {
         return;
       }
     }
@@ -108,9 +108,9 @@ final class PeerLink implements Connection.Owner {
           String now = addressNow.get();
           if (now != null && !now.equals(known)) {
             failures = 0;
-            Connection present = connection;
-            if (present != null) {
-              lost(present, "its address is now " + now);
+            Connection current = connection;
+            if (current != null) {
+              lost(current, "its address is now " + now);
             } else {
               connectNow();
             }
@@ -118,7 +118,7 @@ final class PeerLink implements Connection.Owner {
         });
   }
 
-  /// The address at which the peer accepted the present connection; null without one. Any thread.
+  /// The address at which the peer accepted the current connection; null without one. Any thread.
   @Nullable String connectedTo() {
     return connectedTo;
   }
@@ -144,10 +144,10 @@ final class PeerLink implements Connection.Owner {
           closed = true;
           sendQueue.setAccepting(false);
           cancelTimers();
-          Connection present = connection;
-          if (present != null) {
+          Connection current = connection;
+          if (current != null) {
             connection = null;
-            present.close();
+            current.close();
           }
           sendQueue.clear();
           ended.countDown();
@@ -174,13 +174,13 @@ final class PeerLink implements Connection.Owner {
 
   private void connect() {
     retry = null;
-    String present = addressNow.get();
-    if (closed || connection != null || present == null) {
+    String current = addressNow.get();
+    if (closed || connection != null || current == null) {
       return;
     }
-    known = present;
+    known = current;
     String other = fallback.get();
-    String target = other != null && failures % 2 == 1 ? other : present;
+    String target = other != null && failures % 2 == 1 ? other : current;
     sendQueue.setAccepting(true);
     address = target;
     Connection attempt = factory.create(target, failures, this);
@@ -227,8 +227,8 @@ final class PeerLink implements Connection.Owner {
   }
 
   private long backoffNanos() {
-    long most = Math.min(RECONNECT_MIN_NANOS << Math.min(failures, 20), RECONNECT_MAX_NANOS);
-    return most / 2 + ThreadLocalRandom.current().nextLong(most / 2 + 1);
+    long maxDelay = Math.min(RECONNECT_MIN_NANOS << Math.min(failures, 20), RECONNECT_MAX_NANOS);
+    return maxDelay / 2 + ThreadLocalRandom.current().nextLong(maxDelay / 2 + 1);
   }
 
   private void cancelTimers() {
@@ -245,8 +245,8 @@ final class PeerLink implements Connection.Owner {
   }
 
   private void drain() {
-    Connection present = connection;
-    if (present == null) {
+    Connection current = connection;
+    if (current == null) {
       // A sender saw `accepting` before the connection broke, and queued its message afterwards.
       if (sendQueue.clear()) {
         reportLoss();
@@ -254,12 +254,12 @@ final class PeerLink implements Connection.Owner {
       return;
     }
     draining = true;
-    while (present.canSend()) {
+    while (current.canSend()) {
       Packet packet = sendQueue.nextPacket();
       if (packet == null) {
         break;
       }
-      present.send(packet);
+      current.send(packet);
     }
     draining = false;
   }

@@ -42,10 +42,10 @@ final class PeerLinks {
   void forget(int id) {
     links.compute(
         id,
-        (unused, present) -> {
+        (unused, current) -> {
           addresses.remove(id);
-          if (present != null) {
-            present.close();
+          if (current != null) {
+            current.close();
           }
           return null;
         });
@@ -57,12 +57,12 @@ final class PeerLinks {
     PeerLink link =
         links.compute(
             id,
-            (unused, present) -> {
+            (unused, current) -> {
               update.run();
               Receiver messages = receiver;
-              if (present != null) {
-                present.addressChanged();
-                return present;
+              if (current != null) {
+                current.addressChanged();
+                return current;
               }
               if (messages == null || !addresses.containsKey(id)) {
                 return null;

@@ -14,8 +14,8 @@ final class PeerLog {
 
   private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /// Most subjects that are remembered. Beyond that, all others share one line per minute: node ids
-  /// in handshakes may be made up.
+  /// The maximum number of subjects that are remembered. Beyond that, all others share one line per
+  /// minute: node ids in handshakes may be made up.
   private static final int MAX_KINDS = 1000;
 
   /// A peer that is away for longer is neither starting nor being restarted, and an address that is
@@ -107,12 +107,12 @@ final class PeerLog {
 
   /// Reports peers whose messages are dropped because their address is not known.
   ///
-  /// For a moment that is ordinary: a node that joins answers the leader before it has received the
-  /// configuration with the leader's address, and a removed node gets no more answers. Only a
+  /// That is normal for a short time: a joining node responds to the leader before it has received
+  /// the configuration with the leader's address, and a removed node gets no more responses. Only a
   /// lasting loss is logged. Any thread.
   static final class MissingAddresses {
 
-    /// Most peers that are remembered: node ids may be made up.
+    /// The maximum number of peers that are remembered: node ids may be made up.
     private static final int MAX_PEERS = 1000;
 
     /// First and last loss of a series without a longer pause in between.

@@ -33,7 +33,7 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
     return settings.mode() == TlsMode.OFF ? OFF : new PeerSecurity(new NodeCertificates(settings));
   }
 
-  /// The node's certificates; empty if it speaks in the clear only.
+  /// The node's certificates; empty if it uses plaintext only.
   public Optional<NodeCertificates> certificates() {
     return Optional.ofNullable(certificates);
   }
@@ -76,13 +76,13 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
 
   @Override
   public boolean isPeer(@Nullable SSLSession session) {
-    return refusal(session).isEmpty();
+    return rejectionReason(session).isEmpty();
   }
 
-  /// Why the other end of a connection is no peer; empty for a peer.
+  /// Why the other end of a connection is not a peer; empty for a peer.
   ///
-  /// @param session null for a connection in the clear
-  Optional<String> refusal(@Nullable SSLSession session) {
+  /// @param session null for a plaintext connection
+  Optional<String> rejectionReason(@Nullable SSLSession session) {
     if (certificates == null) {
       return Optional.empty();
     }

@@ -68,7 +68,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     receiver = messages;
   }
 
-  /// Closes all connections and refuses new ones.
+  /// Closes all connections and rejects new ones.
   void close() {
     closed = true;
     for (Incoming incoming : open) {
@@ -79,21 +79,21 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   @Override
   public ServerCall.Listener<byte[]> startCall(ServerCall<byte[], byte[]> call, Metadata headers) {
     Optional<String> stranger =
-        security.refusal(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+        security.rejectionReason(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
     if (stranger.isPresent()) {
-      return refuse(
+      return reject(
           call,
           String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
           Status.UNAUTHENTICATED.withDescription("not a peer: " + stranger.get()));
     }
     Handshake handshake = Handshake.of(headers);
     if (handshake == null) {
-      return refuse(
+      return reject(
           call, "unknown", Status.FAILED_PRECONDITION.withDescription("no valid handshake"));
     }
     Status verdict = handshake.check(options.clusterId(), options.nodeId(), options.machine());
     if (!verdict.isOk()) {
-      return refuse(call, "node " + handshake.from(), verdict);
+      return reject(call, "node " + handshake.from(), verdict);
     }
     Receiver messages = receiver;
     if (messages == null) {
@@ -114,7 +114,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     return Status.UNAVAILABLE.withDescription(PeerLog.ConnectionLog.stopping(options.nodeId()));
   }
 
-  private ServerCall.Listener<byte[]> refuse(
+  private ServerCall.Listener<byte[]> reject(
       ServerCall<byte[], byte[]> call, String subject, Status status) {
     log.warn(
         "refused " + subject,

@@ -25,7 +25,7 @@ final class SendQueue {
   private static final int PACKET_BYTES = 256 << 10;
 
   private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
-  private final Queue<Message> pieces = new ConcurrentLinkedQueue<>();
+  private final Queue<Message> chunks = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final long maxQueuedBytes;
   private final EventLoopTask fetching;
@@ -35,9 +35,9 @@ final class SendQueue {
   /// connection broke.
   private volatile boolean accepting = true;
 
-  /// Whether the last packet had no room for a waiting chunk: the next one begins with it. Owned by
-  /// the event loop.
-  private boolean pieceIsDue;
+  /// Whether the last packet had no space for a waiting chunk: the next one begins with it. Owned
+  /// by the event loop.
+  private boolean chunkIsDue;
 
   /// @param loop runs the two callbacks
   /// @param fetch takes the waiting messages
@@ -59,7 +59,7 @@ final class SendQueue {
       reportingLoss.request();
       return;
     }
-    (message instanceof Message.Transfer.Piece ? pieces : queue).add(message);
+    (message instanceof Message.Transfer.Piece ? chunks : queue).add(message);
     fetching.request();
   }
 
@@ -89,25 +89,25 @@ final class SendQueue {
   /// The next packet, as full as the waiting messages allow; null if none waits.
   @Nullable Packet nextPacket() {
     List<Message> messages = new ArrayList<>();
-    int bytes = pieceIsDue ? 0 : take(queue, PeerCodec.MAX_MESSAGES - 1, messages, 0);
-    int withPiece = take(pieces, 1, messages, bytes);
-    pieceIsDue = withPiece == bytes && !pieces.isEmpty();
+    int bytes = chunkIsDue ? 0 : take(queue, PeerCodec.MAX_MESSAGES - 1, messages, 0);
+    int withChunk = take(chunks, 1, messages, bytes);
+    chunkIsDue = withChunk == bytes && !chunks.isEmpty();
     if (messages.isEmpty()) {
       return null;
     }
-    queuedBytes.addAndGet(-withPiece);
-    return PeerCodec.packet(messages, withPiece, false);
+    queuedBytes.addAndGet(-withChunk);
+    return PeerCodec.packet(messages, withChunk, false);
   }
 
   /// Moves messages into a packet until it is full. A single message always fits.
   ///
-  /// @param most number of messages to move at most
+  /// @param maxMessages number of messages to move at most
   /// @param bytes size of the packet so far
   /// @return size of the packet afterwards
-  private static int take(Queue<Message> from, int most, List<Message> packet, int bytes) {
+  private static int take(Queue<Message> from, int maxMessages, List<Message> packet, int bytes) {
     int sum = bytes;
     int withMembers = 0;
-    for (int taken = 0; taken < most; taken++) {
+    for (int taken = 0; taken < maxMessages; taken++) {
       Message next = from.peek();
       int size = next == null ? 0 : PeerCodec.size(next);
       if (next == null || (!packet.isEmpty() && sum + size > PACKET_BYTES)) {
@@ -129,9 +129,9 @@ final class SendQueue {
   ///
   /// @return whether there were any
   boolean clear() {
-    pieceIsDue = false;
+    chunkIsDue = false;
     boolean anyMessage = clear(queue);
-    return clear(pieces) || anyMessage;
+    return clear(chunks) || anyMessage;
   }
 
   private boolean clear(Queue<Message> dropping) {

@@ -6,16 +6,17 @@ import java.time.Duration;
 /// The identity and listen address of a node, and the limits of its connections.
 ///
 /// @param listen address to listen on, `host:port`; port 0 takes a free one
-/// @param clusterId the cluster this node belongs to; connections from another one are refused
+/// @param clusterId the cluster this node belongs to; connections from another one are rejected
 /// @param nodeId this node's number, at least 1
-/// @param maxQueuedBytes most bytes that wait for one peer; beyond it messages are dropped
-/// @param maxMessageBytes most bytes of one received message, from peers and from clients; must
-///     exceed the core's largest message by at least the largest request
-/// @param maxCallsPerConnection most concurrent calls of one connection; further calls of a client
-///     wait
+/// @param maxQueuedBytes the maximum number of bytes that wait for one peer; beyond it messages are
+///     dropped
+/// @param maxMessageBytes the maximum size in bytes of one received message, from peers and from
+///     clients; must exceed the core's largest message by at least the largest request
+/// @param maxCallsPerConnection the maximum number of concurrent calls of one connection; further
+///     calls of a client wait
 /// @param connectTimeout longest time until a peer must have accepted a connection
-/// @param silenceTimeout longest time until a connected peer must have answered a check, before the
-///     connection is given up
+/// @param silenceTimeout the time within which a connected peer must respond to a check; after it,
+///     the connection is closed
 /// @param machine the kind of state machine; connections from a peer with another one are rejected
 public record TransportOptions(
     String listen,
@@ -28,7 +29,7 @@ public record TransportOptions(
     Duration silenceTimeout,
     MachineKind machine) {
 
-  // Bytes of a message beside keys and values: ids, lengths, headers.
+  // Bytes of a message other than keys and values: ids, lengths, headers.
   private static final int ENVELOPE_BYTES = 64 << 10;
 
   public TransportOptions {
@@ -71,8 +72,9 @@ public record TransportOptions(
   /// The same with a bound on a received message that no message of the core and no request
   /// exceeds, provided that all members are configured alike.
   ///
-  /// @param message most bytes of entries in one message
-  /// @param request most bytes of one request, and so of a single entry that exceeds `message`
+  /// @param message the maximum size in bytes of entries in one message
+  /// @param request the maximum size in bytes of one request, and so of a single entry that exceeds
+  ///     `message`
   public TransportOptions withRoomFor(int message, int request) {
     int largest = Math.addExact(Math.addExact(message, ENVELOPE_BYTES), request);
     return new TransportOptions(

@@ -16,23 +16,24 @@ import io.netty.handler.codec.http2.Http2Stream;
 /// every one-off lease renewal. Owned by the connection's event loop.
 final class CancellationLimit extends Http2FrameListenerDecorator {
 
-  /// gRPC's limit per second, above the answers that any client gets. It alone sees the streams
-  /// that are refused beyond the concurrent calls; these cost less than a call, and begin no work.
+  /// gRPC's limit per second, which is above the rate of responses that any client gets. Only
+  /// gRPC's limit sees the streams that are rejected for exceeding the number of concurrent calls.
+  /// These cost less than a call, and start no work.
   static final int MAX_RESETS = 200_000;
 
   private static final long SECOND = 1_000_000_000L;
 
-  private final long most;
+  private final long maxCancellations;
   private long secondBegan = System.nanoTime();
-  private long unanswered;
+  private long cancellations;
 
   private CancellationLimit(GrpcHttp2ConnectionHandler grpc, int maxCalls) {
     super(grpc.decoder().frameListener());
     // All calls of a client may time out together.
-    this.most = 2L * maxCalls;
+    this.maxCancellations = 2L * maxCalls;
   }
 
-  /// @param maxCalls most concurrent calls of the connection
+  /// @param maxCalls the maximum number of concurrent calls of the connection
   static void install(GrpcHttp2ConnectionHandler grpc, int maxCalls) {
     CancellationLimit limit = new CancellationLimit(grpc, maxCalls);
     grpc.decoder().frameListener(limit);
@@ -51,11 +52,11 @@ final class CancellationLimit extends Http2FrameListenerDecorator {
 
   private void count() {
     long now = System.nanoTime();
-    if (now - secondBegan >= SECOND && unanswered <= most) {
+    if (now - secondBegan >= SECOND && cancellations <= maxCancellations) {
       secondBegan = now;
-      unanswered = 0;
+      cancellations = 0;
     }
-    unanswered++;
+    cancellations++;
   }
 
   @Override
@@ -69,11 +70,11 @@ final class CancellationLimit extends Http2FrameListenerDecorator {
       int padding,
       boolean last)
       throws Http2Exception {
-    if (unanswered > most) {
+    if (cancellations > maxCancellations) {
       throw Http2Exception.connectionError(
           Http2Error.ENHANCE_YOUR_CALM,
           "more than %d calls in a second were canceled before their response",
-          most);
+          maxCancellations);
     }
     super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
   }

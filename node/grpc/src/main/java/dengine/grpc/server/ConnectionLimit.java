@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// admitted, so that one client's idle connections cannot lock others out. Thread-safe.
 public final class ConnectionLimit {
 
-  /// A host may always have this many while there is room at all.
+  /// A host may always have this many as long as the server has any capacity left.
   static final int FEW = 10;
 
   private final int many;
@@ -22,11 +22,11 @@ public final class ConnectionLimit {
 
   /// Counts a new connection until it is given to [#end].
   ///
-  /// @return whether it may go on
+  /// @return whether the connection is admitted
   public boolean begin(String host) {
-    int present = all.incrementAndGet();
+    int current = all.incrementAndGet();
     int ofHost = byHost.merge(host, 1, Integer::sum);
-    return present <= many || (present <= many + many / 2 && ofHost <= FEW);
+    return current <= many || (current <= many + many / 2 && ofHost <= FEW);
   }
 
   /// The connection does not count any more. Must be called once for each.

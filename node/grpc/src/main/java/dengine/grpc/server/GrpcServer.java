@@ -75,7 +75,7 @@ public final class GrpcServer {
   private final ProtocolDetector detector;
   private final InboundPacer pacer;
   private final Server server;
-  private volatile Predicate<CharSequence> refused = path -> false;
+  private volatile Predicate<CharSequence> rejectedPaths = path -> false;
   private volatile boolean up;
   private volatile boolean serving;
   private volatile boolean closing;
@@ -175,8 +175,8 @@ public final class GrpcServer {
   /// Sets which calls to reject in a way that makes gRPC clients retry them at another node.
   ///
   /// @param paths tests the path of each call, such as `/package.Service/Method`, on an event loop
-  public void refuse(Predicate<CharSequence> paths) {
-    refused = paths;
+  public void reject(Predicate<CharSequence> paths) {
+    rejectedPaths = paths;
   }
 
   /// Sets what the health service reports. The server as a whole, and services that need a leader,
@@ -256,7 +256,7 @@ public final class GrpcServer {
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
       direct.install(grpc);
-      RefusedStreams.install(grpc, path -> refused.test(path));
+      RefusedStreams.install(grpc, path -> rejectedPaths.test(path));
       return tls == null ? detector.newHandler(grpc) : tls.newHandler(grpc);
     }
 

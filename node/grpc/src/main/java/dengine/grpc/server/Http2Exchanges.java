@@ -162,7 +162,7 @@ final class Http2Exchanges extends Http2FrameListenerDecorator {
     private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
     private long unpaced;
 
-    /// What the pacer was told, and what it answered.
+    /// The length that was reported to the pacer, and the claim that it returned.
     private long paced;
 
     private long claim;
@@ -197,13 +197,13 @@ final class Http2Exchanges extends Http2FrameListenerDecorator {
         count(data.readableBytes());
       } else if (paced == 0) {
         long length = Math.min(HttpUtil.getContentLength(head, Long.MAX_VALUE), maxRequestBytes);
-        long answer = connection.begin(length);
-        if (answer == PacedConnection.REFUSED) {
-          reject(HttpResponseStatus.TOO_MANY_REQUESTS, connection.refusal(length));
+        long newClaim = connection.begin(length);
+        if (newClaim == PacedConnection.REJECTED) {
+          reject(HttpResponseStatus.TOO_MANY_REQUESTS, connection.rejectionReason(length));
           return;
         }
         paced = length;
-        claim = answer;
+        claim = newClaim;
       }
       body.writeBytes(ByteBufUtil.getBytes(data));
       if (last) {

@@ -136,19 +136,19 @@ final class InboundPacer {
     connections.values().forEach(PacedConnection::disconnect);
   }
 
-  /// Whether connections are held back at present.
+  /// Whether connections are currently held back.
   synchronized boolean isPacing() {
     return !waiting.isEmpty();
   }
 
-  /// Whether a connection that sends much has to ask before it goes on.
+  /// Whether a connection that sends much has to ask before it continues.
   boolean isFull() {
     return memory.isFull();
   }
 
-  /// Asks for room for a request. Unless it is refused, [#release] must follow.
+  /// Reserves memory for a request. Unless it is rejected, [#release] must follow.
   ///
-  /// @param bytes 0 for a request that is here already, which is never refused
+  /// @param bytes 0 for a request that is here already, which is never rejected
   synchronized Verdict ask(PacedConnection connection, long bytes) {
     if (connection.claimed > 0 || waiting.contains(connection)) {
       // The requests of one connection are interleaved, so one of them cannot wait for another.
@@ -156,7 +156,7 @@ final class InboundPacer {
       if (bytes > 0 && connection.claimed > 0 && crowded) {
         return Verdict.REFUSE;
       }
-    } else if (!waiting.isEmpty() || !hasRoom(connection.allocator())) {
+    } else if (!waiting.isEmpty() || !hasCapacity(connection.allocator())) {
       if (bytes > 0 && (long) waiting.size() * WAITING_BYTES >= memory.mostArriving()) {
         return Verdict.REFUSE;
       }
@@ -172,8 +172,8 @@ final class InboundPacer {
     claim(connection, -Math.min(bytes, connection.claimed)); // nothing is left once it is closed
   }
 
-  /// Why a request was refused, and what to do.
-  String refusal(long bytes) {
+  /// Why a request was rejected, and what to do.
+  String rejectionReason(long bytes) {
     return ("not enough memory for a request of %d bytes: incoming requests share %d"
             + " bytes of direct memory; make fewer large calls at a time, and try again")
         .formatted(bytes, memory.mostArriving());
@@ -198,14 +198,14 @@ final class InboundPacer {
     }
   }
 
-  /// What has arrived moves to the heap, so no more is let in than that can take. The rest of the
-  /// room is for the further requests of those whose turn it is.
-  private boolean hasRoom(ByteBufAllocator allocator) {
-    long most =
+  /// Data that has arrived moves to the heap, so no more is admitted than the heap can take. The
+  /// remaining capacity is for further requests of the connections whose turn it is.
+  private boolean hasCapacity(ByteBufAllocator allocator) {
+    long maxReserved =
         turns.size() < MIN_TURNS
             ? memory.mostArriving()
             : Math.min(memory.limit(), memory.mostArriving()) / 2;
-    return reserved < most
+    return reserved < maxReserved
         && !memory.isFull()
         && (reserved == 0 || !memory.lacksBuffers(allocator));
   }
@@ -219,7 +219,7 @@ final class InboundPacer {
 
   private synchronized void tick() {
     ticking = false;
-    while (!waiting.isEmpty() && hasRoom(waiting.getFirst().allocator())) {
+    while (!waiting.isEmpty() && hasCapacity(waiting.getFirst().allocator())) {
       admit(waiting.getFirst());
     }
     if (!waiting.isEmpty()) {

@@ -13,13 +13,13 @@ import java.net.SocketAddress;
 /// Owned by the connection's event loop, except for the methods that the pacer calls.
 final class PacedConnection extends ChannelDuplexHandler {
 
-  /// What [#begin] returns if there is no room.
-  static final long REFUSED = -1;
+  /// What [#begin] returns if there is not enough memory.
+  static final long REJECTED = -1;
 
   /// A connection that has sent no more than this lately sends little.
   private static final int LITTLE_BYTES = 64 << 10;
 
-  /// Requests up to this size are never refused: that would end a stream of watches or renewals.
+  /// Requests up to this size are never rejected: that would end a stream of watches or renewals.
   /// The number of calls on a connection bounds their memory.
   private static final int SMALL_REQUEST_BYTES = 256;
 
@@ -66,7 +66,7 @@ final class PacedConnection extends ChannelDuplexHandler {
     return exempt;
   }
 
-  /// A request has come in one piece.
+  /// A request has arrived all at once.
   void arrived(long bytes) {
     if (countRecent(bytes) > LITTLE_BYTES && pacer.isFull() && pacer.ask(this, 0) == Verdict.WAIT) {
       hold();
@@ -75,7 +75,7 @@ final class PacedConnection extends ChannelDuplexHandler {
 
   /// A request of this length begins.
   ///
-  /// @return its claim, for [#end]; or [#REFUSED]
+  /// @return its claim, for [#end]; or [#REJECTED]
   long begin(long bytes) {
     long claim = bytes > SMALL_REQUEST_BYTES && unfinished + bytes > LITTLE_BYTES ? bytes : 0;
     if (claim == 0) {
@@ -83,7 +83,7 @@ final class PacedConnection extends ChannelDuplexHandler {
     } else {
       Verdict verdict = pacer.ask(this, claim);
       if (verdict == Verdict.REFUSE) {
-        return REFUSED;
+        return REJECTED;
       }
       if (verdict == Verdict.WAIT) {
         hold();
@@ -101,8 +101,8 @@ final class PacedConnection extends ChannelDuplexHandler {
     }
   }
 
-  String refusal(long bytes) {
-    return pacer.refusal(bytes);
+  String rejectionReason(long bytes) {
+    return pacer.rejectionReason(bytes);
   }
 
   private long countRecent(long bytes) {
@@ -144,7 +144,7 @@ final class PacedConnection extends ChannelDuplexHandler {
             });
   }
 
-  /// Decoders ask for the next bytes by themselves when they do not come automatically.
+  /// Decoders request the next bytes themselves when they are not read automatically.
   @Override
   public void read(ChannelHandlerContext context) throws Exception {
     if (!held) {

@@ -68,7 +68,7 @@ final class PacedFrames extends Http2FrameListenerDecorator {
           stream.setProperty(key, position);
         }
         if (!position.advance(data)) {
-          refuse(context, stream, connection.refusal(position.length));
+          reject(context, stream, connection.rejectionReason(position.length));
           return data.readableBytes() + padding;
         }
       }
@@ -81,7 +81,7 @@ final class PacedFrames extends Http2FrameListenerDecorator {
         && data.getInt(data.readerIndex() + 1) == data.readableBytes() - PREFIX_BYTES;
   }
 
-  private void refuse(ChannelHandlerContext context, Http2Stream stream, String why)
+  private void reject(ChannelHandlerContext context, Http2Stream stream, String why)
       throws Http2Exception {
     if (stream.state().localSideOpen()) {
       Http2Headers trailers = new DefaultHttp2Headers();
@@ -108,12 +108,12 @@ final class PacedFrames extends Http2FrameListenerDecorator {
     private long length;
     private long missing;
 
-    /// What the connection was told, and what it answered.
+    /// The length that was reported to the connection, and the claim that it returned.
     private long told;
 
     private long claim;
 
-    /// Passes over a frame, and returns whether all messages that begin in it have room.
+    /// Passes over a frame, and returns whether all messages that begin in it fit in memory.
     boolean advance(ByteBuf data) {
       int at = data.readerIndex();
       while (at < data.writerIndex()) {
@@ -134,18 +134,18 @@ final class PacedFrames extends Http2FrameListenerDecorator {
       return true;
     }
 
-    private boolean beginMessage(int present) {
+    private boolean beginMessage(int available) {
       prefixBytes = 0;
       missing = length;
-      if (length <= present) {
+      if (length <= available) {
         connection.arrived(length);
-      } else if (length <= maxMessageBytes) { // gRPC refuses a longer one, and names that limit
-        long answer = connection.begin(length);
-        if (answer == PacedConnection.REFUSED) {
+      } else if (length <= maxMessageBytes) { // gRPC rejects a longer one, and names that limit
+        long newClaim = connection.begin(length);
+        if (newClaim == PacedConnection.REJECTED) {
           return false;
         }
         told = length;
-        claim = answer;
+        claim = newClaim;
       }
       return true;
     }

@@ -19,7 +19,8 @@ import java.nio.charset.StandardCharsets;
 /// memory can be reserved. Owned by the connection's event loop.
 final class PacedHttpRequests extends ChannelInboundHandlerAdapter {
 
-  /// Room is asked for when a body has grown beyond this: one in chunks does not say its length.
+  /// Memory is reserved once a body has grown beyond this size, because a chunked body does not
+  /// declare its length.
   static final int SMALL_BYTES = 16 << 10;
 
   private final PacedConnection connection;
@@ -35,10 +36,10 @@ final class PacedHttpRequests extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (claim != PacedConnection.REFUSED) {
+    if (claim != PacedConnection.REJECTED) {
       follow(context, message);
     }
-    if (claim == PacedConnection.REFUSED) {
+    if (claim == PacedConnection.REJECTED) {
       ReferenceCountUtil.release(message);
     } else {
       context.fireChannelRead(message);
@@ -57,18 +58,18 @@ final class PacedHttpRequests extends ChannelInboundHandlerAdapter {
     } else if (message instanceof HttpContent part && received <= SMALL_BYTES) {
       received += part.content().readableBytes();
       claim = received > SMALL_BYTES ? connection.begin(length) : 0;
-      if (claim == PacedConnection.REFUSED) {
-        refuse(context);
+      if (claim == PacedConnection.REJECTED) {
+        reject(context);
       }
     }
   }
 
-  private void refuse(ChannelHandlerContext context) {
+  private void reject(ChannelHandlerContext context) {
     FullHttpResponse response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
             HttpResponseStatus.TOO_MANY_REQUESTS,
-            Unpooled.copiedBuffer(connection.refusal(length), StandardCharsets.UTF_8));
+            Unpooled.copiedBuffer(connection.rejectionReason(length), StandardCharsets.UTF_8));
     HttpUtil.setContentLength(response, response.content().readableBytes());
     HttpUtil.setKeepAlive(response, false);
     var unused = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);

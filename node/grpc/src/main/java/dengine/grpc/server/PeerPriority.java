@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 
 /// Prioritizes peer connections by reading them in between client connections. An event loop takes
-/// ready sockets in turn, and with ten thousand of them a heartbeat or its answer would wait for
+/// ready sockets in turn, and with ten thousand of them a heartbeat or its response would wait for
 /// longer than an election timeout.
 ///
 /// Any thread.

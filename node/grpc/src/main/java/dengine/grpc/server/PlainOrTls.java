@@ -23,11 +23,11 @@ final class PlainOrTls {
   /// seconds.
   private final ConnectionLimit handshakes = new ConnectionLimit(MAX_HANDSHAKES);
 
-  private final ProtocolDetector inTheClear;
+  private final ProtocolDetector plaintext;
 
-  /// @param inTheClear gets the bytes of a connection, decrypted if it speaks TLS
-  PlainOrTls(NodeCertificates certificates, ProtocolDetector inTheClear) {
-    this.inTheClear = inTheClear;
+  /// @param plaintext gets the bytes of a connection, decrypted if it speaks TLS
+  PlainOrTls(NodeCertificates certificates, ProtocolDetector plaintext) {
+    this.plaintext = plaintext;
     this.certificates = certificates;
   }
 
@@ -103,7 +103,7 @@ final class PlainOrTls {
     }
 
     private void goOn(ChannelHandlerContext context) {
-      context.pipeline().addAfter(context.name(), null, inTheClear.newHandler(grpc));
+      context.pipeline().addAfter(context.name(), null, plaintext.newHandler(grpc));
     }
   }
 }

@@ -52,13 +52,13 @@ final class PlaintextRejecter extends SimpleChannelInboundHandler<Http2Frame> {
   @Override
   protected void channelRead0(ChannelHandlerContext context, Http2Frame frame) {
     if (frame instanceof Http2HeadersFrame call) {
-      answer(context, call.stream());
+      respond(context, call.stream());
     }
   }
 
-  private static void answer(ChannelHandlerContext context, Http2FrameStream stream) {
+  private static void respond(ChannelHandlerContext context, Http2FrameStream stream) {
     if (!context.channel().isWritable()) {
-      var unused = context.close(); // it does not read the answers
+      var unused = context.close(); // it does not read the responses
       return;
     }
     Http2Headers headers =
@@ -70,7 +70,7 @@ final class PlaintextRejecter extends SimpleChannelInboundHandler<Http2Frame> {
     var unused = context.writeAndFlush(new DefaultHttp2HeadersFrame(headers, true).stream(stream));
   }
 
-  /// What is no HTTP/2 gets no answer.
+  /// Anything that is not HTTP/2 gets no response.
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     var unused = context.close();

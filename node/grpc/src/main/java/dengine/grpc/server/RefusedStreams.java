@@ -16,17 +16,17 @@ import java.util.function.Predicate;
 final class RefusedStreams extends Http2FrameListenerDecorator {
 
   private final GrpcHttp2ConnectionHandler grpc;
-  private final Predicate<CharSequence> refused;
+  private final Predicate<CharSequence> rejectedPaths;
 
-  private RefusedStreams(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> refused) {
+  private RefusedStreams(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> rejectedPaths) {
     super(grpc.decoder().frameListener());
     this.grpc = grpc;
-    this.refused = refused;
+    this.rejectedPaths = rejectedPaths;
   }
 
-  /// @param refused tests the path of each call
-  static void install(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> refused) {
-    grpc.decoder().frameListener(new RefusedStreams(grpc, refused));
+  /// @param rejectedPaths tests the path of each call
+  static void install(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> rejectedPaths) {
+    grpc.decoder().frameListener(new RefusedStreams(grpc, rejectedPaths));
   }
 
   @Override
@@ -41,7 +41,7 @@ final class RefusedStreams extends Http2FrameListenerDecorator {
       boolean last)
       throws Http2Exception {
     CharSequence path = headers.path();
-    if (path == null || !refused.test(path)) {
+    if (path == null || !rejectedPaths.test(path)) {
       super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
       return;
     }

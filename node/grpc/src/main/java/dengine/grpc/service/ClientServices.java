@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 // registers them
 /// with a transport.
 ///
-/// Handlers run on the threads of the network and never block. [#close] lets calls under way finish
-/// and refuses new ones.
+/// Handlers run on the threads of the network and never block. [#close] lets in-flight calls finish
+/// and rejects new ones.
 public final class ClientServices implements AutoCloseable {
 
   private final MemberServices members;
@@ -97,8 +97,8 @@ public final class ClientServices implements AutoCloseable {
     return members.port.requests().activity();
   }
 
-  /// Ends sessions once their commands under way are done, and all watches. New commands are
-  /// refused.
+  /// Ends sessions once their in-flight commands are done, and all watches. New commands are
+  /// rejected.
   @Override
   public void close() {
     members.close();

@@ -31,7 +31,7 @@ public final class CoalescingTask {
     }
   }
 
-  /// Runs the task on this thread, or leaves it to the run under way.
+  /// Runs the task on this thread, or leaves it to the run in progress.
   public void runNow() {
     if (requests.getAndIncrement() == 0) {
       run();

@@ -17,7 +17,7 @@ import java.util.function.LongConsumer;
 /// thousand watches of one large value would need gigabytes. Thread-safe.
 final class EventBudget {
 
-  /// While others wait for room, a watch must read what it was sent within this time.
+  /// While others wait for capacity, a watch must read what it was sent within this time.
   private static final long PATIENCE_NANOS = 10_000_000_000L;
 
   /// Such an event may always wait: each watch has one at most.
@@ -25,7 +25,7 @@ final class EventBudget {
 
   private static final long CHECK_MILLIS = 1000;
 
-  private final long most;
+  private final long maxBytes;
   private final Executor network;
 
   /// Called while others wait: ends the watches whose clients have not read the events sent before
@@ -38,34 +38,35 @@ final class EventBudget {
   private long parkedBytes;
   private final AtomicBoolean checking = new AtomicBoolean();
 
-  EventBudget(long most, Executor network, LongConsumer overdue) {
-    this.most = most;
+  EventBudget(long maxBytes, Executor network, LongConsumer overdue) {
+    this.maxBytes = maxBytes;
     this.network = network;
     this.overdue = overdue;
   }
 
-  /// Takes room for an event. An event that is larger than everything waits until it is alone.
+  /// Reserves capacity for an event. An event that is larger than the whole budget waits until it
+  /// is alone.
   ///
-  /// @param again called when it is worth another try; only if there is no room now
+  /// @param again called when it is worth another try; only if there is no capacity now
   boolean take(long bytes, Runnable again) {
     if (tryTake(bytes)) {
       return true;
     }
     waiting.add(again);
     if (unread.get() == 0) {
-      wakeOne(); // all room was given back in the meantime
+      wakeOne(); // all capacity was released in the meantime
     }
     checkLater();
     return false;
   }
 
-  /// Counts an event that waits for room, until [#unpark]. It has left the buffer of its watch,
+  /// Counts an event that waits for capacity, until [#unpark]. It has left the buffer of its watch,
   /// where it was counted so far; many watches may have the same one.
   ///
   /// @return false if too much waits already
   synchronized boolean park(Object event, long bytes) {
     if (!parked.containsKey(event)) {
-      if (parkedBytes > most / 2 && bytes > SMALL_BYTES) {
+      if (parkedBytes > maxBytes / 2 && bytes > SMALL_BYTES) {
         return false;
       }
       parkedBytes += bytes;
@@ -80,10 +81,10 @@ final class EventBudget {
     }
   }
 
-  /// Takes room for an event if there is some.
+  /// Reserves capacity for an event if any is available.
   boolean tryTake(long bytes) {
     long before = unread.get();
-    while (before == 0 || before + bytes <= most) {
+    while (before == 0 || before + bytes <= maxBytes) {
       if (unread.compareAndSet(before, before + bytes)) {
         return true;
       }
@@ -92,13 +93,14 @@ final class EventBudget {
     return false;
   }
 
-  /// Gives room back: the event was read, or its watch is over.
+  /// Releases capacity: the event was read, or its watch is over.
   void give(long bytes) {
     unread.addAndGet(-bytes);
     wakeOne();
   }
 
-  /// Wakes the one that waits longest. If there is room for more, its own success wakes the next.
+  /// Wakes the watch that has waited longest. If there is capacity for more, its success wakes the
+  /// next.
   void wakeOne() {
     Runnable next = waiting.poll();
     if (next != null) {

@@ -28,8 +28,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Tracks the open key watches of the native and the original protocol. The engine bounds their
-/// total number. On one connection they may take half of its calls, so that it always has room for
-/// others: gRPC lets calls beyond the maximum wait, without an error. Any thread; no method blocks.
+/// total number. On one connection they may take half of its calls, so that it always has capacity
+/// for other calls: gRPC lets calls beyond the maximum wait, without an error. Any thread; no
+/// method blocks.
 final class KeyWatches implements AutoCloseable {
 
   /// Encodes events as the messages of one service.
@@ -55,7 +56,7 @@ final class KeyWatches implements AutoCloseable {
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  private final int mostPerConnection;
+  private final int maxPerConnection;
   private final EventBudget budget;
   private final Consumer<SocketAddress> disconnect;
   private final BooleanSupplier isRepairing;
@@ -78,7 +79,7 @@ final class KeyWatches implements AutoCloseable {
       Consumer<SocketAddress> disconnect,
       BooleanSupplier isRepairing) {
     this.isRepairing = isRepairing;
-    this.mostPerConnection = Math.max(1, maxCallsPerConnection / 2);
+    this.maxPerConnection = Math.max(1, maxCallsPerConnection / 2);
     this.budget = new EventBudget(maxEventBytes, network, this::endThoseSentBefore);
     this.disconnect = disconnect;
   }
@@ -122,8 +123,8 @@ final class KeyWatches implements AutoCloseable {
     CompletableFuture<Watch> begun;
     try {
       begun = beginning.get();
-    } catch (RuntimeException refused) {
-      refuse(stream, refused, format);
+    } catch (RuntimeException rejected) {
+      reject(stream, rejected, format);
       return;
     }
     var unused =
@@ -133,13 +134,13 @@ final class KeyWatches implements AutoCloseable {
                 sendHeaders.run();
                 stream.begin(watch, format.firstMessage(watch.revision()));
               } else {
-                refuse(stream, failure, format);
+                reject(stream, failure, format);
               }
             });
   }
 
   private boolean add(EventStream<?> stream, @Nullable SocketAddress origin) {
-    if (origin == null || connections.merge(origin, 1, Integer::sum) <= mostPerConnection) {
+    if (origin == null || connections.merge(origin, 1, Integer::sum) <= maxPerConnection) {
       open.add(stream);
       return true;
     }
@@ -161,12 +162,12 @@ final class KeyWatches implements AutoCloseable {
   private RateLimitedException tooMany() {
     return new RateLimitedException(
         "this connection has reached its limit of "
-            + mostPerConnection
+            + maxPerConnection
             + " watches (half of its concurrent calls); use another connection",
         RETRY_AFTER);
   }
 
-  private static <R> void refuse(EventStream<R> stream, Throwable failure, EventFormat<R> format) {
+  private static <R> void reject(EventStream<R> stream, Throwable failure, EventFormat<R> format) {
     Throwable cause = WireError.unwrap(failure);
     if (cause instanceof CompactedException gone) {
       stream.endWithMessage(
@@ -201,8 +202,8 @@ final class KeyWatches implements AutoCloseable {
   /// Streams the events of one watch to its caller, as fast as the caller reads. Unread events wait
   /// in the watch's own buffer, which ends the watch when it is full.
   ///
-  /// The engine delivers events on one thread at a time; the network reports on others that there
-  /// is room, or that the call is over. The lock is held only while one message is handed over.
+  /// The engine delivers events on one thread at a time; the network reports on others that it can
+  /// send again, or that the call is over. The lock is held only while one message is handed over.
   private static final class EventStream<R> implements Flow.Subscriber<WatchEvent> {
 
     private final ServerCallStreamObserver<R> caller;
@@ -324,7 +325,7 @@ final class KeyWatches implements AutoCloseable {
         budget.wakeOne();
         return;
       }
-      if (bytes > 0 && !budget.tryTake(bytes) && !awaitRoom(event, bytes)) {
+      if (bytes > 0 && !budget.tryTake(bytes) && !awaitCapacity(event, bytes)) {
         return;
       }
       budget.wakeOne();
@@ -343,9 +344,9 @@ final class KeyWatches implements AutoCloseable {
       requestNext();
     }
 
-    /// @return whether there is room after all; otherwise the event is sent later, or the watch
+    /// @return whether there is capacity after all; otherwise the event is sent later, or the watch
     ///     ends
-    private boolean awaitRoom(WatchEvent event, long bytes) {
+    private boolean awaitCapacity(WatchEvent event, long bytes) {
       if (!budget.park(event, bytes)) {
         end(
             Status.UNAVAILABLE.withDescription(

@@ -54,9 +54,9 @@ final class OpenTelemetrySpans implements CommandSpans {
     Started<?> started;
     try {
       started = start.apply(command);
-    } catch (RuntimeException refused) {
-      end(span, refused);
-      throw refused;
+    } catch (RuntimeException rejected) {
+      end(span, rejected);
+      throw rejected;
     }
     var unused = started.result().whenComplete((result, failure) -> end(span, failure));
     return started;

@@ -60,7 +60,7 @@ record RaftClientService(
   public void handleClientWrite(ClientWriteRequest request, StreamObserver<ClientResponse> caller) {
     WriteCommand command = request.getCommand();
     RequestPipeline pipeline = pipelines.forCall();
-    responder.answer(
+    responder.respond(
         caller,
         () -> write(pipeline, command),
         RaftClientService::written,
@@ -132,7 +132,7 @@ record RaftClientService(
     RequestPipeline pipeline = pipelines.forCall();
     ReadPolicy policy =
         options.readPolicy(request.hasConsistencyPolicy(), request.getConsistencyPolicy());
-    responder.answer(
+    responder.respond(
         caller,
         () -> read(pipeline, request, policy),
         RaftClientService::found,
@@ -173,7 +173,7 @@ record RaftClientService(
   public void handleClientScan(ScanRequest request, StreamObserver<ScanResponse> caller) {
     RequestPipeline pipeline = pipelines.forCall();
     boolean knowsPages = request.getLimit() != 0 || request.hasFrom();
-    responder.answer(
+    responder.respond(
         caller,
         () ->
             atLeast(pipeline, request.getMinRevision())

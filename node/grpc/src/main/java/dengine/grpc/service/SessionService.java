@@ -83,8 +83,8 @@ final class SessionService extends SessionImplBase {
     }
   }
 
-  /// Ends the sessions of those who are no users any more, or have not signed in yet, once their
-  /// commands under way are done: their clients open new ones, and sign in for that.
+  /// Ends the sessions of callers who are no longer users or have not authenticated yet, once their
+  /// in-flight commands are done. Their clients then authenticate and open new sessions.
   private void checkCallers(AccessRules rules) {
     if (rules.isEnabled()) {
       open.stream().filter(session -> !rules.knows(session.caller())).forEach(SessionStream::drain);
@@ -103,7 +103,7 @@ final class SessionService extends SessionImplBase {
     return welcome.build();
   }
 
-  /// Drains every session: commands under way finish, new ones are refused.
+  /// Drains every session: in-flight commands finish, new ones are rejected.
   void close() {
     closing = true;
     Future<?> planned = reassurance;

@@ -45,7 +45,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// A response is sent when it has grown to this many bytes.
   private static final int RESPONSE_BYTES = 256 << 10;
 
-  /// Commands that wait are read up to this size, so that pings behind them are answered.
+  /// Commands that wait are read up to this size, so that pings behind them get a response.
   private static final int MAX_WAITING_BYTES = 1 << 20;
 
   /// A result that is no more than this above its estimate is always kept.
@@ -63,7 +63,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// Bytes that this session counts for. Any thread.
   private final AtomicLong held = new AtomicLong();
 
-  /// Bytes of its commands under way and of their replies. Any thread.
+  /// Bytes of its commands in flight and of their replies. Any thread.
   private final AtomicLong processed = new AtomicLong();
 
   /// Bytes sent that the client may not have read yet. Any thread.
@@ -71,7 +71,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
   private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
 
-  /// The write under way that has a spare place of the memory, if one has.
+  /// The in-flight write that holds a spare memory slot, if any.
   private final AtomicReference<@Nullable Command> spare = new AtomicReference<>();
 
   private volatile boolean runDue;
@@ -141,7 +141,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     requestRun();
   }
 
-  /// Refuses new commands, finishes those under way, and then ends the session.
+  /// Rejects new commands, finishes those in flight, and then ends the session.
   void drain() {
     draining = true;
     requestRun();
@@ -220,13 +220,13 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     if (last && waiting.isEmpty() && inFlight == 0) {
       finished = true;
       call.onCompleted();
-      releaseAll(); // no further run would do it when the client has read the last answer
+      releaseAll(); // no further run would do it when the client has read the last response
       ended.accept(this);
     }
   }
 
-  /// While the session does not read, it hears no pings either. The client would take the server
-  /// for dead, and every write under way for lost; any message tells it otherwise.
+  /// While the session does not read, it hears no pings either. The client would consider the
+  /// server dead and every in-flight write lost; any message tells it otherwise.
   private void reassureLater() {
     if (!reassuranceDue && network instanceof ScheduledExecutorService timer) {
       reassuranceDue = true;
@@ -285,11 +285,11 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     while (!waiting.isEmpty() && isWithinOwnBounds()) {
       Command command = waiting.element();
       long charge = charge(command);
-      boolean room = memory.hasRoomBeside(processed.get(), charge);
+      boolean fits = memory.hasRoomBeside(processed.get(), charge);
       boolean reads = isRead(command) || readSizes.expected(command) > SURPRISE_BYTES;
       // What waits behind a read keeps the requests of other clients from being read.
-      boolean inTheWay = !room && reads && inFlight == 0 && waitingBytes > RESPONSE_BYTES;
-      if (!room && !inTheWay && (reads || inFlight > 0 || !memory.takeSpareWrite())) {
+      boolean inTheWay = !fits && reads && inFlight == 0 && waitingBytes > RESPONSE_BYTES;
+      if (!fits && !inTheWay && (reads || inFlight > 0 || !memory.takeSpareWrite())) {
         return;
       }
       waiting.remove();
@@ -299,9 +299,9 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       hold(charge - command.getSerializedSize());
       process(charge);
       if (inTheWay) {
-        fail(command, charge, UnreadAnswers.refusal(true, charge, processed.get(), memory));
+        fail(command, charge, UnreadAnswers.outOfMemory(true, charge, processed.get(), memory));
       } else {
-        if (!room) {
+        if (!fits) {
           spare.set(command);
         }
         start(command, charge);
@@ -396,13 +396,13 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     return welcomed ? pong != 0 || reassuring || !completed.isEmpty() : welcome != null;
   }
 
-  /// A command under way. It completes on any thread; the task writes its reply.
+  /// An in-flight command. It completes on any thread; the task writes its reply.
   private final class PendingReply<T> implements BiConsumer<@Nullable T, @Nullable Throwable> {
     private final Command command;
     private final long charge;
     private long size;
 
-    /// Bytes of a result for which there was no room.
+    /// The size of a result for which there was not enough memory.
     private long dropped;
 
     private final BiConsumer<Reply.Builder, T> writer;
@@ -425,7 +425,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       size = ResultSize.of(value);
       // A thousand sessions may each have expected a small result.
       if (size > charge + SURPRISE_BYTES && memory.isOverdrawn()) {
-        failure = UnreadAnswers.refusal(isRead(command), size, processed.get(), memory);
+        failure = UnreadAnswers.outOfMemory(isRead(command), size, processed.get(), memory);
         result = null;
         dropped = size;
         size = 0;
@@ -452,7 +452,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   }
 
   /// Estimates the size of replies to reads, as about the largest of the last few. The size of a
-  /// read is unknown until it completes, and thousands may be under way. Owned by the task of the
+  /// read is unknown until it completes, and thousands may be in flight. Owned by the task of the
   /// session.
   private static final class ReadSizeEstimate {
 
@@ -505,7 +505,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     private static int keys(Command command) {
       return switch (command.getOperationCase()) {
         case GET_MANY -> Math.max(1, command.getGetMany().getKeysCount());
-        case TRANSACTION -> TransactionMessages.mostReads(command.getTransaction());
+        case TRANSACTION -> TransactionMessages.maxReads(command.getTransaction());
         default -> 1;
       };
     }

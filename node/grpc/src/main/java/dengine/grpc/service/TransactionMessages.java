@@ -30,8 +30,8 @@ final class TransactionMessages {
         message.getAlternativesList().stream().map(TransactionMessages::operation).toList());
   }
 
-  /// Most keys whose values are in the result.
-  static int mostReads(dengine.proto.v1.Transaction message) {
+  /// The maximum number of keys whose values are in the result.
+  static int maxReads(dengine.proto.v1.Transaction message) {
     return (int) Math.max(reads(message.getOperationsList()), reads(message.getAlternativesList()));
   }
 
@@ -40,7 +40,7 @@ final class TransactionMessages {
         .mapToLong(
             one ->
                 one.hasNested()
-                    ? mostReads(one.getNested())
+                    ? maxReads(one.getNested())
                     : one.hasGet() || one.hasQuery() ? 1 : 0)
         .sum();
   }

@@ -229,7 +229,7 @@ final class AdminClientTest {
     assertThatThrownBy(() -> admin.remove(List.of(2)))
         .isInstanceOfSatisfying(
             MembershipChangeRefusedException.class,
-            refusal -> assertThat(refusal.reason()).isEqualTo(Reason.WOULD_LOSE_QUORUM));
+            rejection -> assertThat(rejection.reason()).isEqualTo(Reason.WOULD_LOSE_QUORUM));
     leader.admin.failure = new InvalidRequestException("node 9 is no member");
     assertThatThrownBy(() -> admin.demote(9))
         .isInstanceOf(InvalidRequestException.class)
@@ -353,7 +353,7 @@ final class AdminClientTest {
 
   @Test
   void aSnapshotIsSavedAsItIs() throws Exception {
-    leader.admin.file = new byte[3 * SnapshotOutputStream.PIECE_BYTES + 5];
+    leader.admin.file = new byte[3 * SnapshotOutputStream.CHUNK_BYTES + 5];
     new Random(5).nextBytes(leader.admin.file);
     client.put("k", "v");
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -367,7 +367,7 @@ final class AdminClientTest {
   @Test
   void aSnapshotThatBreaksOffIsNotBegunAgainInTheMiddle() {
     client.put("k", "v");
-    leader.admin.file = new byte[3 * SnapshotOutputStream.PIECE_BYTES];
+    leader.admin.file = new byte[3 * SnapshotOutputStream.CHUNK_BYTES];
     leader.admin.damage = new IllegalStateException("a bug");
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -387,7 +387,7 @@ final class AdminClientTest {
   void aSnapshotThatStallsFailsAfterTheDeadline() {
     client.put("k", "v");
     Semaphore resume = new Semaphore(0);
-    leader.admin.file = new byte[2 * SnapshotOutputStream.PIECE_BYTES];
+    leader.admin.file = new byte[2 * SnapshotOutputStream.CHUNK_BYTES];
     leader.admin.duringSave = resume::acquireUninterruptibly;
     Admin impatient = admin.withDeadline(Duration.ofSeconds(3));
 

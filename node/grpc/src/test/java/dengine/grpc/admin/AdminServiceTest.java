@@ -120,27 +120,27 @@ final class AdminServiceTest {
 
   @Test
   void aRefusalSaysWhyAndThatNothingWasChanged() {
-    refused(
+    assertRejected(
         new NotLeaderException(2, "h:2"), Status.Code.FAILED_PRECONDITION, ErrorCode.NOT_LEADER);
-    refused(
+    assertRejected(
         new MembershipChangeRefusedException(Reason.CHANGE_IN_PROGRESS, "busy"),
         Status.Code.ABORTED,
         ErrorCode.RETRY_REQUIRED);
-    refused(
+    assertRejected(
         new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "only 1 of 3 left"),
         Status.Code.FAILED_PRECONDITION,
         ErrorCode.PROPOSE_FAILED);
-    refused(
+    assertRejected(
         new InvalidRequestException("node 9 is no member"),
         Status.Code.INVALID_ARGUMENT,
         ErrorCode.INVALID_REQUEST);
-    refused(
+    assertRejected(
         new SnapshotFailedException("no room"),
         Status.Code.FAILED_PRECONDITION,
         ErrorCode.STORAGE_IO_ERROR);
   }
 
-  private void refused(RuntimeException failure, Status.Code status, ErrorCode code) {
+  private void assertRejected(RuntimeException failure, Status.Code status, ErrorCode code) {
     node.admin.failure = failure;
     Failure reported =
         failure(

@@ -73,12 +73,12 @@ final class AdminSnapshotTest {
               Thread::startVirtualThread));
     }
     node.admin.awaitAsked(AdminCalls.MAX_SNAPSHOTS);
-    Failure refused = failure(this::takeSnapshot, Status.Code.RESOURCE_EXHAUSTED);
+    Failure rejected = failure(this::takeSnapshot, Status.Code.RESOURCE_EXHAUSTED);
 
     context.cancel(null);
     waiting.forEach(CompletableFuture::join);
 
-    assertThat(refused.getCode()).isEqualTo(ErrorCode.RATE_LIMITED);
+    assertThat(rejected.getCode()).isEqualTo(ErrorCode.RATE_LIMITED);
     node.admin.gate = null;
     // The server learns of it a little later.
     await()
@@ -97,7 +97,7 @@ final class AdminSnapshotTest {
 
   @Test
   void aSnapshotArrivesAsItIsWithItsDigest() throws Exception {
-    node.admin.file = new byte[5 * SnapshotOutputStream.PIECE_BYTES + 17];
+    node.admin.file = new byte[5 * SnapshotOutputStream.CHUNK_BYTES + 17];
     new Random(4).nextBytes(node.admin.file);
 
     List<SaveSnapshotResponse> parts = new ArrayList<>();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// A client with addresses of two clusters: changes that are meant for the cluster that answered
+/// A client with addresses of two clusters: changes that are meant for the cluster that responded
 /// first never reach the other one.
 @Timeout(60)
 final class AdminStrangersTest {

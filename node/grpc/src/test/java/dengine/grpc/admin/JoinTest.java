@@ -247,12 +247,12 @@ final class JoinTest {
             .setStatus(NodeStatus.NODE_STATUS_READ_ONLY)
             .build();
 
-    JoinResponse answer = original.joinCluster(request);
+    JoinResponse response = original.joinCluster(request);
 
-    assertThat(answer.getSuccess()).isTrue();
-    assertThat(answer.getLeaderId()).isEqualTo(1);
-    assertThat(answer.getConfigVersion()).isEqualTo(1);
-    assertThat(answer.getConfig().getNodes(3).getStatus())
+    assertThat(response.getSuccess()).isTrue();
+    assertThat(response.getLeaderId()).isEqualTo(1);
+    assertThat(response.getConfigVersion()).isEqualTo(1);
+    assertThat(response.getConfig().getNodes(3).getStatus())
         .isEqualTo(NodeStatus.NODE_STATUS_READ_ONLY);
     assertThatThrownBy(() -> original.joinCluster(request))
         .hasMessageContaining("INVALID_ARGUMENT: node 5 is already a member");

@@ -152,19 +152,19 @@ final class OperatorServicesTest {
             .setFullMethodName(
                 "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo")
             .build();
-    CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
+    CompletableFuture<ServerReflectionResponse> result = new CompletableFuture<>();
     StreamObserver<ServerReflectionRequest> ask =
         ClientCalls.asyncBidiStreamingCall(
             node.channel.newCall(method, CallOptions.DEFAULT),
             new StreamObserver<>() {
               @Override
               public void onNext(ServerReflectionResponse response) {
-                answer.complete(response);
+                result.complete(response);
               }
 
               @Override
               public void onError(Throwable failure) {
-                answer.completeExceptionally(failure);
+                result.completeExceptionally(failure);
               }
 
               @Override
@@ -172,7 +172,7 @@ final class OperatorServicesTest {
             });
     ask.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
 
-    assertThat(answer.get(30, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
+    assertThat(result.get(30, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
         .extracting(ServiceResponse::getName)
         .contains(
             "d_engine.client.RaftClientService",

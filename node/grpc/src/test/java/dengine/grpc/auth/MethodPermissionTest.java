@@ -61,14 +61,14 @@ final class MethodPermissionTest {
         .flatMap(service -> service.getMethods().stream())
         .forEach(
             method -> {
-              MethodPermission right =
+              MethodPermission permission =
                   MethodPermission.of(method.getFullMethodName()).orElseThrow();
               table.put(
                   method.getFullMethodName().replaceAll(".*\\.", ""),
-                  (right.permits(RULES, Caller.NOBODY) ? "nobody " : "")
-                      + (right.permits(RULES, ADA) ? "user " : "")
-                      + (right.permits(RULES, ROOT) ? "administrator " : "")
-                      + (right.peers() ? "node" : ""));
+                  (permission.permits(RULES, Caller.NOBODY) ? "nobody " : "")
+                      + (permission.permits(RULES, ADA) ? "user " : "")
+                      + (permission.permits(RULES, ROOT) ? "administrator " : "")
+                      + (permission.peers() ? "node" : ""));
             });
 
     assertThat(table)

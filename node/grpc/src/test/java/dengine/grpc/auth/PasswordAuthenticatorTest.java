@@ -32,7 +32,7 @@ final class PasswordAuthenticatorTest {
           new Account("ada", 5, List.of(), Optional.of(PasswordHash.of(SECRET))), new byte[32]);
 
   private long now;
-  private final PasswordAuthenticator signIns = new PasswordAuthenticator(() -> now);
+  private final PasswordAuthenticator authenticator = new PasswordAuthenticator(() -> now);
 
   /// The same for a user and for a name that nobody has.
   @ParameterizedTest
@@ -40,12 +40,12 @@ final class PasswordAuthenticatorTest {
   void wrongPasswordsAreSlowedDownWhetherTheUserExistsOrNot(String user) {
     for (int i = 0; i < PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> signIns.signIn(user, new char[] {'x'}, "here", rules))
+          .isThrownBy(() -> authenticator.authenticateBlocking(user, new char[] {'x'}, "here", rules))
           .withMessage("wrong user or password");
     }
 
     assertThatExceptionOfType(RateLimitedException.class)
-        .isThrownBy(() -> signIns.signIn(user, SECRET, "here", rules))
+        .isThrownBy(() -> authenticator.authenticateBlocking(user, SECRET, "here", rules))
         .satisfies(e -> assertThat(e.retryAfter()).isPositive());
   }
 
@@ -53,47 +53,47 @@ final class PasswordAuthenticatorTest {
   void othersAreNotSlowedDownAndThePauseEnds() {
     for (int i = 0; i < PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> signIns.signIn("ada", new char[] {'x'}, "here", rules));
+          .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
     }
 
-    assertThat(signIns.signIn("ada", SECRET, "elsewhere", rules)).isEqualTo(ADA);
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "elsewhere", rules)).isEqualTo(ADA);
     now += Duration.ofSeconds(2).toNanos();
-    assertThat(signIns.signIn("ada", SECRET, "here", rules)).isEqualTo(ADA);
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
   }
 
   /// Otherwise it could be guessed while the pauses last.
   @Test
   void passwordThatIsKnownIsRefusedDuringAPauseToo() {
-    assertThat(signIns.signIn("ada", SECRET, "here", rules)).isEqualTo(ADA);
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
     for (int i = 0; i < PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> signIns.signIn("ada", new char[] {'x'}, "here", rules));
+          .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
     }
 
     assertThatExceptionOfType(RateLimitedException.class)
-        .isThrownBy(() -> signIns.signIn("ada", SECRET, "here", rules));
+        .isThrownBy(() -> authenticator.authenticateBlocking("ada", SECRET, "here", rules));
   }
 
   @Test
   void knownPasswordEndsWithItsAccount() {
-    assertThat(signIns.signIn("ada", SECRET, "here", rules)).isEqualTo(ADA);
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
 
     assertThatExceptionOfType(PermissionDeniedException.class)
-        .isThrownBy(() -> signIns.signIn("ada", SECRET, "here", rules.withoutUser("ada")));
+        .isThrownBy(() -> authenticator.authenticateBlocking("ada", SECRET, "here", rules.withoutUser("ada")));
   }
 
   @Test
   void wrongPasswordsOfLongAgoDoNotCount() {
     for (int i = 0; i < 3 * PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> signIns.signIn("ada", new char[] {'x'}, "here", rules));
+          .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
       now += PasswordAuthenticator.FORGOTTEN_AFTER.toNanos();
     }
 
-    assertThat(signIns.signIn("ada", SECRET, "here", rules)).isEqualTo(ADA);
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
     assertThatExceptionOfType(PermissionDeniedException.class)
-        .isThrownBy(() -> signIns.signIn("ada", new char[] {'x'}, "here", rules));
-    assertThat(signIns.signIn("ada", SECRET, "here", rules)).isEqualTo(ADA);
+        .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
   }
 
   @Test
@@ -108,7 +108,7 @@ final class PasswordAuthenticatorTest {
     var unused =
         queueing.authenticate("ada", SECRET, "quiet", rules).thenRun(() -> accepted.add("quiet"));
     assertThatExceptionOfType(RateLimitedException.class)
-        .isThrownBy(() -> queueing.signIn("ada", SECRET, "busy", rules));
+        .isThrownBy(() -> queueing.authenticateBlocking("ada", SECRET, "busy", rules));
 
     tasks.forEach(Runnable::run);
 
@@ -146,7 +146,7 @@ final class PasswordAuthenticatorTest {
 
     for (char[] guess : List.of(new char[] {'x'}, SECRET)) {
       assertThatExceptionOfType(RateLimitedException.class)
-          .isThrownBy(() -> queueing.signIn("ada", guess, "here", rules));
+          .isThrownBy(() -> queueing.authenticateBlocking("ada", guess, "here", rules));
     }
   }
 

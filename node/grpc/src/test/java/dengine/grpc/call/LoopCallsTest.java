@@ -45,17 +45,17 @@ final class LoopCallsTest {
   void everyAnswerIsGivenOnTheLoopThatReadItsRequest() throws Exception {
     LoopCalls calls = loop.submit(() -> LoopCalls.ofThisThread(loop)).get();
     int number = 20_000;
-    CountDownLatch answered = new CountDownLatch(2 * number);
-    Runnable answer =
+    CountDownLatch responded = new CountDownLatch(2 * number);
+    Runnable response =
         () -> {
           if (loop.inEventLoop()) {
-            answered.countDown();
+            responded.countDown();
           }
         };
     Runnable engine =
         () -> {
           for (int i = 0; i < number; i++) {
-            calls.answer(answer);
+            calls.respond(response);
           }
         };
 
@@ -63,7 +63,7 @@ final class LoopCallsTest {
     engine.run();
     other.join();
 
-    assertThat(answered.await(50, TimeUnit.SECONDS)).isTrue();
+    assertThat(responded.await(50, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test

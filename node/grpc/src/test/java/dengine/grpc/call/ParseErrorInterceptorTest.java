@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Requests that are refused before a service sees them.
+/// Requests that are rejected before a service sees them.
 @Timeout(60)
 final class ParseErrorInterceptorTest {
 

@@ -31,7 +31,7 @@ class PartLimitMarshallerTest {
     return bounded.parse(new ByteArrayInputStream(message));
   }
 
-  private void assertRefused(byte[] message) {
+  private void assertRejected(byte[] message) {
     assertThatThrownBy(() -> parsed(message))
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
@@ -58,14 +58,14 @@ class PartLimitMarshallerTest {
 
   @Test
   void aRequestOfTooManyPartsIsRefusedWhereverTheyAre() {
-    assertRefused(
+    assertRejected(
         SessionRequest.newBuilder()
             .addAllCommands(Collections.nCopies(100_000, Command.getDefaultInstance()))
             .build()
             .toByteArray());
-    assertRefused(numbers(0x78));
+    assertRejected(numbers(0x78));
     // The number of the commands, with the type of a number.
-    assertRefused(numbers(0x08));
+    assertRejected(numbers(0x08));
   }
 
   private static byte[] numbers(int tag) {

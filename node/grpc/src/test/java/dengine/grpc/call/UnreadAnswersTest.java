@@ -80,9 +80,9 @@ final class UnreadAnswersTest {
   void aWriteWhoseAnswerFindsNoRoomIsNotCalledRejected() {
     memory.process(memory.limit());
 
-    RuntimeException refusal = new UnreadAnswers(memory).new Charge(null).take(LARGE);
+    RuntimeException rejection = new UnreadAnswers(memory).new Charge(null).take(LARGE);
 
-    assertThat(refusal).isInstanceOf(OutcomeUnknownException.class);
+    assertThat(rejection).isInstanceOf(OutcomeUnknownException.class);
   }
 
   @Test
@@ -100,7 +100,7 @@ final class UnreadAnswersTest {
     UnaryResponder responder = new UnaryResponder(server.executor(), memory);
     ServerCalls.UnaryMethod<BytesValue, BytesValue> get =
         (unused, caller) ->
-            responder.answer(
+            responder.respond(
                 caller,
                 () -> CompletableFuture.supplyAsync(() -> READ),
                 ignored -> LARGE,

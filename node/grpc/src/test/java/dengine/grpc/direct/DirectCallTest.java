@@ -211,16 +211,16 @@ final class DirectCallTest {
     List<Integer> sizes =
         IntStream.range(0, 400).mapToObj(i -> i % 40 == 0 ? 1 << 20 : 61 * i).toList();
 
-    List<CompletableFuture<BytesValue>> answers =
+    List<CompletableFuture<BytesValue>> responses =
         sizes.stream().map(size -> start(ascii(Integer.toString(size)))).toList();
 
     for (int i = 0; i < sizes.size(); i++) {
-      assertThat(answers.get(i).join().getValue().size()).isEqualTo(sizes.get(i));
+      assertThat(responses.get(i).join().getValue().size()).isEqualTo(sizes.get(i));
     }
     assertThat(direct).isTrue();
   }
 
-  /// Clients measure their connection by pings, one for every few answers.
+  /// Clients measure their connection by pings, one for every few responses.
   @Test
   void clientsMayPingAsLongAsTheyAreAnswered() {
     ManagedChannel measuring =
@@ -278,12 +278,12 @@ final class DirectCallTest {
 
   @Test
   void anAnswerMayComeFromAnyThreadAndTooLate() throws Exception {
-    CompletableFuture<Runnable> answer = new CompletableFuture<>();
+    CompletableFuture<Runnable> result = new CompletableFuture<>();
     CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     service =
         (request, caller) -> {
           caller.setOnCancelHandler(() -> cancelled.complete(caller.isCancelled()));
-          answer.complete(
+          result.complete(
               () -> {
                 caller.onNext(request);
                 caller.onCompleted();
@@ -291,7 +291,7 @@ final class DirectCallTest {
         };
 
     // Repeated if the deadline passes before the request reaches the service.
-    while (!answer.isDone()) {
+    while (!result.isDone()) {
       StatusRuntimeException failure =
           catchThrowableOfType(
               StatusRuntimeException.class,
@@ -305,7 +305,7 @@ final class DirectCallTest {
       assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
     }
     assertThat(cancelled.get()).isTrue();
-    answer.get().run();
+    result.get().run();
 
     service =
         (request, caller) ->
@@ -389,25 +389,25 @@ final class DirectCallTest {
   }
 
   private CompletableFuture<BytesValue> start(BytesValue request) {
-    CompletableFuture<BytesValue> answer = new CompletableFuture<>();
+    CompletableFuture<BytesValue> result = new CompletableFuture<>();
     ClientCalls.asyncUnaryCall(
         channel.newCall(METHOD, CallOptions.DEFAULT.withDeadlineAfter(50, TimeUnit.SECONDS)),
         request,
         new StreamObserver<>() {
           @Override
           public void onNext(BytesValue value) {
-            answer.complete(value);
+            result.complete(value);
           }
 
           @Override
           public void onError(Throwable failure) {
-            answer.completeExceptionally(failure);
+            result.completeExceptionally(failure);
           }
 
           @Override
           public void onCompleted() {}
         });
-    return answer;
+    return result;
   }
 
   private static BytesValue bytes(int length) {

@@ -118,18 +118,18 @@ final class GrpcTransportTest {
     byte[] valid = new Handshake(CLUSTER, 1, 2, PeerCodec.VERSION).encode();
     byte[] foreign = new Handshake(CLUSTER + 1, 1, 2, PeerCodec.VERSION).encode();
     byte[] packet = PeerCodec.encode(List.of(new Message.Outdated(1)), 9, false);
-    byte[] damaged = packet.clone();
-    damaged[10] ^= 1;
+    byte[] corrupt = packet.clone();
+    corrupt[10] ^= 1;
 
-    assertThat(answerTo(two, foreign, packet)).contains("cluster id is 8");
-    assertThat(answerTo(two, packet)).contains("a handshake of 17 bytes");
-    assertThat(answerTo(two, new byte[21])).contains("21 bytes exceeds the limit of 20");
-    assertThat(answerTo(two, valid, damaged, packet)).contains("checksum");
+    assertThat(responseTo(two, foreign, packet)).contains("cluster id is 8");
+    assertThat(responseTo(two, packet)).contains("a handshake of 17 bytes");
+    assertThat(responseTo(two, new byte[21])).contains("21 bytes exceeds the limit of 20");
+    assertThat(responseTo(two, valid, corrupt, packet)).contains("checksum");
     assertThat(received.arrivals).isEmpty();
   }
 
   /// All that the node sends until it closes a connection with these frames.
-  private static String answerTo(GrpcTransport node, byte[]... frames) throws Exception {
+  private static String responseTo(GrpcTransport node, byte[]... frames) throws Exception {
     try (Socket peer = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
       DataOutputStream out = new DataOutputStream(new BufferedOutputStream(peer.getOutputStream()));
       out.writeBytes(FramedStream.PREFACE);
@@ -191,7 +191,7 @@ final class GrpcTransportTest {
     stranger.start(sender);
     stranger.send(2, new Message.Outdated(99));
 
-    // The sender retries, is refused each time, and nothing gets through.
+    // The sender retries, is rejected each time, and nothing gets through.
     for (int i = 0; i < 3; i++) {
       assertThat(sender.nextLoss()).isEqualTo(2);
       stranger.send(2, new Message.Outdated(99));
@@ -390,13 +390,13 @@ final class GrpcTransportTest {
     RecordingReceiver received = new RecordingReceiver();
     two.start(received);
     byte[] packet = PeerCodec.encode(List.of(new Message.Outdated(1)), 9, false);
-    byte[] damaged = packet.clone();
-    damaged[10] ^= 1;
+    byte[] corrupt = packet.clone();
+    corrupt[10] ^= 1;
     Metadata valid = new Handshake(CLUSTER, 1, 2, PeerCodec.VERSION).headers();
 
     assertThat(statusOf(two, new Metadata(), packet).getCode())
         .isEqualTo(Status.Code.FAILED_PRECONDITION);
-    Status malformed = statusOf(two, valid, damaged);
+    Status malformed = statusOf(two, valid, corrupt);
     assertThat(malformed.getCode()).isEqualTo(Status.Code.DATA_LOSS);
     assertThat(malformed.getDescription()).contains("checksum");
     assertThat(received.arrivals).isEmpty();

@@ -48,7 +48,7 @@ final class InboundPacerTest {
           .setFullMethodName("test.Large/Put")
           .build();
 
-  /// Room for one large request at a time, and for 22 connections that wait.
+  /// Capacity for one large request at a time, and for 22 connections that wait.
   private final RequestMemory memory = new RequestMemory(20 * MIB, 4 * MIB, 4 * MIB);
 
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -110,7 +110,7 @@ final class InboundPacerTest {
     await().until(() -> large.stream().filter(CompletableFuture::isDone).count() == 3);
     memory.hold(-3 * MIB);
 
-    assertServedOrRefused(large);
+    assertServedOrRejected(large);
   }
 
   @Test
@@ -118,7 +118,7 @@ final class InboundPacerTest {
     serve(LONG);
     ManagedChannel channel = connect();
 
-    assertServedOrRefused(Stream.generate(() -> put(channel, LARGE)).limit(20).toList());
+    assertServedOrRejected(Stream.generate(() -> put(channel, LARGE)).limit(20).toList());
 
     assertThat(put(channel, LARGE).get().isOk()).isTrue();
   }
@@ -148,7 +148,7 @@ final class InboundPacerTest {
 
     CompletableFuture<Status> unread = put(connect(), SMALL);
 
-    // Another client asks for room.
+    // Another client asks for memory.
     await().until(() -> !memory.hasRoomBeside(0, MIB) && unread.isDone());
 
     assertThat(unread.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
@@ -167,17 +167,17 @@ final class InboundPacerTest {
     assertThat(put(connect(), LARGE).get().isOk()).isTrue();
   }
 
-  private void assertServedOrRefused(List<CompletableFuture<Status>> calls) {
-    List<Status> refused =
+  private void assertServedOrRejected(List<CompletableFuture<Status>> calls) {
+    List<Status> rejected =
         calls.stream().map(CompletableFuture::join).filter(end -> !end.isOk()).toList();
-    assertThat(refused)
+    assertThat(rejected)
         .isNotEmpty()
         .allSatisfy(
             status -> {
               assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
               assertThat(status.getDescription()).contains("share " + MIB);
             });
-    assertThat(served).hasPositiveValue().hasValue(calls.size() - refused.size());
+    assertThat(served).hasPositiveValue().hasValue(calls.size() - rejected.size());
   }
 
   private void serve(Duration patience) throws IOException {

@@ -70,11 +70,11 @@ public class InterleavedPeerLinkTest {
 
   @Test
   void noMoreThanTheBoundWaitsForAPeerThatDoesNotReadAndLossesAreReported() {
-    int room = 2 * PeerCodec.size(MESSAGES.getFirst());
+    int capacity = 2 * PeerCodec.size(MESSAGES.getFirst());
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {
-          ModelNetwork network = new ModelNetwork(OPTIONS.withMaxQueuedBytes(room));
+          ModelNetwork network = new ModelNetwork(OPTIONS.withMaxQueuedBytes(capacity));
           PeerLink link = network.create(2, () -> "here:1", network);
           network.writable = false;
           link.start();
@@ -83,7 +83,7 @@ public class InterleavedPeerLinkTest {
           boolean dropped = network.losses > 0;
           network.read();
           require(network.sent.size() == 2 && dropped, network.sent);
-          // Sent messages make room for as many again.
+          // Sent messages free capacity for the same number of new ones.
           network.writable = false;
           sending(link, 0).run();
           network.threads.await();
@@ -109,12 +109,12 @@ public class InterleavedPeerLinkTest {
 
   @Test
   void twoThreadsThatSendAtOnceKeepToTheBound() {
-    int room = PeerCodec.size(MESSAGES.getFirst());
+    int capacity = PeerCodec.size(MESSAGES.getFirst());
     Lincheck.runConcurrentTest(
         RARE,
         () -> {
           // The event loop never runs.
-          SendQueue queue = new SendQueue(step -> {}, room, () -> {}, () -> {});
+          SendQueue queue = new SendQueue(step -> {}, capacity, () -> {}, () -> {});
           ModelThreads.share(queue);
           ModelThreads.run(
               new ModelThreads(),

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A network for the model checker: one event loop, and connections that record packets, to peers
-/// that accept at once. Plain fields on purpose: they are right only if the event loop alone uses
+/// that accept at once. Plain fields on purpose: they are correct only if the event loop alone uses
 /// them, or a thread that has waited for it.
 final class ModelNetwork implements Connection.Factory, Receiver, PeerLinks.Factory {
 

@@ -40,7 +40,7 @@ final class PeerCodecTest {
 
       byte[] packet = encode(sent);
 
-      // Pieces hold arrays.
+      // Chunks hold arrays.
       assertThat(PeerCodec.decode(packet))
           .as("seed %d", SEED)
           .usingRecursiveFieldByFieldElementComparator()
@@ -71,9 +71,9 @@ final class PeerCodecTest {
     assertThat(PeerCodec.capacity(echo)).isEqualTo(new Capacity(3, 1L << 40, 2));
     assertThat(PeerCodec.capacity(encode(List.of()))).as("of an earlier release").isNull();
     for (int at = 0; at < echo.length; at++) {
-      byte[] damaged = echo.clone();
-      damaged[at] ^= 1;
-      assertThat(PeerCodec.capacity(damaged)).as("byte %d", at).isNull();
+      byte[] corrupt = echo.clone();
+      corrupt[at] ^= 1;
+      assertThat(PeerCodec.capacity(corrupt)).as("byte %d", at).isNull();
     }
   }
 
@@ -91,7 +91,7 @@ final class PeerCodecTest {
 
   @Test
   void changedBytesUnderAValidChecksumAreReadOrRefusedButNeverBreakTheReader() {
-    int refused = 0;
+    int rejected = 0;
     for (int round = 0; round < 20_000; round++) {
       byte[] packet = encode(List.of(randomMessage(random)));
       for (int changes = random.nextInt(4); changes >= 0; changes--) {
@@ -105,20 +105,20 @@ final class PeerCodecTest {
       try {
         PeerCodec.decode(cut);
       } catch (MalformedPacketException e) {
-        refused++;
+        rejected++;
       }
     }
-    assertThat(refused).as("seed %d", SEED).isGreaterThan(1000);
+    assertThat(rejected).as("seed %d", SEED).isGreaterThan(1000);
   }
 
   @Test
   void aFlippedBitIsNoticed() {
     byte[] packet = encode(List.of(new Message.Heartbeat(3, 4, 5, 6, 7)));
     for (int bit = 0; bit < packet.length * 8; bit++) {
-      byte[] damaged = packet.clone();
-      damaged[bit / 8] ^= (byte) (1 << (bit % 8));
+      byte[] corrupt = packet.clone();
+      corrupt[bit / 8] ^= (byte) (1 << (bit % 8));
 
-      assertThatThrownBy(() -> PeerCodec.decode(damaged))
+      assertThatThrownBy(() -> PeerCodec.decode(corrupt))
           .isInstanceOf(MalformedPacketException.class);
     }
   }
@@ -157,20 +157,20 @@ final class PeerCodecTest {
     }
     Message introduce = new Message.Introduce(0, 7, new TreeMap<>(), false, "h:1");
 
-    refused(
+    assertRejected(
         encode(List.of(new Message.Introduce(0, 7, many, false, "h:1"))), "1025 initial members");
-    refused(encode(List.of(introduce, introduce)), "more than one message with members");
+    assertRejected(encode(List.of(introduce, introduce)), "more than one message with members");
   }
 
   @Test
   void lengthsOfTheNewerMessagesAreCheckedBeforeAnythingIsAllocated() {
-    Message piece = new Message.Transfer.Piece(1, Position.ORIGIN, 1, 0, new byte[3]);
+    Message chunk = new Message.Transfer.Piece(1, Position.ORIGIN, 1, 0, new byte[3]);
     Message introduce = new Message.Introduce(0, 7, new TreeMap<>(Map.of(1, 2L)), false, "");
 
-    refused(withInt(encode(List.of(piece)), -3 - 4, Integer.MAX_VALUE), "2147483647 items");
-    refused(withInt(encode(List.of(piece)), -3 - 4, -1), "-1 items");
-    refused(withInt(encode(List.of(introduce)), -4 - 12 - 4, 1 << 20), "1048576 items");
-    refused(withInt(encode(List.of(introduce)), -4 - 12, 0), "not a node id");
+    assertRejected(withInt(encode(List.of(chunk)), -3 - 4, Integer.MAX_VALUE), "2147483647 items");
+    assertRejected(withInt(encode(List.of(chunk)), -3 - 4, -1), "-1 items");
+    assertRejected(withInt(encode(List.of(introduce)), -4 - 12 - 4, 1 << 20), "1048576 items");
+    assertRejected(withInt(encode(List.of(introduce)), -4 - 12, 0), "not a node id");
   }
 
   private static byte[] withInt(byte[] packet, int fromEnd, int value) {
@@ -179,7 +179,7 @@ final class PeerCodecTest {
     return packet;
   }
 
-  private static void refused(byte[] packet, String why) {
+  private static void assertRejected(byte[] packet, String why) {
     assertThatThrownBy(() -> PeerCodec.decode(packet))
         .isInstanceOf(MalformedPacketException.class)
         .hasMessageContaining(why);
@@ -191,7 +191,7 @@ final class PeerCodecTest {
     byte[] larger = packetOf(new byte[Entry.MAX_PAYLOAD_BYTES + 1]);
 
     assertThat(PeerCodec.decode(largest)).hasSize(1);
-    refused(larger, "entry of 33554433 bytes, permitted: at most 33554432");
+    assertRejected(larger, "entry of 33554433 bytes, permitted: at most 33554432");
   }
 
   private static byte[] packetOf(byte[] payload) {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class PeerLogTest {
 
   private static final long PATIENCE = PeerLog.PATIENCE_NANOS;
-  private static final String REFUSED = "UNAVAILABLE io exception (Connection refused)";
+  private static final String CONNECT_ERROR = "UNAVAILABLE io exception (Connection refused)";
   private static final String STOPPING = "UNAVAILABLE " + PeerLog.ConnectionLog.stopping(2);
   private static final String AWAY = " no connection peer=2 address=h:1 reason=\"";
 
@@ -20,22 +20,22 @@ final class PeerLogTest {
 
   @Test
   void aPeerThatIsStartedLaterIsNoWarning() {
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
     now += PATIENCE - 1;
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
     connection.connected("h:1");
 
     assertThat(logger.lines)
-        .containsExactly("INFO" + AWAY + REFUSED + "\"", "INFO connected peer=2 address=h:1");
+        .containsExactly("INFO" + AWAY + CONNECT_ERROR + "\"", "INFO connected peer=2 address=h:1");
   }
 
   @Test
   void aPeerThatIsNeverThereIsAWarning() {
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
     now += PATIENCE;
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
 
-    assertThat(logger.lines).last().isEqualTo("WARNING" + AWAY + REFUSED + "\"");
+    assertThat(logger.lines).last().isEqualTo("WARNING" + AWAY + CONNECT_ERROR + "\"");
   }
 
   @Test
@@ -51,18 +51,18 @@ final class PeerLogTest {
   void aPeerThatStopsIsAWarningOnlyWhenItStaysAway() {
     connection.connected("h:1");
     connection.lost("h:1", STOPPING);
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
     assertThat(logger.lines).containsExactly("INFO" + AWAY + STOPPING + "\"");
 
     now += PATIENCE;
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
 
-    assertThat(logger.lines).last().isEqualTo("WARNING" + AWAY + REFUSED + "\"");
+    assertThat(logger.lines).last().isEqualTo("WARNING" + AWAY + CONNECT_ERROR + "\"");
   }
 
   @Test
   void everyAbsenceIsTimedOnItsOwn() {
-    connection.lost("h:1", REFUSED);
+    connection.lost("h:1", CONNECT_ERROR);
     connection.connected("h:1");
     now += PATIENCE;
     connection.lost("h:1", STOPPING);

@@ -21,7 +21,7 @@ final class ReconnectTest {
             () -> null,
             TransportOptions.of("127.0.0.1:0", 7, 1),
             clock.eventLoop(),
-            (unused, ignored, owner) -> new Refused(clock.eventLoop(), owner),
+            (unused, ignored, owner) -> new FailingConnection(clock.eventLoop(), owner),
             sender,
             new PeerLog(new SilentLogger()))
         .start();
@@ -36,7 +36,7 @@ final class ReconnectTest {
     }
   }
 
-  private record Refused(Executor loop, Connection.Owner owner) implements Connection {
+  private record FailingConnection(Executor loop, Connection.Owner owner) implements Connection {
 
     @Override
     public void open(int attempt) {

@@ -177,9 +177,9 @@ final class SecureTransportTest {
 
     ask(secure(tolerant, nobody));
     ask(secure(strict, alice));
-    ManagedChannel refused = secure(strict, nobody);
+    ManagedChannel rejected = secure(strict, nobody);
     assertThatExceptionOfType(StatusRuntimeException.class)
-        .isThrownBy(() -> ask(refused))
+        .isThrownBy(() -> ask(rejected))
         .satisfies(e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE));
   }
 
@@ -195,9 +195,9 @@ final class SecureTransportTest {
     for (CertificateAuthority.Issued wrong :
         List.of(
             authority.client("alice", Duration.ofMinutes(-30)), namesake.client("alice", YEAR))) {
-      ManagedChannel refused = showing(node, wrong);
+      ManagedChannel rejected = showing(node, wrong);
       assertThatExceptionOfType(StatusRuntimeException.class)
-          .isThrownBy(() -> ask(refused))
+          .isThrownBy(() -> ask(rejected))
           .satisfies(e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE));
     }
   }

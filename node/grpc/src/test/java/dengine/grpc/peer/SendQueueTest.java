@@ -21,7 +21,7 @@ final class SendQueueTest {
   @Test
   void aHeartbeatLeavesBeforeThePiecesOfASnapshotThatWait() throws Exception {
     for (int i = 0; i < 20; i++) {
-      queue.add(piece(i, 200 << 10));
+      queue.add(chunk(i, 200 << 10));
     }
     queue.add(HEARTBEAT);
 
@@ -36,7 +36,7 @@ final class SendQueueTest {
   void piecesAreNotStarvedHoweverMuchElseWaits() throws Exception {
     for (int i = 0; i < 8; i++) {
       queue.add(new Message.Transfer.End(1, 1, Position.ORIGIN, false, "x".repeat(300)));
-      queue.add(piece(i, 256 << 10));
+      queue.add(chunk(i, 256 << 10));
     }
     List<Long> offsets = new ArrayList<>();
     int packets = 0;
@@ -46,8 +46,8 @@ final class SendQueueTest {
         queue.add(new Message.Transfer.End(1, 1, Position.ORIGIN, false, "x".repeat(300)));
       }
       for (Message message : next()) {
-        if (message instanceof Message.Transfer.Piece piece) {
-          offsets.add(piece.offset());
+        if (message instanceof Message.Transfer.Piece chunk) {
+          offsets.add(chunk.offset());
         }
       }
       packets++;
@@ -77,7 +77,7 @@ final class SendQueueTest {
       queue.add(new Message.Transfer.End(1, 1, Position.ORIGIN, false, "x".repeat(300)));
     }
     for (int i = 0; i < 200; i++) {
-      queue.add(piece(i, 256 << 10));
+      queue.add(chunk(i, 256 << 10));
     }
     assertThat(losses).isPositive();
     var unused = next();
@@ -95,7 +95,7 @@ final class SendQueueTest {
     return PeerCodec.decode(packet.toArray());
   }
 
-  private static Message piece(long offset, int bytes) {
+  private static Message chunk(long offset, int bytes) {
     return new Message.Transfer.Piece(3, new Position(9, 2), 5, offset, new byte[bytes]);
   }
 }

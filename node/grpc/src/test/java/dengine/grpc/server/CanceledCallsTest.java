@@ -90,7 +90,7 @@ final class CanceledCallsTest {
     for (int i = 0; i < 100 && !lasting.ended.isDone(); i++) {
       Call next = new Call();
       var unused = arrival.thenAccept(served -> served.sendHeaders(new Metadata()));
-      CompletableFuture.anyOf(next.answered, next.ended).get();
+      CompletableFuture.anyOf(next.responded, next.ended).get();
       next.call.cancel("done", null);
     }
 
@@ -134,7 +134,7 @@ final class CanceledCallsTest {
 
   private final class Call extends ClientCall.Listener<Empty> {
     final ClientCall<Empty, Empty> call = channel.newCall(STREAM, CallOptions.DEFAULT);
-    final CompletableFuture<Metadata> answered = new CompletableFuture<>();
+    final CompletableFuture<Metadata> responded = new CompletableFuture<>();
     final CompletableFuture<Status> ended = new CompletableFuture<>();
 
     Call() {
@@ -144,7 +144,7 @@ final class CanceledCallsTest {
 
     @Override
     public void onHeaders(Metadata headers) {
-      answered.complete(headers);
+      responded.complete(headers);
     }
 
     @Override

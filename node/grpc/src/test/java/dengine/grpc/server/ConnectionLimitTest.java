@@ -16,7 +16,7 @@ final class ConnectionLimitTest {
       assertThat(limit.begin("crowd")).isTrue();
     }
     assertThat(limit.begin("crowd")).isFalse();
-    limit.end("crowd"); // the refused one is closed
+    limit.end("crowd"); // the rejected one is closed
 
     for (int i = 0; i < ConnectionLimit.FEW; i++) {
       assertThat(limit.begin("peer")).isTrue();

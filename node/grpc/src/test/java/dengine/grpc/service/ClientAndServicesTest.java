@@ -105,7 +105,7 @@ final class ClientAndServicesTest {
       assertThatThrownBy(() -> client.put("k", "v"))
           .isInstanceOf(OutcomeUnknownException.class)
           .hasMessageContaining("leadership was lost");
-      // Refused once for want of a leader, then taken.
+      // Rejected once because there is no leader, then accepted.
       node.store.failure = new NotLeaderException(0, "");
       assertThat(client.put("k", "w")).isEqualTo(2);
     }

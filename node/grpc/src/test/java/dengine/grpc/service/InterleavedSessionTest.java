@@ -79,7 +79,7 @@ public class InterleavedSessionTest {
 
     session.welcome(Welcome.getDefaultInstance());
 
-    assertThat(call.answered).containsExactly(1L);
+    assertThat(call.repliedIds).containsExactly(1L);
     assertThat(call.completed).isEqualTo(1);
   }
 
@@ -106,9 +106,9 @@ public class InterleavedSessionTest {
                 session.onCompleted();
               },
               () -> gate.complete(null));
-          boolean both = call.answered.size() == 2 && call.answered.containsAll(List.of(1L, 2L));
+          boolean both = call.repliedIds.size() == 2 && call.repliedIds.containsAll(List.of(1L, 2L));
           if (call.completed != 1 || !both) {
-            throw new AssertionError(call.completed + " " + call.answered);
+            throw new AssertionError(call.completed + " " + call.repliedIds);
           }
         });
   }
@@ -127,7 +127,7 @@ public class InterleavedSessionTest {
         ended -> {});
   }
 
-  /// Plain fields on purpose: they are right only if there is one run at a time. There are no
+  /// Plain fields on purpose: they are correct only if there is one run at a time. There are no
   /// threads but the two that request runs, and no queue, whose steps would hide the few that
   /// matter.
   private static final class Counter {

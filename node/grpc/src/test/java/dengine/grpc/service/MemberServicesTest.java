@@ -104,18 +104,18 @@ final class MemberServicesTest {
   }
 
   @Test
-  void withTlsOnlyANodesCertificateMayAdminister(@TempDir Path folder) throws IOException {
+  void withTlsOnlyANodesCertificateMayAdminister(@TempDir Path directory) throws IOException {
     CertificateAuthority authority = CertificateAuthority.create("test", Duration.ofDays(365));
-    authority.own().write(folder.resolve("ca.crt"), folder.resolve("ca.key"));
+    authority.own().write(directory.resolve("ca.crt"), directory.resolve("ca.key"));
     authority
         .node("n1", List.of("127.0.0.1"), NodeTls.PEER_NAME, Duration.ofDays(365))
-        .write(folder.resolve("n1.crt"), folder.resolve("n1.key"));
+        .write(directory.resolve("n1.crt"), directory.resolve("n1.key"));
     authority
         .client("ada", Duration.ofDays(365))
-        .write(folder.resolve("ada.crt"), folder.resolve("ada.key"));
-    TlsFiles anonymous = TlsFiles.trusting(folder.resolve("ca.crt"));
-    TlsFiles ada = anonymous.withIdentity(folder.resolve("ada.crt"), folder.resolve("ada.key"));
-    TlsFiles node = anonymous.withIdentity(folder.resolve("n1.crt"), folder.resolve("n1.key"));
+        .write(directory.resolve("ada.crt"), directory.resolve("ada.key"));
+    TlsFiles anonymous = TlsFiles.trusting(directory.resolve("ca.crt"));
+    TlsFiles ada = anonymous.withIdentity(directory.resolve("ada.crt"), directory.resolve("ada.key"));
+    TlsFiles node = anonymous.withIdentity(directory.resolve("n1.crt"), directory.resolve("n1.key"));
     String address = serve(BANK, NodeTls.required(node));
 
     for (TlsFiles files : List.of(anonymous, ada)) {

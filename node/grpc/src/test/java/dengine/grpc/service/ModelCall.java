@@ -10,8 +10,8 @@ import java.util.List;
 /// once.
 final class ModelCall extends ServerCallStreamObserver<SessionResponse> {
 
-  /// Commands that were answered, in that order.
-  final List<Long> answered = new ArrayList<>();
+  /// The ids of the commands that got a reply, in the order of the replies.
+  final List<Long> repliedIds = new ArrayList<>();
 
   int pongs;
   int requested;
@@ -38,7 +38,7 @@ final class ModelCall extends ServerCallStreamObserver<SessionResponse> {
   public void onNext(SessionResponse response) {
     use(
         () -> {
-          response.getRepliesList().stream().map(Reply::getId).forEach(answered::add);
+          response.getRepliesList().stream().map(Reply::getId).forEach(repliedIds::add);
           pongs += response.getPong() == 0 ? 0 : 1;
         });
   }

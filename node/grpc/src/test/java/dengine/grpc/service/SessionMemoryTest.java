@@ -45,9 +45,9 @@ final class SessionMemoryTest {
 
   @Test
   void anAnswerCountsUntilTheClientHasReadIt() {
-    call.meanwhile = () -> call.ready = call.answered.isEmpty();
+    call.meanwhile = () -> call.ready = call.repliedIds.isEmpty();
     session.onNext(get(1));
-    assertThat(call.answered).containsExactly(1L);
+    assertThat(call.repliedIds).containsExactly(1L);
     assertThat(memory.held()).isGreaterThanOrEqualTo(VALUE_BYTES);
 
     call.meanwhile = () -> call.ready = true;
@@ -63,13 +63,13 @@ final class SessionMemoryTest {
     assertThat(memory.held()).isPositive();
 
     gate.complete(null);
-    assertThat(call.answered).containsExactly(1L);
+    assertThat(call.repliedIds).containsExactly(1L);
     assertThat(memory.held()).isZero();
   }
 
   @Test
   void aSessionThatEndsGivesBackWhatItsClientHasYetToRead() {
-    call.meanwhile = () -> call.ready = call.answered.isEmpty();
+    call.meanwhile = () -> call.ready = call.repliedIds.isEmpty();
     session.onNext(get(1));
     assertThat(memory.held()).isPositive();
 
@@ -81,12 +81,12 @@ final class SessionMemoryTest {
 
   @Test
   void aLargeResultIsNotKeptWhenOthersHaveTakenAllRoomMeanwhile() {
-    call.meanwhile = () -> call.ready = call.answered.isEmpty();
+    call.meanwhile = () -> call.ready = call.repliedIds.isEmpty();
     memory.process(3 * memory.limit());
 
     session.onNext(get(1));
 
-    assertThat(call.answered).containsExactly(1L);
+    assertThat(call.repliedIds).containsExactly(1L);
     assertThat(memory.held()).isLessThan(VALUE_BYTES / 10);
   }
 
@@ -106,7 +106,7 @@ final class SessionMemoryTest {
               .build());
     }
 
-    assertThat(call.answered).hasSize(5);
+    assertThat(call.repliedIds).hasSize(5);
   }
 
   private static SessionRequest get(long id) {

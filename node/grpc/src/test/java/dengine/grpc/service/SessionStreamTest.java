@@ -233,12 +233,12 @@ final class SessionStreamTest {
 
     node.services.close();
     talk.send(command(2).setPut(Put.newBuilder().setKey(utf("b")).setValue(utf("1"))));
-    Reply refused = talk.replies(1).get(2L);
+    Reply rejected = talk.replies(1).get(2L);
     gate.complete(null);
     Reply finished = talk.replies(1).get(1L);
 
-    assertThat(refused.getFailure().getCode()).isEqualTo(ErrorCode.CLUSTER_UNAVAILABLE);
-    assertThat(refused.getFailure().getOutcome()).isEqualTo(Failure.Outcome.OUTCOME_REJECTED);
+    assertThat(rejected.getFailure().getCode()).isEqualTo(ErrorCode.CLUSTER_UNAVAILABLE);
+    assertThat(rejected.getFailure().getOutcome()).isEqualTo(Failure.Outcome.OUTCOME_REJECTED);
     assertThat(finished.getRevision()).isEqualTo(1);
     assertThat(talk.ended.get(30, TimeUnit.SECONDS)).isEqualTo("completed");
   }

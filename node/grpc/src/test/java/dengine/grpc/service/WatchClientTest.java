@@ -198,7 +198,7 @@ final class WatchClientTest {
     assertThatThrownBy(() -> client.watch(A, WatchOptions.DEFAULT.from(3)))
         .isInstanceOfSatisfying(
             CompactedException.class,
-            refusal -> assertThat(refusal.oldestRevision()).isEqualTo(50));
+            rejection -> assertThat(rejection.oldestRevision()).isEqualTo(50));
   }
 
   @Test
@@ -213,7 +213,8 @@ final class WatchClientTest {
     assertThat(two.store.watches).hasSize(4);
   }
 
-  /// The simulator found (seed 5013) that a client with little time asked the same server for ever.
+  /// The simulator found (seed 5013) that a client with little time asked the same server
+  /// indefinitely.
   @Test
   void aWatchWithTimeForOneServerOnlyTriesTheOtherNext() {
     Duration little = Duration.ofMillis(500);

@@ -65,22 +65,22 @@ final class WatchServiceTest {
   @Test
   @Tag("slow")
   void aConnectionKeepsRoomForOtherCallsThanWatches() throws Exception {
-    int most = TransportOptions.of("", 7, 1).maxCallsPerConnection() / 2;
-    for (int i = 0; i < most; i++) {
+    int maxWatches = TransportOptions.of("", 7, 1).maxCallsPerConnection() / 2;
+    for (int i = 0; i < maxWatches; i++) {
       watch(true, false);
     }
-    for (int i = 0; i < most; i++) {
+    for (int i = 0; i < maxWatches; i++) {
       watched();
     }
 
-    Iterator<WatchResponse> refused = watch(true, false);
+    Iterator<WatchResponse> rejected = watch(true, false);
 
-    assertThatThrownBy(refused::hasNext)
+    assertThatThrownBy(rejected::hasNext)
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
             problem ->
                 assertThat(problem.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED))
-        .hasMessageContaining("its limit of " + most + " watches")
+        .hasMessageContaining("its limit of " + maxWatches + " watches")
         .hasMessageContaining("another connection");
   }
 

@@ -22,14 +22,14 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/// One node's backups in a directory that other nodes and programs may also use. Only files named
-/// `dengine-TIME-OWNER.snap` are ever deleted.
+/// One node's backups in a directory that other nodes and applications may also use. Only files
+/// named `dengine-TIME-OWNER.snap` are ever deleted.
 ///
 /// @param owner identifies the node in file names
 /// @param freeBytes returns the free space of a directory
 record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) {
-  /// Space to leave free, in addition to room for one snapshot. The directory may share a disk with
-  /// the Raft log, and a node stops if it cannot write its log.
+  /// Space to leave free, in addition to the space for one snapshot. The directory may share a disk
+  /// with the Raft log, and a node stops if it cannot write its log.
   static final long RESERVED_BYTES = 256L << 20;
 
   private static final System.Logger LOG = System.getLogger(BackupDirectory.class.getName());

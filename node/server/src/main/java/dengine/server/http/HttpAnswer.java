@@ -14,12 +14,12 @@ public record HttpAnswer(int status, String type, String body) {
     return new HttpAnswer(status, TEXT, body);
   }
 
-  /// The answer of a probe: it is so.
+  /// The response of a probe that succeeds.
   public static HttpAnswer yes(String body) {
     return text(200, body + "\n");
   }
 
-  /// The answer of a probe: it is not so.
+  /// The response of a probe that fails.
   public static HttpAnswer no(String body) {
     return text(503, body + "\n");
   }

@@ -108,8 +108,8 @@ public final class HttpEndpoints implements AutoCloseable {
   @SuppressWarnings("deprecation")
   private HttpEndpoints(HostPort at, @Nullable NodeCertificates certificates) throws BindException {
     this.certificates = certificates;
-    // One thread for each answer, and the number of connections is bounded: a slow answer does not
-    // delay the others.
+    // One thread for each response, and the number of connections is bounded: a slow response does
+    // not delay the others.
     this.threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("dengine-http-", 0).factory());
     InetSocketAddress socket = new InetSocketAddress(at.host(), at.port());
@@ -138,7 +138,7 @@ public final class HttpEndpoints implements AutoCloseable {
     this.address = new HostPort(at.host(), port).toString();
   }
 
-  /// Listens. Paths are answered as soon as they are known.
+  /// Listens. Paths are served as soon as they are registered.
   ///
   /// @param certificates for HTTPS; null for HTTP only
   /// @throws UncheckedIOException if the address cannot be listened on
@@ -157,8 +157,8 @@ public final class HttpEndpoints implements AutoCloseable {
     }
   }
 
-  /// Sets the function that answers this path, in place of an earlier one. It may block.
-  public void answer(String path, Function<HttpQuery, HttpAnswer> source) {
+  /// Sets the function that serves this path, in place of an earlier one. It may block.
+  public void serve(String path, Function<HttpQuery, HttpAnswer> source) {
     sources.put(path, source);
   }
 
@@ -212,7 +212,7 @@ public final class HttpEndpoints implements AutoCloseable {
       pipeline.addLast(new UploadLimit(uploads));
       pipeline.addLast(new HttpServerKeepAliveHandler());
       pipeline.addLast(new HttpObjectAggregator(HttpPost.MAX_BODY_BYTES));
-      // A client may send many requests at once, and must not get their answers all at once.
+      // A client may send many requests at once, and must not get their responses all at once.
       pipeline.addLast(new FlowControlHandler());
       pipeline.addLast(new Exchange());
       channel.config().setAutoRead(false);
@@ -254,8 +254,8 @@ public final class HttpEndpoints implements AutoCloseable {
     /// The methods that the current request's path accepts.
     private String allowed = "";
 
-    /// Whether a request waits for its answer. Used by the connection's thread only.
-    private boolean answering;
+    /// Whether a request waits for its response. Used by the connection's thread only.
+    private boolean responding;
 
     /// Ends the connection unless a whole request comes in time, however slowly its parts come.
     private @Nullable Future<?> patience;
@@ -296,7 +296,7 @@ public final class HttpEndpoints implements AutoCloseable {
     /// was asked for.
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-      if (!answering) {
+      if (!responding) {
         context.read();
       }
       context.fireChannelReadComplete();
@@ -304,7 +304,7 @@ public final class HttpEndpoints implements AutoCloseable {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) {
-      answering = true;
+      responding = true;
       stopWaiting();
       HttpMethod method = request.method();
       HttpQuery query;
@@ -335,8 +335,8 @@ public final class HttpEndpoints implements AutoCloseable {
           threads.execute(() -> sendUnlessClosed(context, method, ask(query, source)));
         }
       } else {
-        String refusal = method + " is not supported, use " + allowed.replace(",", " or") + "\n";
-        send(context, method, HttpAnswer.text(405, refusal));
+        String reason = method + " is not supported, use " + allowed.replace(",", " or") + "\n";
+        send(context, method, HttpAnswer.text(405, reason));
       }
     }
 
@@ -373,33 +373,33 @@ public final class HttpEndpoints implements AutoCloseable {
     }
 
     private void sendUnlessClosed(
-        ChannelHandlerContext context, HttpMethod method, HttpAnswer answer) {
+        ChannelHandlerContext context, HttpMethod method, HttpAnswer reply) {
       synchronized (handOver) {
         if (!closed) {
-          context.executor().execute(() -> send(context, method, answer));
+          context.executor().execute(() -> send(context, method, reply));
         }
       }
     }
 
-    private void send(ChannelHandlerContext context, HttpMethod method, HttpAnswer answer) {
-      byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
+    private void send(ChannelHandlerContext context, HttpMethod method, HttpAnswer reply) {
+      byte[] body = reply.body().getBytes(StandardCharsets.UTF_8);
       boolean bodiless = method.equals(HttpMethod.HEAD);
       FullHttpResponse response =
           new DefaultFullHttpResponse(
               HttpVersion.HTTP_1_1,
-              HttpResponseStatus.valueOf(answer.status()),
+              HttpResponseStatus.valueOf(reply.status()),
               bodiless ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body));
       response
           .headers()
-          .set(HttpHeaderNames.CONTENT_TYPE, answer.type())
+          .set(HttpHeaderNames.CONTENT_TYPE, reply.type())
           .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
           // Browsers load nothing from elsewhere, and show no page of this node inside another one.
           .set(HttpHeaderNames.CONTENT_SECURITY_POLICY, ONLY_FROM_HERE)
           .set("x-content-type-options", "nosniff")
           .set(HttpHeaderNames.CONTENT_LENGTH, body.length);
-      if (answer.status() == HttpResponseStatus.METHOD_NOT_ALLOWED.code()) {
+      if (reply.status() == HttpResponseStatus.METHOD_NOT_ALLOWED.code()) {
         response.headers().set(HttpHeaderNames.ALLOW, allowed);
-      } else if (answer.status() == UNAUTHORIZED) {
+      } else if (reply.status() == UNAUTHORIZED) {
         response.headers().set(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"d-engine\"");
       }
       var _ =
@@ -410,7 +410,7 @@ public final class HttpEndpoints implements AutoCloseable {
                   _ -> {
                     downloads.release(downloading ? 1 : 0);
                     downloading = false;
-                    answering = false;
+                    responding = false;
                     await(context); // only now the next request
                   });
     }

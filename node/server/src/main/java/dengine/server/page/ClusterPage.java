@@ -69,13 +69,13 @@ public final class ClusterPage {
   }
 
   /// Registers the routes.
-  public void answer(HttpEndpoints http) {
+  public void register(HttpEndpoints http) {
     HttpAnswer page = file("page.html", "text/html; charset=utf-8");
-    http.answer("/", query -> visitors.admit(query, _ -> page));
+    http.serve("/", query -> visitors.admit(query, _ -> page));
     serve(http, "page.css", "text/css; charset=utf-8");
     serve(http, "icon.svg", "image/svg+xml");
     MODULES.forEach(name -> serve(http, name + ".js", "text/javascript; charset=utf-8"));
-    http.answer("/ui/members", query -> json(query, this::status));
+    http.serve("/ui/members", query -> json(query, this::status));
     get(http, "/ui/keys", KeyList::json);
     get(http, "/ui/tree", new KeyTree(engine.store())::json);
     get(http, "/ui/key", new KeyDetails(engine.store())::json);
@@ -111,7 +111,7 @@ public final class ClusterPage {
 
   private void get(
       HttpEndpoints http, String path, BiFunction<Visitor, HttpQuery, JsonObject> read) {
-    http.answer(path, query -> json(query, visitor -> read.apply(requireKeys(visitor), query)));
+    http.serve(path, query -> json(query, visitor -> read.apply(requireKeys(visitor), query)));
   }
 
   private void post(
@@ -121,7 +121,7 @@ public final class ClusterPage {
 
   private static Visitor requireKeys(Visitor visitor) {
     if (!visitor.seesKeys()) {
-      AuditLog.refused(visitor.name(), visitor.origin(), "http-keys");
+      AuditLog.rejected(visitor.name(), visitor.origin(), "http-keys");
       throw new PermissionDeniedException(
           "keys are hidden when client certificates are required; without authentication,"
               + " they are shown only on the node's own machine, at localhost");
@@ -154,7 +154,7 @@ public final class ClusterPage {
 
   private static void serve(HttpEndpoints http, String name, String type) {
     HttpAnswer file = file(name, type);
-    http.answer("/ui/" + name, _ -> file);
+    http.serve("/ui/" + name, _ -> file);
   }
 
   private static HttpAnswer file(String name, String type) {

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Lists one page of a folder or of a search, restricted to the keys that the visitor may read.
+/// Lists one page of a directory or of a search, restricted to the keys that the visitor may read.
 ///
 /// Pages come straight from the store, because a client's query visits its whole range whatever its
-/// limit, and would do so again for every subfolder.
+/// limit, and would do so again for every subdirectory.
 final class KeyTree {
 
   static final int PAGE_ROWS = 100;
@@ -65,15 +65,15 @@ final class KeyTree {
     List<Entry> found = seek(ranges, from, 1);
     while (!found.isEmpty() && rows.size() < PAGE_ROWS) {
       Entry entry = found.getFirst();
-      KeyRange covered = subfolder(prefix, entry.key()).orElse(KeyRange.only(entry.key()));
-      rows.add(covered.isOneKey() ? Wire.metadata(entry) : folder(visitor, covered));
+      KeyRange covered = subdirectory(prefix, entry.key()).orElse(KeyRange.only(entry.key()));
+      rows.add(covered.isOneKey() ? Wire.metadata(entry) : directory(visitor, covered));
       found = seek(ranges, covered.to().orElseThrow(), 1);
     }
     return found.stream().findFirst().map(Entry::key);
   }
 
-  /// A leading slash does not end a folder, so the root lists `/app/` rather than `/`.
-  private static Optional<KeyRange> subfolder(Bytes prefix, Bytes key) {
+  /// A leading slash does not end a directory, so the root lists `/app/` rather than `/`.
+  private static Optional<KeyRange> subdirectory(Bytes prefix, Bytes key) {
     for (int i = Math.max(1, prefix.length()); i < key.length(); i++) {
       if (key.at(i) == '/') {
         return Optional.of(KeyRange.prefix(Bytes.wrap(Arrays.copyOf(key.unsafeArray(), i + 1))));
@@ -82,7 +82,7 @@ final class KeyTree {
     return Optional.empty();
   }
 
-  private JsonObject folder(Visitor visitor, KeyRange keys) {
+  private JsonObject directory(Visitor visitor, KeyRange keys) {
     JsonObject json = new JsonObject();
     json.addProperty("key", Wire.encode(keys.from()));
     json.addProperty(

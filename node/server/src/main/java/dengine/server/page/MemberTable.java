@@ -7,7 +7,7 @@ import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.Capacity;
 import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.MemberStatuses;
-import dengine.grpc.admin.MemberStatuses.Answered;
+import dengine.grpc.admin.MemberStatuses.Responded;
 import dengine.grpc.admin.MemberStatuses.Report;
 import dengine.grpc.admin.MemberStatuses.Silent;
 import dengine.grpc.admin.ReplicaMessages;
@@ -29,7 +29,7 @@ final class MemberTable {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
   private static final String ROLE = "ROLE_";
 
-  /// Many may look at once, and one answer serves them all.
+  /// Many users may view the page at once, and one result serves them all.
   private static final long STALE_NANOS = Duration.ofMillis(500).toNanos();
 
   private final EmbeddedEngine engine;
@@ -85,8 +85,8 @@ final class MemberTable {
   /// Two nodes may claim to lead for a moment: the one with the lower term has been replaced.
   private static Optional<StatusResponse> leader(List<Report> reports) {
     return reports.stream()
-        .filter(Answered.class::isInstance)
-        .map(report -> ((Answered) report).status())
+        .filter(Responded.class::isInstance)
+        .map(report -> ((Responded) report).status())
         .filter(status -> status.getRole() == StatusResponse.Role.ROLE_LEADER)
         .max(Comparator.comparingLong(StatusResponse::getTerm));
   }
@@ -94,7 +94,7 @@ final class MemberTable {
   private ReplicaSummary replicas(List<Report> reports) {
     Map<Integer, ReplicaStatus> views = new TreeMap<>();
     for (Report report : reports) {
-      if (report instanceof Answered(var member, var status)) {
+      if (report instanceof Responded(var member, var status)) {
         ReplicaMessages.decode(status).ifPresent(view -> views.put(member.id(), view));
       }
     }
@@ -110,7 +110,7 @@ final class MemberTable {
     json.addProperty("address", report.member().address());
     json.addProperty("standing", report.member().standing().name().toLowerCase(Locale.ROOT));
     ReplicaStatus.Member replica = replicas.member(report.member().id());
-    boolean old = report instanceof Answered(var _, var status) && !status.hasReplicas();
+    boolean old = report instanceof Responded(var _, var status) && !status.hasReplicas();
     json.addProperty("release", old ? "0.2.0 or earlier" : replica.release());
     json.addProperty("state", replicas.state(replica.id()));
     json.addProperty("alarming", replica.state().isAlarming());
@@ -123,7 +123,7 @@ final class MemberTable {
             });
     switch (report) {
       case Silent silent -> json.addProperty("silent", silent.reason());
-      case Answered answered -> describe(json, answered.status());
+      case Responded responded -> describe(json, responded.status());
     }
     leader.stream()
         .flatMap(now -> now.getPeersList().stream())

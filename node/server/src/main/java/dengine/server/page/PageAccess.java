@@ -25,7 +25,7 @@ record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificat
   private static final Pattern THIS_MACHINE =
       Pattern.compile("(localhost|127(\\.\\d+){3}|\\[::1])(:\\d+)?", Pattern.CASE_INSENSITIVE);
 
-  /// Answers those who may see the page, and asks others to sign in.
+  /// Serves the page to users who may see it, and asks others to authenticate.
   HttpAnswer admit(HttpQuery query, Function<Visitor, HttpAnswer> page) {
     if (!engine.client().hasCaughtUp()) {
       return HttpAnswer.no("the node is starting and has not caught up with its cluster yet");

@@ -19,7 +19,7 @@ final class DownloadLimitTest {
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         HttpEndpoints http = HttpEndpoints.listen(new HostPort("127.0.0.1", 0), null)) {
       http.limitDownloads("/large");
-      http.answer(
+      http.serve(
           "/large",
           _ -> {
             mayRespond.acquireUninterruptibly();

@@ -43,23 +43,23 @@ class HttpCloseTest {
   @RepeatedTest(20)
   void aStopEndsConnectionsAndDropsLateAnswers() throws Exception {
     CompletableFuture<Thread> asked = new CompletableFuture<>();
-    CompletableFuture<HttpAnswer> answer = new CompletableFuture<>();
+    CompletableFuture<HttpAnswer> reply = new CompletableFuture<>();
     HttpEndpoints http = HttpEndpoints.listen(ANY_PORT, null);
-    http.answer(
+    http.serve(
         "/slow",
         _ -> {
           asked.complete(Thread.currentThread());
-          return answer.join();
+          return reply.join();
         });
     int port = Integer.parseInt(http.address().substring(http.address().indexOf(':') + 1));
     try (Socket caller = new Socket(ANY_PORT.host(), port)) {
       caller.setSoTimeout(30_000);
       caller.getOutputStream().write("GET /slow HTTP/1.1\r\n\r\n".getBytes(US_ASCII));
-      Thread answering = asked.get();
+      Thread responding = asked.get();
 
       http.close();
-      answer.complete(HttpAnswer.yes("late"));
-      answering.join();
+      reply.complete(HttpAnswer.yes("late"));
+      responding.join();
 
       assertThat(caller.getInputStream().readAllBytes()).isEmpty();
     }

@@ -47,11 +47,11 @@ final class ClusterPageTest {
   private Client client;
 
   @BeforeEach
-  void start(@TempDir Path folder) {
+  void start(@TempDir Path directory) {
     server =
         StandaloneEngine.start(
             ServerConfig.builder()
-                .set("cluster.db_root_dir", folder.toString())
+                .set("cluster.db_root_dir", directory.toString())
                 .set("cluster.listen_address", "127.0.0.1:0")
                 .set("monitoring.http_address", "127.0.0.1:0")
                 .build());
@@ -70,7 +70,7 @@ final class ClusterPageTest {
   void showsTheMembers() throws Exception {
     JsonObject cluster = json(get("/ui/members", ""));
     while (!cluster.has("leader")) {
-      cluster = json(get("/ui/members", "")); // on a busy machine the first answer may be late
+      cluster = json(get("/ui/members", "")); // on a busy machine the first response may be late
     }
 
     assertThat(cluster.get("leader").getAsInt()).isOne();
@@ -156,9 +156,9 @@ final class ClusterPageTest {
             "/ui/lease",
             "/ui/locks",
             "/ui/access")) {
-      HttpResponse<String> refused = get(path, "");
-      assertThat(refused.statusCode()).isEqualTo(401);
-      assertThat(refused.headers().firstValue("WWW-Authenticate")).isPresent();
+      HttpResponse<String> rejected = get(path, "");
+      assertThat(rejected.statusCode()).isEqualTo(401);
+      assertThat(rejected.headers().firstValue("WWW-Authenticate")).isPresent();
     }
     assertThat(get("/", "ada:wrong").statusCode()).isEqualTo(401);
     assertThat(json(get("/ui/members", "ada:pass:word")).get("user").getAsString())
@@ -188,12 +188,12 @@ final class ClusterPageTest {
             "localhost",
             InetAddress.getLoopbackAddress());
 
-    HttpAnswer answer =
+    HttpAnswer response =
         new PageAccess(server.engine(), callers, true)
             .admit(
                 query, visitor -> HttpAnswer.text(200, visitor.name() + " " + visitor.seesKeys()));
 
-    assertThat(answer).isEqualTo(HttpAnswer.text(200, "root false"));
+    assertThat(response).isEqualTo(HttpAnswer.text(200, "root false"));
   }
 
   @Test
@@ -208,9 +208,9 @@ final class ClusterPageTest {
         .toList();
   }
 
-  private static JsonObject json(HttpResponse<String> answer) {
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    return JsonParser.parseString(answer.body()).getAsJsonObject();
+  private static JsonObject json(HttpResponse<String> response) {
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    return JsonParser.parseString(response.body()).getAsJsonObject();
   }
 
   /// @param user with the password behind a colon; empty for nobody
