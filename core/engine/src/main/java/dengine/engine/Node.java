@@ -283,22 +283,22 @@ public final class Node implements AutoCloseable {
   /// Creates a write without submitting it. If it exceeds a limit, it has already failed.
   PendingCall.Write write(byte[] command, Duration timeout, @Nullable Completion completion) {
     long deadline = clock.nanoTime() + timeout.toNanos();
-    // Only the leader decides: any other node refuses the write anyway, and says who leads.
+    // Only the leader decides: any other node rejects the write anyway, and names the leader.
     boolean leads = loop.leadership().role().role() == RoleChange.Kind.LEADER;
     long written = leads ? quota.bytesWritten(command) : 0;
-    NodeException refusal = leads ? quota.refusal(command, written) : null;
+    NodeException rejection = leads ? quota.rejectionOf(command, written) : null;
     long bytes = Math.max(command.length, written);
     long pending = quota.pendingBytes().get();
     if (pending > 0 && pending + bytes > maxPendingBytes) {
-      refusal = new NodeException.Refused(new Refusal.Overloaded("pendingBytes"));
+      rejection = new NodeException.Refused(new Refusal.Overloaded("pendingBytes"));
     }
     if (command.length > maxCommandBytes) {
-      refusal = new NodeException.Refused(new Refusal.TooLarge(command.length, maxCommandBytes));
+      rejection = new NodeException.Refused(new Refusal.TooLarge(command.length, maxCommandBytes));
     }
     PendingCall.Write call =
         new PendingCall.Write(command, deadline, completion, quota.pendingBytes(), bytes);
-    if (refusal != null) {
-      call.fail(refusal);
+    if (rejection != null) {
+      call.fail(rejection);
     }
     return call;
   }
@@ -444,9 +444,9 @@ public final class Node implements AutoCloseable {
 
   /// The asynchronous form of [#status]. It also works after the node has stopped.
   public CompletableFuture<NodeStatus> statusSoon() {
-    CompletableFuture<NodeStatus> answer = new CompletableFuture<>();
-    loop.requestStatus(answer);
-    return answer;
+    CompletableFuture<NodeStatus> future = new CompletableFuture<>();
+    loop.requestStatus(future);
+    return future;
   }
 
   /// The size and the quota of the replicated state on this node.
@@ -462,7 +462,7 @@ public final class Node implements AutoCloseable {
   /// The cluster's version, each member's release, and whether their states agree. It is at most a
   /// second old, and cheap to get.
   public ReplicaStatus replicas() {
-    return loop.replicas().feed().present();
+    return loop.replicas().feed().current();
   }
 
   /// Starts or ends a drain. A drained node transfers leadership to any voter that is not drained.
@@ -563,7 +563,7 @@ public final class Node implements AutoCloseable {
   /// The current condition of this node. A subscriber of [#watchCondition] never receives a
   /// condition before it is visible here.
   public Condition condition() {
-    return loop.lifecycle().present();
+    return loop.lifecycle().current();
   }
 
   /// Passes the current condition to the callback, followed by each new one. Calls are
@@ -601,10 +601,10 @@ public final class Node implements AutoCloseable {
 
   private Condition await(Predicate<Condition> wanted, Duration timeout, String what) {
     checkMayBlock();
-    CompletableFuture<Condition> answer = new CompletableFuture<>();
+    CompletableFuture<Condition> future = new CompletableFuture<>();
     try (Watching unused =
-        watchCondition(now -> LifecycleFeed.completeIfMet(wanted, now, answer))) {
-      return join(answer, timeout, what);
+        watchCondition(now -> LifecycleFeed.completeIfMet(wanted, now, future))) {
+      return join(future, timeout, what);
     }
   }
 
@@ -780,16 +780,16 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private static <T> T join(CompletableFuture<T> answer, Duration timeout, String what) {
+  private static <T> T join(CompletableFuture<T> future, Duration timeout, String what) {
     try {
-      return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof NodeException failure) {
         throw failure;
       }
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
-      answer.cancel(false);
+      future.cancel(false);
       throw new NodeException.DeadlinePassed(
           "no " + what + " within " + timeout.toMillis() + " ms");
     } catch (InterruptedException e) {

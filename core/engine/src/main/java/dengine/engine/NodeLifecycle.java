@@ -65,7 +65,7 @@ final class NodeLifecycle {
 
   /// Makes the components that carry out the effects of the core. Starts none of them.
   ///
-  /// @param onFatal called with the reason why the node cannot go on
+  /// @param onFatal called with the reason why the node cannot continue
   static EventLoop.Components components(
       NodeParts parts, NodeRecovery recovered, EventLoop loop, Consumer<Throwable> onFatal) {
     int id = parts.identity().nodeId();
@@ -195,7 +195,7 @@ final class NodeLifecycle {
     if (closing.compareAndSet(false, true)) {
       loop.stopWaitingForLeader(new NodeException.Stopped("the node is closing", null));
       loop.publishPhase(Condition.Phase.STOPPING, null);
-      // Once this is answered, the loop has taken every call that came before it.
+      // Once this request completes, the loop has taken every call that came before it.
       CompletableFuture<NodeStatus> seen = new CompletableFuture<>();
       loop.requestStatus(seen);
       release(
@@ -231,8 +231,8 @@ final class NodeLifecycle {
       transfer = requested;
     }
     if (requested.isCompletedExceptionally()
-        && requested.exceptionNow() instanceof NodeException.Refused refused
-        && refused.refusal() instanceof Refusal.Transferring) {
+        && requested.exceptionNow() instanceof NodeException.Refused rejected
+        && rejected.refusal() instanceof Refusal.Transferring) {
       transfer = null; // another transfer is running, and may fail
       return false;
     }
@@ -274,7 +274,7 @@ final class NodeLifecycle {
 
   /// Whether reads are rejected, and callers have their results.
   private boolean hasEnded(EventLoop loop) {
-    return loop.lifecycle().present().phase() == Condition.Phase.STOPPED
+    return loop.lifecycle().current().phase() == Condition.Phase.STOPPED
         && unfinishedCallbacks.get() == 0;
   }
 
@@ -333,13 +333,13 @@ final class NodeLifecycle {
       return this;
     }
 
-    /// Goes on once the condition holds.
+    /// Continues once the condition holds.
     Shutdown thenAwait(BooleanSupplier condition) {
       steps.add(unused -> condition.getAsBoolean());
       return this;
     }
 
-    /// Goes on once the condition holds, at the latest after this time.
+    /// Continues once the condition holds, or after this time at the latest.
     Shutdown thenAwait(BooleanSupplier condition, Duration atMost) {
       steps.add(
           new Step() {

@@ -20,24 +20,24 @@ record PeerCalls(Node node, EventLoop loop) {
   void received(int from, Message.Forward message) {
     switch (message) {
       case Message.Forward.Propose ask when !node.isLeading() -> {
-        // One that has just been elected does not know yet how much room there is.
+        // A newly elected leader does not know yet how much capacity is left.
         NodeException notYet = new NodeException.Refused(new Refusal.NotLeader(0));
-        refuse(from, ask, notYet);
+        reject(from, ask, notYet);
       }
       case Message.Forward.Propose ask -> {
         // The event loop says where the command is in the log. The asking node has the result.
-        Completion refusal = (unused, failure) -> refuse(from, ask, failure);
-        PendingCall.Write call = node.write(ask.command(), timeout(ask.timeoutNanos()), refusal);
+        Completion onFailure = (unused, failure) -> reject(from, ask, failure);
+        PendingCall.Write call = node.write(ask.command(), timeout(ask.timeoutNanos()), onFailure);
         call.cameFrom(new PendingCall.Write.Origin(from, ask.call()));
         node.submit(call);
       }
       case Message.Forward.AskReadIndex ask -> {
-        Completion answer = (unused, failure) -> answer(from, ask, failure);
-        node.awaitReadable(timeout(ask.timeoutNanos()), answer);
+        Completion onReadable = (unused, failure) -> respond(from, ask, failure);
+        node.awaitReadable(timeout(ask.timeoutNanos()), onReadable);
       }
-      case Message.Forward.Appended unused -> loop.answered(from, message);
-      case Message.Forward.ReadIndex unused -> loop.answered(from, message);
-      case Message.Forward.Refused unused -> loop.answered(from, message);
+      case Message.Forward.Appended unused -> loop.onResponse(from, message);
+      case Message.Forward.ReadIndex unused -> loop.onResponse(from, message);
+      case Message.Forward.Refused unused -> loop.onResponse(from, message);
     }
   }
 
@@ -45,14 +45,15 @@ record PeerCalls(Node node, EventLoop loop) {
     return Duration.ofNanos(Math.clamp(nanos, 0, LONGEST_NANOS));
   }
 
-  /// The asking node may read what this one has committed in its present term: of what a next
-  /// leader commits, that one would not know that another node answers callers.
-  private void answer(int to, Message.Forward.AskReadIndex asked, @Nullable NodeException failure) {
+  /// The requesting node may read what this node has committed in its current term. That does not
+  /// extend to a later leader's commits: that leader would not know that another node is serving
+  /// callers.
+  private void respond(int to, Message.Forward.AskReadIndex asked, @Nullable NodeException failure) {
     RoleChange now = loop.leadership().role();
     if (failure != null) {
-      refuse(to, asked, failure);
+      reject(to, asked, failure);
     } else if (now.role() != RoleChange.Kind.LEADER) {
-      refuse(to, asked, new NodeException.Refused(new Refusal.NotLeader(now.leader())));
+      reject(to, asked, new NodeException.Refused(new Refusal.NotLeader(now.leader())));
     } else {
       loop.leadership().help(now.term());
       long applied = loop.components().applier().applied();
@@ -60,9 +61,9 @@ record PeerCalls(Node node, EventLoop loop) {
     }
   }
 
-  /// Says that nothing was written. If a command is in the log, the asking node has heard where,
-  /// and finds out by itself what becomes of it.
-  private void refuse(int to, Message.Forward asked, @Nullable NodeException why) {
+  /// Reports that nothing was written. If a command is in the log, the requesting node has been
+  /// told its position, and learns the outcome on its own.
+  private void reject(int to, Message.Forward asked, @Nullable NodeException why) {
     if (why == null || why instanceof NodeException.OutcomeUnknown) {
       return;
     }
@@ -72,11 +73,11 @@ record PeerCalls(Node node, EventLoop loop) {
     if (why instanceof NodeException.QuotaExceeded quota) {
       full = quota.node();
       capacity = quota.capacity();
-    } else if (why instanceof NodeException.Refused refused
-        && refused.refusal() instanceof Refusal.Overloaded(String reached)) {
+    } else if (why instanceof NodeException.Refused rejected
+        && rejected.refusal() instanceof Refusal.Overloaded(String reached)) {
       limit = reached;
-    } else if (why instanceof NodeException.Refused refused
-        && refused.refusal() instanceof Refusal.TooLarge(var unusedBytes, int max)) {
+    } else if (why instanceof NodeException.Refused rejected
+        && rejected.refusal() instanceof Refusal.TooLarge(var unusedBytes, int max)) {
       limit = ForwardedCalls.COMMAND_BYTES;
       capacity = new Capacity(0, max);
     }
@@ -86,8 +87,8 @@ record PeerCalls(Node node, EventLoop loop) {
             term(), asked.call(), limit, full, capacity.usedBytes(), capacity.limitBytes()));
   }
 
-  private void send(int to, Message answer) {
-    loop.components().transport().send(to, answer);
+  private void send(int to, Message response) {
+    loop.components().transport().send(to, response);
   }
 
   private long term() {

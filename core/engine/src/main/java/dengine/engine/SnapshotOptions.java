@@ -34,8 +34,8 @@ public record SnapshotOptions(
     Duration pieceTimeout,
     Duration idleTimeout) {
 
-  private static final int MAX_PIECE_BYTES = 1 << 20;
-  private static final int MAX_PIECES = 64;
+  private static final int MAX_CHUNK_BYTES = 1 << 20;
+  private static final int MAX_CHUNKS = 64;
   private static final long MIN_RATE = 64 << 10;
 
   /// The defaults: a snapshot after 100 000 entries, 256 MiB of entries, or an hour. The first two
@@ -75,15 +75,15 @@ public record SnapshotOptions(
         transferBytesPerSecond,
         "0, or >= " + MIN_RATE);
     require(
-        pieceBytes >= 1 && pieceBytes <= MAX_PIECE_BYTES,
+        pieceBytes >= 1 && pieceBytes <= MAX_CHUNK_BYTES,
         "pieceBytes",
         pieceBytes,
-        "1 to " + MAX_PIECE_BYTES);
+        "1 to " + MAX_CHUNK_BYTES);
     require(
-        piecesInFlight >= 1 && piecesInFlight <= MAX_PIECES,
+        piecesInFlight >= 1 && piecesInFlight <= MAX_CHUNKS,
         "piecesInFlight",
         piecesInFlight,
-        "1 to " + MAX_PIECES);
+        "1 to " + MAX_CHUNKS);
     require(concurrentSends >= 1, "concurrentSends", concurrentSends, ">= 1");
     require(
         pieceTimeout.compareTo(Duration.ofMillis(1)) >= 0
@@ -147,7 +147,7 @@ public record SnapshotOptions(
   }
 
   /// A copy with the given transfer rate, chunk size and number of chunks in flight.
-  public SnapshotOptions withTransfer(long bytesPerSecond, int bytesOfPiece, int inFlight) {
+  public SnapshotOptions withTransfer(long bytesPerSecond, int chunkBytes, int inFlight) {
     return new SnapshotOptions(
         policy,
         retainCount,
@@ -155,7 +155,7 @@ public record SnapshotOptions(
         retainedLogBytes,
         writeBytesPerSecond,
         bytesPerSecond,
-        bytesOfPiece,
+        chunkBytes,
         inFlight,
         concurrentSends,
         pieceTimeout,
@@ -163,7 +163,7 @@ public record SnapshotOptions(
   }
 
   /// A copy with the given transfer timeouts.
-  public SnapshotOptions withTimeouts(Duration piece, Duration idle) {
+  public SnapshotOptions withTimeouts(Duration chunk, Duration idle) {
     return new SnapshotOptions(
         policy,
         retainCount,
@@ -174,7 +174,7 @@ public record SnapshotOptions(
         pieceBytes,
         piecesInFlight,
         concurrentSends,
-        piece,
+        chunk,
         idle);
   }
 

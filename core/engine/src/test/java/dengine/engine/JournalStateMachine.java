@@ -25,7 +25,7 @@ final class JournalStateMachine implements StateMachine {
   final CountDownLatch hanging = new CountDownLatch(1);
 
   /// Releases the command "hang".
-  final CountDownLatch goOn = new CountDownLatch(1);
+  final CountDownLatch resume = new CountDownLatch(1);
 
   @Override
   public void apply(Batch batch) {
@@ -36,7 +36,7 @@ final class JournalStateMachine implements StateMachine {
           throw new IllegalStateException("told to break");
         }
         if (line.equals("hang")) {
-          awaitGoOn();
+          awaitResume();
         }
         lines.add(line);
         batch.complete(i, batch.index(i));
@@ -72,10 +72,10 @@ final class JournalStateMachine implements StateMachine {
     closed = true;
   }
 
-  private void awaitGoOn() {
+  private void awaitResume() {
     hanging.countDown();
     try {
-      goOn.await();
+      resume.await();
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Snapshots in memory. A partly received one survives a restart of its node. A test can make the
-/// disk full, damage stored snapshots, and count open ones.
+/// disk full, corrupt stored snapshots, and count open ones.
 public final class MemorySnapshots implements SnapshotStore {
 
   private static final Path WHERE = Path.of("memory");
@@ -28,10 +28,10 @@ public final class MemorySnapshots implements SnapshotStore {
   private @Nullable Snapshot wanted;
   private byte[] part = new byte[0];
 
-  public volatile long room = Long.MAX_VALUE;
-  public volatile boolean damaged;
+  public volatile long freeBytes = Long.MAX_VALUE;
+  public volatile boolean corrupt;
 
-  /// Header and end are intact, but the contents are damaged.
+  /// Header and end are intact, but the contents are corrupt.
   public volatile boolean rotten;
   public final AtomicInteger open = new AtomicInteger();
   public final AtomicInteger writes = new AtomicInteger();
@@ -44,7 +44,7 @@ public final class MemorySnapshots implements SnapshotStore {
   @Override
   public Writing create(SnapshotPoint point) {
     writes.incrementAndGet();
-    requireRoom(1);
+    checkSpace(1);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     return new Writing() {
       @Override
@@ -54,7 +54,7 @@ public final class MemorySnapshots implements SnapshotStore {
 
       @Override
       public Snapshot finish() {
-        requireRoom(bytes.size());
+        checkSpace(bytes.size());
         return add(point, bytes.toByteArray(), 0);
       }
 
@@ -65,7 +65,7 @@ public final class MemorySnapshots implements SnapshotStore {
 
   @Override
   public void requireSpace(long bytes) {
-    requireRoom(bytes);
+    checkSpace(bytes);
   }
 
   /// Stores a snapshot with an old creation time.
@@ -83,7 +83,7 @@ public final class MemorySnapshots implements SnapshotStore {
   @Override
   public Reading open(Position position) {
     File file = file(position);
-    if (damaged) {
+    if (corrupt) {
       throw new StorageException.Corrupt(WHERE, 0, "damaged by a test");
     }
     open.incrementAndGet();
@@ -122,7 +122,7 @@ public final class MemorySnapshots implements SnapshotStore {
         || before.fingerprint() != offered.fingerprint()) {
       part = new byte[0];
     }
-    requireRoom(offered.bytes());
+    checkSpace(offered.bytes());
     wanted = offered;
     open.incrementAndGet();
     return new Receiving() {
@@ -136,7 +136,7 @@ public final class MemorySnapshots implements SnapshotStore {
         if (offset != part.length) {
           throw new IllegalStateException("piece at " + offset + ", expected at " + part.length);
         }
-        requireRoom(part.length + bytes.length);
+        checkSpace(part.length + bytes.length);
         byte[] longer = Arrays.copyOf(part, part.length + bytes.length);
         System.arraycopy(bytes, 0, longer, part.length, bytes.length);
         part = longer;
@@ -179,8 +179,8 @@ public final class MemorySnapshots implements SnapshotStore {
         .orElseThrow(() -> new StorageException.Corrupt(WHERE, 0, "no snapshot at " + position));
   }
 
-  private void requireRoom(long bytes) {
-    if (bytes > room) {
+  private void checkSpace(long bytes) {
+    if (bytes > freeBytes) {
       throw new StorageException.DiskFull(
           WHERE, bytes, new java.io.IOException("No space left on device"));
     }

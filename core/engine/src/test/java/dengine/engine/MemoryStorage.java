@@ -27,7 +27,7 @@ public final class MemoryStorage implements StorageEngine, LogStore, MetaStore {
   private final List<Entry> entries = new ArrayList<>();
   private HardState hardState = HardState.INITIAL;
   private @Nullable Identity identity;
-  private @Nullable Membership founders;
+  private @Nullable Membership initialMembers;
   private @Nullable Membership restored;
   private long incarnation;
   private volatile Optional<Quarantine> quarantine = Optional.empty();
@@ -81,12 +81,12 @@ public final class MemoryStorage implements StorageEngine, LogStore, MetaStore {
 
   @Override
   public synchronized Optional<Membership> founders() {
-    return Optional.ofNullable(founders);
+    return Optional.ofNullable(initialMembers);
   }
 
   @Override
   public synchronized void found(Membership members) {
-    founders = members;
+    initialMembers = members;
     restored = null;
   }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Threads for the model checker, and a clock that stands still. A worker runs only when it is
-/// woken: in the checker a real one would also wake by itself, and so hide a missing wake.
+/// woken: in the checker a real one would also wake spontaneously, and so hide a missing wake.
 public final class ModelledExecution implements Execution, Clock {
 
   private final Executor carrier;
@@ -40,7 +40,7 @@ public final class ModelledExecution implements Execution, Clock {
     return 0;
   }
 
-  /// Has a thread only while a wake is unanswered.
+  /// Has a thread only while a wake is pending.
   private final class OnDemand implements Worker {
     private final Round round;
     private final AtomicInteger wakes = new AtomicInteger();
@@ -58,7 +58,7 @@ public final class ModelledExecution implements Execution, Clock {
     @Override
     public void wake() {
       if (wakes.getAndIncrement() == 0) {
-        carrier.execute(this::answer);
+        carrier.execute(this::handleWakes);
       }
     }
 
@@ -67,9 +67,9 @@ public final class ModelledExecution implements Execution, Clock {
       runOnce(true);
     }
 
-    private void answer() {
-      for (int answered = -1; answered != wakes.get() || !wakes.compareAndSet(answered, 0); ) {
-        answered = wakes.get();
+    private void handleWakes() {
+      for (int handled = -1; handled != wakes.get() || !wakes.compareAndSet(handled, 0); ) {
+        handled = wakes.get();
         runOnce(false);
       }
     }

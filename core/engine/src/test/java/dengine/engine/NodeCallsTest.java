@@ -57,10 +57,10 @@ final class NodeCallsTest extends NodesFixture {
     assertThat(reads.getLast().get(20, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
             NodeException.Refused.class,
-            refused ->
-                assertThat(refused.refusal()).isEqualTo(new Refusal.Overloaded("maxPendingCalls")));
+            rejected ->
+                assertThat(rejected.refusal()).isEqualTo(new Refusal.Overloaded("maxPendingCalls")));
     assertThat(reads.subList(0, 5)).noneMatch(CompletableFuture::isDone);
-    journals.get(1).goOn.countDown();
+    journals.get(1).resume.countDown();
     assertThat(hanging.get(20, TimeUnit.SECONDS)).isEqualTo(2L);
     for (CompletableFuture<Object> read : reads.subList(0, 5)) {
       assertThat(read.get(20, TimeUnit.SECONDS)).isEqualTo("ok");
@@ -180,8 +180,8 @@ final class NodeCallsTest extends NodesFixture {
         (result, failure) -> {
           try {
             nested.complete(node.propose(bytes("b"), LONG));
-          } catch (IllegalStateException refused) {
-            nested.completeExceptionally(refused);
+          } catch (IllegalStateException rejected) {
+            nested.completeExceptionally(rejected);
           }
         });
 

@@ -19,7 +19,7 @@ final class NodeConditionTest extends NodesFixture {
   @Test
   void aLeaderSaysSoOnlyAfterItHasAppliedTheEntryThatOpenedItsTerm() {
     Node first = alone(QUICK);
-    journals.get(1).goOn.countDown();
+    journals.get(1).resume.countDown();
     first.propose(bytes("hang"), LONG);
     first.close();
 
@@ -28,7 +28,7 @@ final class NodeConditionTest extends NodesFixture {
     assertThat(again.condition().role()).contains(RoleChange.Kind.CANDIDATE);
     assertThat(again.condition().phase()).isEqualTo(Condition.Phase.WAITING);
     assertThat(again.condition().firstCommit()).isZero();
-    journals.get(1).goOn.countDown();
+    journals.get(1).resume.countDown();
 
     Condition leads = again.await(Condition::isLeading, LONG);
     assertThat(leads.leader()).isEqualTo(1);
@@ -110,12 +110,12 @@ final class NodeConditionTest extends NodesFixture {
     startThree();
     Node leader = leader();
     CountDownLatch begun = new CountDownLatch(1);
-    CountDownLatch goOn = new CountDownLatch(1);
+    CountDownLatch resume = new CountDownLatch(1);
     leader.watchCondition(
         now -> {
           begun.countDown();
           try {
-            goOn.await();
+            resume.await();
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
@@ -125,6 +125,6 @@ final class NodeConditionTest extends NodesFixture {
     transfer(leader, 0);
 
     assertThat(leader.await(now -> !now.isLeading(), Duration.ofSeconds(20)).isLeading()).isFalse();
-    goOn.countDown();
+    resume.countDown();
   }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Clusters that are founded, grow, shrink, compact their logs and catch up by snapshot.
+/// Clusters that are bootstrapped, grow, shrink, compact their logs and catch up by snapshot.
 @Timeout(60)
 final class NodeMembershipTest extends NodesFixture {
 
@@ -33,11 +33,11 @@ final class NodeMembershipTest extends NodesFixture {
     leader().propose(bytes("x"), LONG);
 
     until(() -> disks.values().stream().allMatch(disk -> disk.founders().isPresent()));
-    Membership founders = disks.get(1).founders().orElseThrow();
+    Membership initial = disks.get(1).founders().orElseThrow();
 
-    assertThat(disks.values()).allSatisfy(disk -> assertThat(disk.founders()).contains(founders));
+    assertThat(disks.values()).allSatisfy(disk -> assertThat(disk.founders()).contains(initial));
     for (int id = 1; id <= 3; id++) {
-      assertThat(founders.member(id).incarnation()).isEqualTo(disks.get(id).incarnation());
+      assertThat(initial.member(id).incarnation()).isEqualTo(disks.get(id).incarnation());
     }
   }
 
@@ -165,7 +165,7 @@ final class NodeMembershipTest extends NodesFixture {
             () -> follower.changeMembership(new MembershipChange.Remove(List.of(1)), LONG))
         .isInstanceOfSatisfying(
             NodeException.Refused.class,
-            refused -> assertThat(refused.refusal()).isInstanceOf(Refusal.NotLeader.class));
+            rejected -> assertThat(rejected.refusal()).isInstanceOf(Refusal.NotLeader.class));
     assertThatThrownBy(
             () -> leader.changeMembership(new MembershipChange.Remove(List.of(1, 2, 3)), LONG))
         .isInstanceOf(NodeException.Refused.class);
@@ -209,8 +209,8 @@ final class NodeMembershipTest extends NodesFixture {
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(
             busy ->
-                busy instanceof NodeException.Refused refused
-                    && refused.refusal() instanceof Refusal.ChangeInProgress)
+                busy instanceof NodeException.Refused rejected
+                    && rejected.refusal() instanceof Refusal.ChangeInProgress)
         .untilAsserted(() -> index.set(leader.changeMembership(wanted, LONG)));
     return index.get();
   }

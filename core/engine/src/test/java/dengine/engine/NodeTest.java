@@ -125,24 +125,24 @@ final class NodeTest extends NodesFixture {
       var unused = propose(node, "held", Duration.ofSeconds(2));
     }
     until(() -> node.status().load().calls() == 20);
-    threads.refuseNext.set(true);
-    until(() -> !threads.refuseNext.get());
+    threads.rejectNext.set(true);
+    until(() -> !threads.rejectNext.get());
     disks.get(1).release();
 
     assertThatThrownBy(() -> node.terminated().get(20, TimeUnit.SECONDS))
-        .hasRootCause(threads.refusal);
+        .hasRootCause(threads.rejection);
     assertThat(disks.get(1).closed).isTrue();
   }
 
   /// Threads of this machine, except that one task gets none.
   private static final class OneRefusal implements Execution {
-    private final OutOfMemoryError refusal = new OutOfMemoryError("no thread");
-    private final AtomicBoolean refuseNext = new AtomicBoolean();
+    private final OutOfMemoryError rejection = new OutOfMemoryError("no thread");
+    private final AtomicBoolean rejectNext = new AtomicBoolean();
 
     @Override
     public void execute(Runnable task) {
-      if (refuseNext.compareAndSet(true, false)) {
-        throw refusal;
+      if (rejectNext.compareAndSet(true, false)) {
+        throw rejection;
       }
       THREADS.execute(task);
     }
@@ -169,7 +169,7 @@ final class NodeTest extends NodesFixture {
     assertThat(journals.get(1).closed).isFalse();
     assertThatThrownBy(() -> node.terminated().get(20, TimeUnit.SECONDS))
         .hasMessageContaining("did not return within PT0.05S");
-    journals.get(1).goOn.countDown();
+    journals.get(1).resume.countDown();
   }
 
   @Test
@@ -189,7 +189,7 @@ final class NodeTest extends NodesFixture {
     assertThatThrownBy(() -> follower.propose(bytes("x"), LONG))
         .isInstanceOfSatisfying(
             NodeException.Refused.class,
-            refused -> assertThat(refused.refusal()).isEqualTo(new Refusal.NotLeader(leader.id())));
+            rejected -> assertThat(rejected.refusal()).isEqualTo(new Refusal.NotLeader(leader.id())));
   }
 
   @Test

@@ -33,15 +33,15 @@ final class PausedReaderTest extends NodesFixture {
     journals.forEach(
         (id, journal) -> {
           if (id != next.id()) {
-            journal.goOn.countDown();
+            journal.resume.countDown();
           }
         });
     var unused = propose(next, "hang", LONG); // committed, and not yet applied where it leads
     until(() -> journals.get(old.id()).lines.contains("hang"));
 
     paused.get().run();
-    boolean answered = linearizable.isDone() && !linearizable.isCompletedExceptionally();
-    boolean seen = answered && linearizable.join().contains("hang");
+    boolean succeeded = linearizable.isDone() && !linearizable.isCompletedExceptionally();
+    boolean seen = succeeded && linearizable.join().contains("hang");
     AtomicReference<List<String>> later = new AtomicReference<>();
     until(
         () -> {
@@ -50,7 +50,7 @@ final class PausedReaderTest extends NodesFixture {
           lease.ifPresent(later::set);
           return lease.isPresent();
         });
-    journals.get(next.id()).goOn.countDown();
+    journals.get(next.id()).resume.countDown();
     assertThat(seen && !later.get().contains("hang"))
         .as("a linearizable read saw it, and a later lease read did not")
         .isFalse();

@@ -93,7 +93,7 @@ final class ShutdownUnderLoadTest extends NodesFixture {
     return node;
   }
 
-  /// Threads that make calls of every kind until the node refuses them.
+  /// Threads that make calls of every kind until the node rejects them.
   private static final class Load {
     final Node node;
     private final List<Thread> callers = new ArrayList<>();
@@ -109,16 +109,16 @@ final class ShutdownUnderLoadTest extends NodesFixture {
     }
 
     private void callUntilStopped(int kind) {
-      Deque<CompletableFuture<?>> underWay = new ArrayDeque<>();
-      while (!endedBy(kind, underWay)) {
+      Deque<CompletableFuture<?>> inFlight = new ArrayDeque<>();
+      while (!endedBy(kind, inFlight)) {
         busy.countDown();
       }
       busy.countDown();
-      boolean unused = endedBy(kind, underWay); // and once more on what has ended
-      underWay.forEach(Load::awaitEnd);
+      boolean unused = endedBy(kind, inFlight); // and once more on what has ended
+      inFlight.forEach(Load::awaitEnd);
     }
 
-    private boolean endedBy(int kind, Deque<CompletableFuture<?>> underWay) {
+    private boolean endedBy(int kind, Deque<CompletableFuture<?>> inFlight) {
       try {
         switch (kind) {
           case 0 -> {
@@ -128,16 +128,16 @@ final class ShutdownUnderLoadTest extends NodesFixture {
           case 2 -> {
             NodeStatus unused = node.status();
           }
-          case 3 -> underWay.add(node.transferLeadership(0));
-          default -> underWay.add(propose(node, "async", LONG));
+          case 3 -> inFlight.add(node.transferLeadership(0));
+          default -> inFlight.add(propose(node, "async", LONG));
         }
       } catch (NodeException.Stopped | NodeException.OutcomeUnknown end) {
         return true;
-      } catch (NodeException refused) {
+      } catch (NodeException rejected) {
         return false;
       }
-      if (underWay.size() > MAX_IN_FLIGHT) {
-        awaitEnd(underWay.remove());
+      if (inFlight.size() > MAX_IN_FLIGHT) {
+        awaitEnd(inFlight.remove());
       }
       return node.terminated().isDone();
     }

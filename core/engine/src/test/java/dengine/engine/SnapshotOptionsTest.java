@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/// When a policy makes a snapshot due, and which options are refused.
+/// When a policy makes a snapshot due, and which options are rejected.
 final class SnapshotOptionsTest {
 
   private static final SnapshotPolicy ALL =

@@ -49,9 +49,9 @@ abstract class SumsFixture extends NodesFixture {
         .ignoreExceptionsMatching(
             failure ->
                 failure instanceof NoSuchElementException
-                    || (failure instanceof NodeException.Refused refused
-                        && (refused.refusal() instanceof Refusal.NotLeader
-                            || refused.refusal() instanceof Refusal.Transferring)))
+                    || (failure instanceof NodeException.Refused rejected
+                        && (rejected.refusal() instanceof Refusal.NotLeader
+                            || rejected.refusal() instanceof Refusal.Transferring)))
         .until(() -> call.apply(leader()), Objects::nonNull);
   }
 

@@ -105,7 +105,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public void apply(Batch batch) {
-    MvccState now = present();
+    MvccState now = currentState();
     Footprint data = now.footprint();
     sizeHistory(data.liveBytes() + data.indexBytes());
     now.apply(batch, changes, history, memory);
@@ -154,8 +154,8 @@ public final class KvStore implements KeyValueStore {
     return new Capacity(needed + excess, limitBytes(), excess);
   }
 
-  /// Bytes of superseded records beyond what the limit leaves room for. Without a view they do not
-  /// count: only further batches free them, so they must not cause writes to be rejected.
+  /// Bytes of superseded records beyond what the limit allows. Without a view they do not count:
+  /// only further batches free them, so they must not cause writes to be rejected.
   private long excess(MvccState now, Footprint size) {
     long superseded = now.hasOpenView() ? size.heldBytes() - size.liveBytes() : 0;
     return Math.max(0, superseded - MemoryShare.supersededBytes(limitBytes()) - SUPERSEDED_BYTES);
@@ -177,17 +177,17 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public OptionalLong digest() {
-    return OptionalLong.of(present().digest() + history.current().compactions().digest());
+    return OptionalLong.of(currentState().digest() + history.current().compactions().digest());
   }
 
   @Override
   public Optional<View> view() {
-    MvccState now = present();
-    History past = history.current();
+    MvccState now = currentState();
+    History currentHistory = history.current();
     return Optional.of(
         now.view(
-            history.isDurable() && past.log() instanceof MemoryChangeLog log
-                ? log.pin(past.header(), now.revision())
+            history.isDurable() && currentHistory.log() instanceof MemoryChangeLog log
+                ? log.pin(currentHistory.header(), now.revision())
                 : PinnedHistory.empty()));
   }
 
@@ -198,7 +198,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public void restore(InputStream snapshot, long index, long term, long time) throws IOException {
-    makeRoom(index);
+    freeMemoryForRestore(index);
     MvccState fresh = new MvccState(seed, budget);
     StateInput input = new StateInput(snapshot, index, time);
     MemoryChangeLog log = new MemoryChangeLog();
@@ -219,10 +219,10 @@ public final class KvStore implements KeyValueStore {
     changes.replaced(index);
   }
 
-  /// Gives up the present state if there is no memory for another one beside it. A method of its
-  /// own: a variable of [#restore] would keep the state in memory.
-  private void makeRoom(long index) throws IOException {
-    MvccState old = present();
+  /// Drops the current state if there is not enough memory to hold a second one. This is a separate
+  /// method because a local variable in [#restore] would keep the state in memory.
+  private void freeMemoryForRestore(long index) throws IOException {
+    MvccState old = currentState();
     if (index < old.revision()) {
       throw new IOException(
           "a snapshot of revision "
@@ -280,42 +280,42 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public @Nullable KeyValue find(Bytes key) {
-    return present().find(key);
+    return currentState().find(key);
   }
 
   @Override
   public byte @Nullable [] value(Bytes key) {
-    return present().value(key);
+    return currentState().value(key);
   }
 
   @Override
   public long timeLeft(Bytes key) {
-    return present().timeLeft(key);
+    return currentState().timeLeft(key);
   }
 
   @Override
   public Values getMany(List<Bytes> keys) {
-    return present().getMany(keys, limits);
+    return currentState().getMany(keys, limits);
   }
 
   @Override
   public Page scan(Scan scan) {
-    return present().scan(new PageBuilder(scan, limits));
+    return currentState().scan(new PageBuilder(scan, limits));
   }
 
   @Override
   public @Nullable Entry entry(Bytes key) {
-    return present().entry(key);
+    return currentState().entry(key);
   }
 
   @Override
   public RangeResult collect(RangeCollector collector) {
-    return present().collect(collector, history);
+    return currentState().collect(collector, history);
   }
 
   @Override
   public List<LeaseStatus> leases() {
-    MvccState now = present();
+    MvccState now = currentState();
     return now.leases().list(now.time());
   }
 
@@ -327,22 +327,22 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public Optional<LeaseTable.Stored> leaseTimes(long id) {
-    return present().leases().times(id);
+    return currentState().leases().times(id);
   }
 
   @Override
   public Optional<Bytes> firstKeyOfLease(long id, Bytes from) {
-    return present().leases().firstKey(id, from);
+    return currentState().leases().firstKey(id, from);
   }
 
   @Override
   public int keysOfLease(long id) {
-    return present().leases().keysOf(id);
+    return currentState().leases().keysOf(id);
   }
 
   @Override
   public Optional<LeaseStatus> lease(long id) {
-    MvccState now = present();
+    MvccState now = currentState();
     return now.leases().status(id, now.time());
   }
 
@@ -358,10 +358,10 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public long stateHash() {
-    return present().stateHash();
+    return currentState().stateHash();
   }
 
-  private MvccState present() {
+  private MvccState currentState() {
     MvccState now = state;
     if (now == null) {
       throw new ClusterUnavailableException(

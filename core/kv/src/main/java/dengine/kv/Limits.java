@@ -81,7 +81,8 @@ public record Limits(
   /// The maximum total size of the keys and values in any response, in bytes.
   public static final int LARGEST_RESPONSE = 56 << 20;
 
-  // The names of these limits in a server's configuration: a refused client may want to raise them.
+  // The names of these limits in a server's configuration: the user may want to raise them after a
+  // rejection.
   private static final String KEY_SETTING = " (limits.max_key_size)";
   private static final String VALUE_SETTING = " (limits.max_value_size)";
   private static final String REQUEST_SETTING = " (limits.max_request_size)";
@@ -178,8 +179,8 @@ public record Limits(
   }
 
   /// Whether [#check(Transaction)] rejected a transaction because it writes a key twice.
-  public static boolean isWrittenTwice(InvalidRequestException refused) {
-    return String.valueOf(refused.getMessage()).endsWith(TransactionCheck.TWICE);
+  public static boolean isWrittenTwice(InvalidRequestException rejection) {
+    return String.valueOf(rejection.getMessage()).endsWith(TransactionCheck.TWICE);
   }
 
   void checkOperations(String field, int number) {
@@ -269,9 +270,9 @@ public record Limits(
     checkKeyLength("from bytes", from, maxKeyBytes);
   }
 
-  private static void checkKeyLength(String field, Bytes key, int most) {
-    if (key.length() > most) {
-      throw new InvalidRequestException(field, key.length(), "0 to " + most + KEY_SETTING);
+  private static void checkKeyLength(String field, Bytes key, int max) {
+    if (key.length() > max) {
+      throw new InvalidRequestException(field, key.length(), "0 to " + max + KEY_SETTING);
     }
   }
 
@@ -289,9 +290,9 @@ public record Limits(
     }
   }
 
-  private static void inRange(String field, int value, int least, int most) {
-    if (value < least || value > most) {
-      throw new InvalidRequestException(field, value, least + " to " + most);
+  private static void inRange(String field, int value, int min, int max) {
+    if (value < min || value > max) {
+      throw new InvalidRequestException(field, value, min + " to " + max);
     }
   }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class PageBuilder {
 
-  /// Most expired records that one page skips.
+  /// The maximum number of expired records that one page skips.
   private static final int MAX_SKIPPED = 10_000;
 
   private final Bytes prefix;

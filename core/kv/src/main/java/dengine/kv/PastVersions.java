@@ -39,7 +39,7 @@ public final class PastVersions implements RecordVisitor {
     void visit(long time, RecordVisitor visitor);
   }
 
-  /// The most that a current value costs when it is copied and then discarded.
+  /// The maximum cost of a current value when it is copied and then discarded.
   private static final long MAX_CHARGE_BYTES = 64 << 10;
 
   private final History history;
@@ -56,16 +56,17 @@ public final class PastVersions implements RecordVisitor {
   private boolean stopped;
 
   /// @param revision the revision to read at
-  /// @param present the revision of the records that are passed, which must be pinned already
+  /// @param currentRevision the revision of the records that are passed, which must be pinned
+  ///     already
   /// @param visitor receives the records of the past revision
   public PastVersions(
-      VersionHistory history, KeyRange keys, long revision, long present, RecordVisitor visitor) {
+      VersionHistory history, KeyRange keys, long revision, long currentRevision, RecordVisitor visitor) {
     this.history = history.current();
     this.lookup = new VersionLookup(this.history, revision);
     this.revision = revision;
     this.end = keys.to().orElse(null);
     this.visitor = visitor;
-    this.indexed = present == revision ? null : seek(keys.from());
+    this.indexed = currentRevision == revision ? null : seek(keys.from());
   }
 
   /// Runs a query at the current revision or a past one.

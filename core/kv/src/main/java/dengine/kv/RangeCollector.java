@@ -34,7 +34,7 @@ public final class RangeCollector implements RecordVisitor {
   /// The least key that a request can name: the empty one has the rules of access.
   static final Bytes FIRST = Bytes.of((byte) 0);
 
-  /// What an entry takes in an answer besides key and value, at most.
+  /// The maximum size of an entry in a response, excluding its key and value.
   private static final int ENTRY_BYTES = 64;
 
   private static final int MAX_MESSAGE_BYTES = 2000 << 20;
@@ -42,15 +42,15 @@ public final class RangeCollector implements RecordVisitor {
   /// What becomes of a result that is too large.
   private enum Excess {
     /// Unless it has a limit and is in the order of keys: its caller expects to ask for more.
-    REFUSED,
+    REJECTED,
     CUT_OFF,
     /// As that, but with one entry in any case, and the others are not even counted.
     NEXT_PAGE
   }
 
   private final RangeQuery query;
-  private final long mostBytes;
-  private final long mostMemory;
+  private final long maxBytes;
+  private final long maxMemory;
   private final Excess excess;
 
   /// Whether the first entries are those that count, so that the others need not be looked at.
@@ -58,10 +58,10 @@ public final class RangeCollector implements RecordVisitor {
 
   private final Comparator<Entry> order;
 
-  /// What the answer has so far; unless [#inOrder], the last one of the answer comes first.
+  /// The entries of the result so far. Unless [#inOrder], the result's last entry comes first.
   private final Collection<Entry> entries;
 
-  /// The first entry that has no room any more: neither has any that comes after it.
+  /// The first entry that does not fit. No later entry fits either.
   private @Nullable Entry leftOut;
 
   private RangeCount count = new RangeCount();
@@ -77,16 +77,16 @@ public final class RangeCollector implements RecordVisitor {
     this(query, Limits.LARGEST_RESPONSE, AnswerMemory.MOST);
   }
 
-  /// @param mostBytes that the result may have on the wire
-  /// @param mostMemory that it may take, see [AnswerMemory]
-  RangeCollector(RangeQuery query, long mostBytes, long mostMemory) {
-    this(query, mostBytes, mostMemory, Excess.REFUSED);
+  /// @param maxBytes the maximum size of the result on the wire
+  /// @param maxMemory the maximum memory that it may use, see [AnswerMemory]
+  RangeCollector(RangeQuery query, long maxBytes, long maxMemory) {
+    this(query, maxBytes, maxMemory, Excess.REJECTED);
   }
 
-  private RangeCollector(RangeQuery query, long mostBytes, long mostMemory, Excess excess) {
+  private RangeCollector(RangeQuery query, long maxBytes, long maxMemory, Excess excess) {
     this.query = query;
-    this.mostBytes = mostBytes;
-    this.mostMemory = mostMemory;
+    this.maxBytes = maxBytes;
+    this.maxMemory = maxMemory;
     this.excess = excess;
     this.inOrder = query.order() == Order.KEY && !query.descending();
     Comparator<Entry> by = order(query.order());
@@ -105,18 +105,18 @@ public final class RangeCollector implements RecordVisitor {
   }
 
   /// A collector that keeps the first entries that fit, and says that there are more: for a
-  /// transaction, which cannot be refused any more.
-  static RangeCollector thatCutsOff(RangeQuery query, long mostBytes, long mostMemory) {
-    return new RangeCollector(query, mostBytes, mostMemory, Excess.CUT_OFF);
+  /// transaction, which can no longer be rejected.
+  static RangeCollector thatCutsOff(RangeQuery query, long maxBytes, long maxMemory) {
+    return new RangeCollector(query, maxBytes, maxMemory, Excess.CUT_OFF);
   }
 
   /// A collector that stops at the first entry that does not fit, so its work does not grow with
   /// the range. The result's `count` is undefined.
   ///
   /// @param query must use ascending key order
-  /// @param mostMemory the page's memory limit, which a single entry may exceed; see [AnswerMemory]
-  public static RangeCollector ofPage(RangeQuery query, long mostMemory) {
-    RangeCollector page = new RangeCollector(query, Long.MAX_VALUE, mostMemory, Excess.NEXT_PAGE);
+  /// @param maxMemory the page's memory limit, which a single entry may exceed; see [AnswerMemory]
+  public static RangeCollector ofPage(RangeQuery query, long maxMemory) {
+    RangeCollector page = new RangeCollector(query, Long.MAX_VALUE, maxMemory, Excess.NEXT_PAGE);
     if (!page.inOrder) {
       throw new IllegalArgumentException("pagination requires ascending key order");
     }
@@ -150,7 +150,7 @@ public final class RangeCollector implements RecordVisitor {
   /// @param current the revision of the store that the read has pinned
   void useCounts(CountCache cache, long current) {
     boolean mayOnlyCount = query.content() == Content.COUNT || (inOrder && query.limit() > 0);
-    if (mayOnlyCount && excess == Excess.REFUSED && !query.keys().isOneKey()) {
+    if (mayOnlyCount && excess == Excess.REJECTED && !query.keys().isOneKey()) {
       long revision = query.revision() == 0 ? current : query.revision();
       count = cache.count(current, revision, query.keys().to().orElse(null));
     }
@@ -195,16 +195,16 @@ public final class RangeCollector implements RecordVisitor {
 
   private boolean mayEndHere() {
     return switch (excess) {
-      case REFUSED -> query.limit() > 0 && !entries.isEmpty();
+      case REJECTED -> query.limit() > 0 && !entries.isEmpty();
       case CUT_OFF -> true;
       case NEXT_PAGE -> !entries.isEmpty();
     };
   }
 
   private boolean fits(long size, int number) {
-    boolean hasMemory = memory(size, number) <= mostMemory;
-    lacksMemory |= size <= mostBytes && !hasMemory;
-    return size <= mostBytes && hasMemory;
+    boolean hasMemory = memory(size, number) <= maxMemory;
+    lacksMemory |= size <= maxBytes && !hasMemory;
+    return size <= maxBytes && hasMemory;
   }
 
   private static long memory(long size, int number) {
@@ -217,7 +217,7 @@ public final class RangeCollector implements RecordVisitor {
   }
 
   private InvalidRequestException tooLarge() {
-    long most = lacksMemory ? mostMemory : mostBytes;
+    long max = lacksMemory ? maxMemory : maxBytes;
     String why =
         lacksMemory
             ? " (a share of the node's memory budget, by default its heap; each entry "
@@ -227,15 +227,15 @@ public final class RangeCollector implements RecordVisitor {
             : "";
     return new InvalidRequestException(
         "bytes of all entries in the range",
-        "more than " + most,
-        "0 to " + most + why + "; ask for fewer entries, or for keys only");
+        "more than " + max,
+        "0 to " + max + why + "; ask for fewer entries, or for keys only");
   }
 
   private boolean isFull() {
     return query.limit() > 0 && entries.size() >= query.limit();
   }
 
-  /// With a limit, smaller entries may yet take the places of those that have no room.
+  /// With a limit, smaller entries may still replace those that do not fit.
   private void shorten(PriorityQueue<Entry> lastFirst) {
     while ((query.limit() > 0 && lastFirst.size() > query.limit())
         || (mayLeaveOut(lastFirst.size()) && !fits(bytes, lastFirst.size()))) {
@@ -276,7 +276,7 @@ public final class RangeCollector implements RecordVisitor {
   ///
   /// @param revision the store's current revision
   public RangeResult result(long revision) {
-    if (excess == Excess.REFUSED && !inOrder && leftOut != null && !isFull()) {
+    if (excess == Excess.REJECTED && !inOrder && leftOut != null && !isFull()) {
       throw tooLarge();
     }
     List<Entry> all = new ArrayList<>(entries);

@@ -152,7 +152,7 @@ public final class StateInput {
     from += StateOutput.LEASE_BYTES;
     LeaseTable.Stored stored =
         isSession
-            ? new LeaseTable.Stored(id, ttl, expiresAt, answers())
+            ? new LeaseTable.Stored(id, ttl, expiresAt, deduplicationCache())
             : new LeaseTable.Stored(id, ttl, expiresAt);
     if (!stored.isValid()) {
       throw malformed(position(), "the deduplication cache of session " + id + " is invalid");
@@ -161,7 +161,7 @@ public final class StateInput {
     return id;
   }
 
-  private byte[] answers() throws IOException {
+  private byte[] deduplicationCache() throws IOException {
     require(Integer.BYTES, "the length of a deduplication cache");
     int length = (int) BigEndian.INT.get(buffer, from);
     if (length < 1 || length > DeduplicationCache.MAX_ENCODED_BYTES) {
@@ -172,16 +172,16 @@ public final class StateInput {
               + " bytes");
     }
     from += Integer.BYTES;
-    byte[] answers = new byte[length];
+    byte[] cache = new byte[length];
     int filled = 0;
     while (filled < length) {
       require(1, "a deduplication cache");
-      int piece = Math.min(length - filled, upTo - from);
-      System.arraycopy(buffer, from, answers, filled, piece);
-      filled += piece;
-      from += piece;
+      int chunk = Math.min(length - filled, upTo - from);
+      System.arraycopy(buffer, from, cache, filled, chunk);
+      filled += chunk;
+      from += chunk;
     }
-    return answers;
+    return cache;
   }
 
   /// The leases in ascending order, known before the first record.
@@ -380,16 +380,16 @@ public final class StateInput {
     int filled = start;
     while (filled < length) {
       if (filled == content.length) {
-        // Doubled as bytes arrive: a damaged length alone must not allocate memory.
+        // Doubled as bytes arrive: a corrupt length alone must not allocate memory.
         content = Arrays.copyOf(content, (int) Math.min(length, 2L * content.length));
       }
       if (from == upTo) {
         require(1, filled < split ? first : second);
       }
-      int piece = Math.min(Math.min(length, content.length) - filled, upTo - from);
-      System.arraycopy(buffer, from, content, filled, piece);
-      filled += piece;
-      from += piece;
+      int chunk = Math.min(Math.min(length, content.length) - filled, upTo - from);
+      System.arraycopy(buffer, from, content, filled, chunk);
+      filled += chunk;
+      from += chunk;
     }
   }
 

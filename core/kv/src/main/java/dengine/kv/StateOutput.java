@@ -97,19 +97,19 @@ public final class StateOutput {
     this(out, revision, time, hasContent(history) ? WITH_HISTORY : version(leases));
     this.history = history;
     for (LeaseTable.Stored lease : leases) {
-      makeRoom(LEASE_BYTES);
-      byte[] answers = lease.session();
-      buffer[end] = answers.length == 0 ? LEASE : SESSION;
+      ensureSpace(LEASE_BYTES);
+      byte[] cache = lease.session();
+      buffer[end] = cache.length == 0 ? LEASE : SESSION;
       BigEndian.LONG.set(buffer, end + 1, lease.id());
       BigEndian.LONG.set(buffer, end + 9, lease.ttl());
       BigEndian.LONG.set(buffer, end + 17, lease.deadline());
       end += LEASE_BYTES;
-      if (answers.length > 0) {
-        makeRoom(Integer.BYTES);
-        BigEndian.INT.set(buffer, end, answers.length);
+      if (cache.length > 0) {
+        ensureSpace(Integer.BYTES);
+        BigEndian.INT.set(buffer, end, cache.length);
         end += Integer.BYTES;
-        makeRoom(buffer.length);
-        out.write(answers);
+        ensureSpace(buffer.length);
+        out.write(cache);
       }
       leasesDigest += lease.digest();
     }
@@ -151,7 +151,7 @@ public final class StateOutput {
       throws IOException {
     digest.add(content, at, keyLength, valueLength, create, mod, version, deadline);
     records++;
-    makeRoom(RECORD_BYTES + Long.BYTES);
+    ensureSpace(RECORD_BYTES + Long.BYTES);
     buffer[end] = RECORD;
     buffer[end + 1] = deadline == 0 ? 0 : HAS_DEADLINE;
     BigEndian.SHORT.set(buffer, end + 2, (short) keyLength);
@@ -169,10 +169,10 @@ public final class StateOutput {
 
   private void write(byte[] content, int at, int length) throws IOException {
     if (length > buffer.length / 2) {
-      makeRoom(buffer.length);
+      ensureSpace(buffer.length);
       out.write(content, at, length);
     } else {
-      makeRoom(length);
+      ensureSpace(length);
       System.arraycopy(content, at, buffer, end, length);
       end += length;
     }
@@ -218,7 +218,7 @@ public final class StateOutput {
   }
 
   private void writeEnd(int historyChecksum) throws IOException {
-    makeRoom(1 + Integer.BYTES + END_BYTES);
+    ensureSpace(1 + Integer.BYTES + END_BYTES);
     if (hasContent(history)) {
       buffer[end] = HISTORY_END;
       BigEndian.INT.set(buffer, end + 1, historyChecksum);
@@ -232,7 +232,7 @@ public final class StateOutput {
   }
 
   private void flush() throws IOException {
-    makeRoom(buffer.length);
+    ensureSpace(buffer.length);
     out.flush();
   }
 
@@ -250,7 +250,7 @@ public final class StateOutput {
 
   private void writeHistory(byte kind, byte[] content, int at, int length, CRC32C crc)
       throws IOException {
-    makeRoom(1);
+    ensureSpace(1);
     buffer[end++] = kind;
     write(content, at, length);
     crc.update(content, at, length);
@@ -260,7 +260,7 @@ public final class StateOutput {
     return Arrays.equals(header, 0, MAGIC.length, MAGIC, 0, MAGIC.length);
   }
 
-  private void makeRoom(int bytes) throws IOException {
+  private void ensureSpace(int bytes) throws IOException {
     if (buffer.length - end < bytes) {
       out.write(buffer, 0, end);
       end = 0;

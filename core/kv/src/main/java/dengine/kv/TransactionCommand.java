@@ -110,7 +110,7 @@ public record TransactionCommand(Transaction transaction) {
     for (Operation operation : operations) {
       growth +=
           switch (operation) {
-            // No credit for a key that shrinks: transactions under way could all claim the same.
+            // No credit for a key that shrinks: transactions in flight could all claim the same.
             case Operation.Put put -> Math.max(0, ofCommand.applyAsLong(command(put)));
             case Operation.Touch touch
                 when TransactionCodec.expiry(touch.ttl()) instanceof Expiry.WithLease ->

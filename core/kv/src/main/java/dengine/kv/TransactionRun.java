@@ -44,7 +44,7 @@ final class TransactionRun {
   /// Whether there are reads of single keys. Queries then leave them half of the response.
   private boolean hasReads;
 
-  /// Bytes that queries have added to the answer.
+  /// Bytes that queries have added to the result.
   private long queried;
 
   /// Bytes that reads of single keys have added to it.
@@ -56,7 +56,7 @@ final class TransactionRun {
   /// Keys in the ranges of conditions and queries: they count for [Limits#MOST_VISITED].
   private long visited;
 
-  /// Bytes of memory that are left for the answer; below 0 if it lacks a part.
+  /// Bytes of memory that are left for the result; negative if a part of it is missing.
   private long memoryLeft;
 
   TransactionRun(TransactionCommand.Steps store, long revision, BatchWork work) {
@@ -247,10 +247,10 @@ final class TransactionRun {
   }
 
   private RangeResult read(RangeQuery query) {
-    long most = hasReads ? Limits.LARGEST_RESPONSE / 2 : Limits.LARGEST_RESPONSE;
+    long max = hasReads ? Limits.LARGEST_RESPONSE / 2 : Limits.LARGEST_RESPONSE;
     RangeCollector collector =
         RangeCollector.thatCutsOff(
-            query, Math.min(most, Limits.LARGEST_RESPONSE - fetched) - queried, memoryLeft);
+            query, Math.min(max, Limits.LARGEST_RESPONSE - fetched) - queried, memoryLeft);
     if (memoryLeft >= 0) { // otherwise the result is lost anyway, and a visit changes nothing
       store.visit(query.keys(), collector.needsValue(), collector);
     }

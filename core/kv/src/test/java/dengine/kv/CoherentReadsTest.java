@@ -52,14 +52,14 @@ class CoherentReadsTest {
         List.of(this::readMany, this::readMany, this::scan, this::scan, this::readOne);
     long reads = 0;
     try (ExecutorService threads = Executors.newFixedThreadPool(readers.size())) {
-      List<Future<Long>> answers = readers.stream().map(threads::submit).toList();
+      List<Future<Long>> results = readers.stream().map(threads::submit).toList();
       try {
         bank.run();
       } finally {
         done = true;
       }
-      for (Future<Long> answer : answers) {
-        long number = answer.get(60, TimeUnit.SECONDS);
+      for (Future<Long> result : results) {
+        long number = result.get(60, TimeUnit.SECONDS);
         assertThat(number).as("seed=%s", seed).isPositive();
         reads += number;
       }

@@ -62,10 +62,10 @@ class CommandTest {
       byte[] encoded = command.encode();
       int step = Math.max(1, encoded.length / 50);
       for (int length = 0; length < encoded.length; length += step) {
-        assertRefused(Arrays.copyOf(encoded, length));
+        assertRejected(Arrays.copyOf(encoded, length));
       }
-      assertRefused(Arrays.copyOf(encoded, encoded.length - 1));
-      assertRefused(Arrays.copyOf(encoded, encoded.length + 1));
+      assertRejected(Arrays.copyOf(encoded, encoded.length - 1));
+      assertRejected(Arrays.copyOf(encoded, encoded.length + 1));
     }
   }
 
@@ -163,7 +163,7 @@ class CommandTest {
     return bytes;
   }
 
-  private static void assertRefused(byte[] bytes) {
+  private static void assertRejected(byte[] bytes) {
     assertThatThrownBy(() -> Command.decode(bytes)).isInstanceOf(MalformedCommandException.class);
   }
 }

@@ -144,8 +144,8 @@ public abstract class GrowthConformance extends WatchConformance {
   }
 
   private static List<byte[]> wrappings(byte[] command) {
-    byte[] numbered = deduplicated(LEASE, 4096, 0, command);
-    return List.of(command, numbered, withCaller(Caller.NOBODY, numbered));
+    byte[] withWriteId = deduplicated(LEASE, 4096, 0, command);
+    return List.of(command, withWriteId, withCaller(Caller.NOBODY, withWriteId));
   }
 
   private void run(byte[]... commands) {

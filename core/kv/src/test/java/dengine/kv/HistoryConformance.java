@@ -28,9 +28,9 @@ public abstract class HistoryConformance extends GrowthConformance {
 
   private static final Bytes KEY = Bytes.of("k");
 
-  /// Distance between the bytes at which a snapshot is cut off and damaged. More than 1 for stores
-  /// that would take too long otherwise.
-  protected int damageStride() {
+  /// Distance between the bytes at which a snapshot is truncated and corrupted. More than 1 for
+  /// stores that would take too long otherwise.
+  protected int corruptionStride() {
     return 1;
   }
 
@@ -224,7 +224,7 @@ public abstract class HistoryConformance extends GrowthConformance {
     byte[] snapshot = Snapshots.take(source);
     KeyValueStore target = durable(Bounds.DEFAULT);
 
-    for (int at = 0; at < snapshot.length; at += damageStride()) {
+    for (int at = 0; at < snapshot.length; at += corruptionStride()) {
       byte[] corrupt = snapshot.clone();
       corrupt[at] ^= (byte) (1 << (at % 8));
       for (byte[] bad : List.of(corrupt, Arrays.copyOf(snapshot, at))) {

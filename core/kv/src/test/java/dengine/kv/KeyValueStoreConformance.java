@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// All tests that a key-value store must pass: those of the superclasses, and here snapshots and
-/// readers beside the writer. Extend it and implement [#create].
+/// readers that run concurrently with the writer. Extend it and implement [#create].
 @SuppressWarnings("missing-explicit-ctor") // extended in the packages of other stores
 public abstract class KeyValueStoreConformance extends HistoryConformance {
 
@@ -150,15 +150,15 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
     TestBatch.apply(store, new Command.Put(LEFT, RIGHT));
     byte[] before = Snapshots.take(store);
 
-    for (int at = 0; at < snapshot.length; at += damageStride()) {
+    for (int at = 0; at < snapshot.length; at += corruptionStride()) {
       byte[] cut = Arrays.copyOf(snapshot, at);
-      byte[] damaged = snapshot.clone();
-      damaged[at] ^= (byte) (1 << (at % 8));
+      byte[] corrupt = snapshot.clone();
+      corrupt[at] ^= (byte) (1 << (at % 8));
       assertThatThrownBy(() -> restore(cut, 4))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("byte " + at);
-      assertThatThrownBy(() -> restore(damaged, 4))
-          .as("damaged at %s", at)
+      assertThatThrownBy(() -> restore(corrupt, 4))
+          .as("corrupted at %s", at)
           .isInstanceOf(IOException.class)
           .hasMessageContaining("at byte");
     }
@@ -206,9 +206,9 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
             () -> reads(started, done, KeyValueStoreConformance::readScan),
             () -> reads(started, done, KeyValueStoreConformance::readOne));
     try (ExecutorService threads = Executors.newFixedThreadPool(readers.size())) {
-      List<Future<Long>> answers = new ArrayList<>();
+      List<Future<Long>> results = new ArrayList<>();
       try {
-        readers.forEach(reader -> answers.add(threads.submit(reader)));
+        readers.forEach(reader -> results.add(threads.submit(reader)));
         assertThat(started.await(60, TimeUnit.SECONDS)).isTrue();
         for (int round = 0; round < 20; round++) {
           for (int i = 0; i < 5; i++) {
@@ -223,8 +223,8 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
           done[0] = true;
         }
       }
-      for (Future<Long> answer : answers) {
-        assertThat(answer.get(60, TimeUnit.SECONDS)).isPositive();
+      for (Future<Long> result : results) {
+        assertThat(result.get(60, TimeUnit.SECONDS)).isPositive();
       }
     }
   }

@@ -69,12 +69,12 @@ final class LargeTransactionsTest {
   void oneWhoseAnswerHasNoMemoryTakesPlaceOnceAndSaysSo() {
     fill(MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap()) / AnswerMemory.ENTRY_BYTES / 100, 0);
     apply(leaseCommand(new LeaseRequest.Grant(7, Duration.ofDays(1))));
-    byte[] numbered = deduplicated(7, 1, 0, writeAndRead(101, ALL));
+    byte[] withWriteId = deduplicated(7, 1, 0, writeAndRead(101, ALL));
 
-    Object first = apply(numbered);
+    Object first = apply(withWriteId);
 
     assertThat(first).isEqualTo(new EvictedResult(true, store.revision()));
-    assertThat(apply(numbered)).isEqualTo(first);
+    assertThat(apply(withWriteId)).isEqualTo(first);
     assertThat(store.get(MARK).orElseThrow().version()).isEqualTo(1);
   }
 

@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Leases, queries of ranges, and the past, for any store.
+/// Leases, range queries and historical reads, for any store.
 @SuppressWarnings("missing-explicit-ctor") // extended in the packages of other stores
 public abstract class LeaseConformance extends TimeToLiveConformance {
 
@@ -217,14 +217,14 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
     }
   }
 
-  /// Every node builds the answer in memory.
+  /// Every node builds the result in memory.
   @Test
   void aKeyThatATransactionDeletesSeveralTimesGoesOnce() {
     remember(store);
     grant(store, 7, 1000);
     apply(leased(A, 7));
     apply(new Command.Put(B, ONE));
-    RangeQuery past = ALL.at(store.revision());
+    RangeQuery historical = ALL.at(store.revision());
     var before = store.query(ALL).entries();
     Operation delete = Operation.delete(A);
     Transaction all = Transaction.of(delete, delete, Operation.delete(KeyRange.all()), delete);
@@ -235,7 +235,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
         .isInstanceOfSatisfying(
             TransactionResult.class, done -> assertThat(done.removed()).containsExactly(1L));
     assertThat(store.query(ALL).count()).isZero();
-    assertThat(store.query(past).entries()).isEqualTo(before);
+    assertThat(store.query(historical).entries()).isEqualTo(before);
     assertThat(store.lease(7).orElseThrow().keys()).isEmpty();
   }
 

@@ -108,7 +108,7 @@ public abstract class ModelConformance extends NumberedConformance {
       }
     }
 
-    /// Opens a view or, if one is open, restores it into another store and compares. Goes on with
+    /// Opens a view or, if one is open, restores it into another store and compares. Continues with
     /// the restored store if nothing was applied since.
     private void snapshot() {
       StateMachine.View now = view;
@@ -237,7 +237,7 @@ public abstract class ModelConformance extends NumberedConformance {
                 new RangeQuery.Revisions(revision / 2, 0, 0, revision - 5 < 0 ? 0 : revision - 5));
       }
       if (longestValue > 1000) {
-        return query.keysOnly(); // with values an answer may be too large
+        return query.keysOnly(); // with values a response may be too large
       }
       return switch (random.nextInt(4)) {
         case 0 -> query.keysOnly();
@@ -330,9 +330,9 @@ public abstract class ModelConformance extends NumberedConformance {
       assertThat(store.leases().stream().map(LeaseStatus::id).toList())
           .as(seed)
           .isEqualTo(List.copyOf(model.leases.keySet()));
-      past.put(revision, List.copyOf(model.content.values()));
+      contentByRevision.put(revision, List.copyOf(model.content.values()));
       if (random.nextInt(5) == 0) {
-        readPast();
+        readHistory();
       }
     }
 
@@ -362,10 +362,10 @@ public abstract class ModelConformance extends NumberedConformance {
     }
 
     /// What the model had at earlier revisions, one for each batch.
-    private final TreeMap<Long, List<KeyValue>> past = new TreeMap<>();
+    private final TreeMap<Long, List<KeyValue>> contentByRevision = new TreeMap<>();
 
-    private void readPast() {
-      long wanted = past.ceilingKey(1 + random.nextLong(revision));
+    private void readHistory() {
+      long wanted = contentByRevision.ceilingKey(1 + random.nextLong(revision));
       List<KeyValue> found;
       try {
         found =
@@ -376,7 +376,7 @@ public abstract class ModelConformance extends NumberedConformance {
         assertThat(wanted).as(seed).isLessThan(store.history().floor());
         return;
       }
-      assertThat(found).as(seed + " at " + wanted).isEqualTo(past.get(wanted));
+      assertThat(found).as(seed + " at " + wanted).isEqualTo(contentByRevision.get(wanted));
     }
 
     private List<KeyValue> all(KeyValueStore store, Bytes prefix) {

@@ -49,7 +49,7 @@ final class ModelStore {
     this.budget = budget;
   }
 
-  /// Applies an entry that is no command.
+  /// Applies an entry that is not a command.
   ///
   /// @return the expired keys that it removes, in this order
   List<KeyValue> applyNoCommand(long time) {
@@ -79,21 +79,21 @@ final class ModelStore {
   }
 
   private List<KeyValue> expire(long time) {
-    int most = budget.keys(latestTime, time);
+    int maxKeys = budget.keys(latestTime, time);
     latestTime = time;
     for (Map.Entry<Bytes, Long> each : deadlines.entrySet()) {
-      KeyValue present = each.getValue() <= time ? content.remove(each.getKey()) : null;
-      if (present != null) {
-        expired.put(each.getKey(), present);
+      KeyValue current = each.getValue() <= time ? content.remove(each.getKey()) : null;
+      if (current != null) {
+        expired.put(each.getKey(), current);
       }
     }
     List<KeyValue> first = new ArrayList<>(expired.values());
     first.sort(
         Comparator.comparingLong((KeyValue entry) -> deadlines.get(entry.key()))
             .thenComparingLong(KeyValue::modRevision));
-    List<KeyValue> removed = new ArrayList<>(first.subList(0, Math.min(most, first.size())));
+    List<KeyValue> removed = new ArrayList<>(first.subList(0, Math.min(maxKeys, first.size())));
     removed.forEach(entry -> remove(entry.key()));
-    expireLeases(time, most);
+    expireLeases(time, maxKeys);
     return removed;
   }
 
@@ -162,9 +162,9 @@ final class ModelStore {
   /// The keys that end with a lease.
   final TreeMap<Bytes, Long> leased = new TreeMap<>();
 
-  private void expireLeases(long time, int most) {
+  private void expireLeases(long time, int maxKeys) {
     int removed = 0;
-    while (removed < most) {
+    while (removed < maxKeys) {
       Optional<Long> first =
           leases.keySet().stream()
               .filter(id -> leases.get(id).deadline() <= time)

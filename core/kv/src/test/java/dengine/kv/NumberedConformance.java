@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Writes with numbers, for any store: what is sent again is applied once.
+/// Deduplicated writes, for any store: a retried write is applied once.
 @SuppressWarnings("missing-explicit-ctor") // extended in the packages of other stores
 public abstract class NumberedConformance extends LeaseConformance {
 
@@ -33,8 +33,8 @@ public abstract class NumberedConformance extends LeaseConformance {
   private static final Bytes ONE = Bytes.of("1");
   private static final Bytes TWO = Bytes.of("2");
 
-  private @Nullable Object write(KeyValueStore to, long number, long answered, byte[] command) {
-    return applyTo(to, deduplicated(SESSION, number, answered, command));
+  private @Nullable Object write(KeyValueStore to, long number, long acknowledged, byte[] command) {
+    return applyTo(to, deduplicated(SESSION, number, acknowledged, command));
   }
 
   private static byte[] put(Bytes value) {
@@ -81,7 +81,7 @@ public abstract class NumberedConformance extends LeaseConformance {
     return copy;
   }
 
-  /// The first attempt was delayed, and comes when the client has the answer to the second.
+  /// The first attempt was delayed, and arrives when the client has the response to the second.
   @Test
   void aSwapThatWasRefusedNeverTakesEffect() {
     grant(store, SESSION, 10_000);
@@ -124,10 +124,10 @@ public abstract class NumberedConformance extends LeaseConformance {
   void nothingButWritesOfKeysHasNumbers() {
     grant(store, SESSION, 10_000);
     byte[] rules = new Command.Put(AccessRules.KEY, ONE).encode();
-    byte[] numbered = deduplicated(SESSION, 1, 0, put(ONE));
+    byte[] withWriteId = deduplicated(SESSION, 1, 0, put(ONE));
 
     for (byte[] command :
-        List.of(rules, numbered, new byte[] {1, 7, 4, 0, 0, 0, 0, 0}, new byte[1])) {
+        List.of(rules, withWriteId, new byte[] {1, 7, 4, 0, 0, 0, 0, 0}, new byte[1])) {
       assertThat(write(store, 1, 0, command)).isInstanceOf(InvalidRequestException.class);
     }
     for (long number : new long[] {0, -1, 4097, Long.MIN_VALUE, Long.MAX_VALUE}) {
@@ -137,13 +137,13 @@ public abstract class NumberedConformance extends LeaseConformance {
     assertThat(version(store)).isZero();
   }
 
-  /// A client with many writes under way, whose answers are lost now and then.
+  /// A client with many writes in flight, whose responses are occasionally lost.
   @Test
   @Tag("slow")
   void everyWriteIsAppliedOnceHoweverOftenItIsSent() {
     Random random = new Random(5);
     grant(store, SESSION, 1_000_000);
-    Map<Long, Object> answers = new HashMap<>();
+    Map<Long, Object> results = new HashMap<>();
     List<Long> open = new ArrayList<>();
     long next = 1;
     for (int i = 0; i < 5000; i++) {
@@ -152,9 +152,9 @@ public abstract class NumberedConformance extends LeaseConformance {
       if (!again) {
         open.add(number);
       }
-      Object answer = write(store, number, open.getFirst() - 1, put(ONE));
-      Object known = answers.putIfAbsent(number, answer);
-      assertThat(answer).isEqualTo(known == null ? store.revision() : known);
+      Object result = write(store, number, open.getFirst() - 1, put(ONE));
+      Object known = results.putIfAbsent(number, result);
+      assertThat(result).isEqualTo(known == null ? store.revision() : known);
       if (again && random.nextBoolean()) {
         open.remove(number);
       }
@@ -166,11 +166,11 @@ public abstract class NumberedConformance extends LeaseConformance {
   void numbersAtTheEndOfTheirRangeDamageNoSnapshot() {
     grant(store, SESSION, 10_000);
 
-    for (long answered : new long[] {Long.MAX_VALUE - 2, Long.MAX_VALUE - 16}) {
-      Object answer = write(store, answered + 1, answered, put(ONE));
+    for (long acknowledged : new long[] {Long.MAX_VALUE - 2, Long.MAX_VALUE - 16}) {
+      Object result = write(store, acknowledged + 1, acknowledged, put(ONE));
 
       assertThat(version(copy())).isZero();
-      assertThat(answer).isInstanceOf(InvalidRequestException.class);
+      assertThat(result).isInstanceOf(InvalidRequestException.class);
     }
   }
 }

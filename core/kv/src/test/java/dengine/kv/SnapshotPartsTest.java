@@ -109,10 +109,10 @@ class SnapshotPartsTest {
     RecordedParts parts = new RecordedParts(1 << random.nextInt(5, 19));
     List<View> open = new ArrayList<>();
     for (int step = 0; step < 300; step++) {
-      long past = random.nextLong(store.revision() + 1);
+      long pastRevision = random.nextLong(store.revision() + 1);
       switch (random.nextInt(40)) {
-        case 0 -> run(store, CompactCommand.automatic(past));
-        case 1 -> run(store, new CompactCommand(past).encode());
+        case 0 -> run(store, CompactCommand.automatic(pastRevision));
+        case 1 -> run(store, new CompactCommand(pastRevision).encode());
         case 2, 3 -> run(store, new CompactCommand(0).encode());
         case 4 -> {
           // A node without a history turns the restored one off.

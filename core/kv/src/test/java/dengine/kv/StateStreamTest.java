@@ -56,9 +56,9 @@ class StateStreamTest {
 
     for (int at = 0; at < whole.length; at++) {
       for (int bit = 0; bit < 8; bit++) {
-        byte[] damaged = whole.clone();
-        damaged[at] ^= (byte) (1 << bit);
-        assertThatThrownBy(() -> readAll(damaged))
+        byte[] corrupt = whole.clone();
+        corrupt[at] ^= (byte) (1 << bit);
+        assertThatThrownBy(() -> readAll(corrupt))
             .as("bit %s of byte %s", bit, at)
             .isInstanceOf(IOException.class);
       }

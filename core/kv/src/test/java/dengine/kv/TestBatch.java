@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A batch of commands for tests, with their results. An entry without bytes is no command.
+/// A batch of commands for tests, with their results. An entry without bytes is not a command.
 public final class TestBatch implements Batch {
 
   private final long first;
@@ -33,7 +33,7 @@ public final class TestBatch implements Batch {
     return batch.result(0);
   }
 
-  /// Adds an entry: an encoded command, or no bytes for an entry that is no command.
+  /// Adds an entry: an encoded command, or no bytes for an entry that is not a command.
   public void add(byte[] command) {
     commands.add(command);
     results.add(null);

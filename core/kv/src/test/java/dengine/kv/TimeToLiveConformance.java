@@ -276,7 +276,7 @@ public abstract class TimeToLiveConformance extends CommandConformance {
     assertThat(other.stateHash()).isNotEqualTo(store.stateHash());
   }
 
-  /// Applies entries that are no commands, one per millisecond.
+  /// Applies entries that are not commands, one per millisecond.
   private void passTime(int millis) {
     TestBatch batch = new TestBatch(store.revision() + 1);
     for (int i = 0; i < millis; i++) {

@@ -71,17 +71,17 @@ final class TransactionCommandTest {
     byte[] encoded = new TransactionCommand(FULL).encode();
 
     for (int length = 0; length < encoded.length; length++) {
-      assertRefused(Arrays.copyOf(encoded, length));
+      assertRejected(Arrays.copyOf(encoded, length));
     }
-    assertRefused(Arrays.copyOf(encoded, encoded.length + 1));
+    assertRejected(Arrays.copyOf(encoded, encoded.length + 1));
   }
 
   /// The empty key has the users and roles.
   @Test
   void rulesOfAccessCannotBeWrittenOrRead() {
-    assertRefused(new byte[] {1, 6, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0});
-    assertRefused(new byte[] {1, 6, 0, 0, 0, 1, 0, 0, 0, 9, 1, 1, 0, 0, 0, 0, 0, 1, 'x', 0, 0});
-    assertRefused(new byte[] {1, 6, 0, 1, 2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0});
+    assertRejected(new byte[] {1, 6, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0});
+    assertRejected(new byte[] {1, 6, 0, 0, 0, 1, 0, 0, 0, 9, 1, 1, 0, 0, 0, 0, 0, 1, 'x', 0, 0});
+    assertRejected(new byte[] {1, 6, 0, 1, 2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0});
   }
 
   @Test
@@ -132,7 +132,7 @@ final class TransactionCommandTest {
         limits, Transaction.of(Operation.put("a", "x".repeat(100), Duration.ZERO)), "ttl");
   }
 
-  /// Each node does all of it at once, and has the answer in memory.
+  /// Each node does all of it at once, and holds the result in memory.
   @Test
   void whatLiesWithinATransactionCountsToo() {
     Limits limits = new Limits(10, 1 << 20, 1 << 20, 10);
@@ -206,7 +206,7 @@ final class TransactionCommandTest {
         .hasMessageContaining(why);
   }
 
-  private static void assertRefused(byte[] bytes) {
+  private static void assertRejected(byte[] bytes) {
     assertThatThrownBy(() -> TransactionCommand.decode(bytes))
         .isInstanceOf(MalformedCommandException.class);
   }

@@ -37,7 +37,7 @@ public abstract class WatchConformance extends ModelConformance {
     long first = TestSeed.get();
     int overflows = 0;
     int compacted = 0;
-    int refused = 0;
+    int rejected = 0;
     for (int round = 0; round < ROUNDS; round++) {
       Run run = new Run(first + round);
       try {
@@ -47,11 +47,11 @@ public abstract class WatchConformance extends ModelConformance {
       }
       overflows += run.overflows;
       compacted += run.compacted;
-      refused += run.refused;
+      rejected += run.rejected;
     }
     assertThat(overflows).as("watches that were too slow").isPositive();
     assertThat(compacted).as("watches that a snapshot ended").isPositive();
-    assertThat(refused).as("watches that began too far in the past").isPositive();
+    assertThat(rejected).as("watches that began too far in the past").isPositive();
   }
 
   private final class Run {
@@ -70,7 +70,7 @@ public abstract class WatchConformance extends ModelConformance {
 
     private int overflows;
     private int compacted;
-    private int refused;
+    private int rejected;
 
     Run(long seed) {
       random = new Random(seed);
@@ -147,11 +147,11 @@ public abstract class WatchConformance extends ModelConformance {
         readers.add(new Reader(what, previous, watch));
       } catch (CompletionException e) {
         assertThat(e.getCause()).isInstanceOf(CompactedException.class);
-        refused++;
-        CompactedException refusal = (CompactedException) e.getCause();
-        assertThat(refusal.oldestRevision()).isGreaterThan(from);
+        rejected++;
+        CompactedException rejection = (CompactedException) e.getCause();
+        assertThat(rejection.oldestRevision()).isGreaterThan(from);
         Watch oldest =
-            watches.watch(what, new WatchOptions(refusal.oldestRevision(), previous, 0)).join();
+            watches.watch(what, new WatchOptions(rejection.oldestRevision(), previous, 0)).join();
         readers.add(new Reader(what, previous, oldest));
       }
     }
@@ -226,8 +226,8 @@ public abstract class WatchConformance extends ModelConformance {
       /// Takes some events.
       ///
       /// @return whether the watch has ended
-      boolean take(int most) {
-        for (int i = 0; i < most; i++) {
+      boolean take(int max) {
+        for (int i = 0; i < max; i++) {
           execution.settle();
           WatchEvent event = watch.poll(Duration.ZERO).orElse(null);
           if (event == null) {
@@ -320,7 +320,7 @@ public abstract class WatchConformance extends ModelConformance {
       store = new ModelStore(budget);
     }
 
-    /// Applies an entry that is no command.
+    /// Applies an entry that is not a command.
     void applyNoCommand() {
       revision++;
       addExpired(store.applyNoCommand(TestBatch.timeOf(revision)));

@@ -99,7 +99,7 @@ record AppliedPosition(
       return OptionalLong.empty();
     }
     if (stored.length != SUM_BYTES) {
-      throw RocksErrors.damaged(
+      throw RocksErrors.corrupt(
           database.path, "the stored digest has an invalid length of " + stored.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(stored);
@@ -140,7 +140,7 @@ record AppliedPosition(
     }
     boolean first = format == FIRST_FORMAT;
     if (stored.length != (first ? FIRST_BYTES : BYTES)) {
-      throw RocksErrors.damaged(
+      throw RocksErrors.corrupt(
           where, "the stored applied index has an invalid length of " + stored.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(stored, 1, stored.length - 1);

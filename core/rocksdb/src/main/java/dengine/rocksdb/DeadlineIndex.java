@@ -91,7 +91,7 @@ final class DeadlineIndex {
         return null;
       }
       if (entry.length != KEY_BYTES) {
-        throw RocksErrors.damaged(
+        throw RocksErrors.corrupt(
             database.path,
             "a deadline index key has "
                 + entry.length

@@ -12,21 +12,21 @@ final class DiskQuota {
 
   private static final long VALID_NANOS = 50_000_000;
 
-  private record Answer(Capacity capacity, long at) {}
+  private record CachedCapacity(Capacity capacity, long at) {}
 
   private final DiskSpace disk;
   private final long configured;
-  private volatile @Nullable Answer latest;
+  private volatile @Nullable CachedCapacity latest;
 
-  /// @param configured most bytes of keys and values; 0 for what the disk has room for
+  /// @param configured the maximum total size of keys and values; 0 for as much as fits on the disk
   DiskQuota(DiskSpace disk, long configured) {
     this.disk = disk;
     this.configured = configured;
   }
 
-  /// The last answer; null if it is outdated.
+  /// The last result; null if it is outdated.
   @Nullable Capacity recent() {
-    Answer known = latest;
+    CachedCapacity known = latest;
     return known != null && System.nanoTime() - known.at < VALID_NANOS ? known.capacity : null;
   }
 
@@ -35,7 +35,7 @@ final class DiskQuota {
   Capacity capacity(LongSupplier liveBytes) {
     long live = liveBytes.getAsLong();
     Capacity fresh = configured == 0 ? ofDisk(live) : new Capacity(live, configured);
-    latest = new Answer(fresh, System.nanoTime());
+    latest = new CachedCapacity(fresh, System.nanoTime());
     return fresh;
   }
 

@@ -21,13 +21,13 @@ record Gaps(long since, List<Gap> sorted) {
   static final int MAX_KEY_BYTES = 512;
 
   /// A jump costs several steps. So a gap that fills up with keys is forgotten, and reads find
-  /// those of its pieces again that are worth a jump.
-  private static final int MAX_PIECES = 64;
+  /// again those of its fragments that are worth a jump.
+  private static final int MAX_FRAGMENTS = 64;
 
   private static final Comparator<Gap> BY_START = Comparator.comparing(Gap::from);
 
   /// @param to exclusive
-  /// @param origin the same for all pieces into which puts have split a gap
+  /// @param origin the same for all fragments into which puts have split a gap
   record Gap(Bytes from, Bytes to, long origin) {}
 
   /// The first key after this one.
@@ -109,11 +109,11 @@ record Gaps(long since, List<Gap> sorted) {
       return;
     }
     Gap gap = gaps.get(i);
-    if (key.length() > MAX_KEY_BYTES || hasManyPieces(gaps, i)) {
-      // In a queue, the first piece has all the tombstones.
+    if (key.length() > MAX_KEY_BYTES || hasManyFragments(gaps, i)) {
+      // In a queue, the first fragment has all the tombstones.
       Gap first =
-          gaps.stream().filter(piece -> piece.origin == gap.origin).findFirst().orElseThrow();
-      gaps.removeIf(piece -> piece.origin == gap.origin);
+          gaps.stream().filter(fragment -> fragment.origin == gap.origin).findFirst().orElseThrow();
+      gaps.removeIf(fragment -> fragment.origin == gap.origin);
       merge(gaps, first.equals(gap) ? new Gap(gap.from, key, gap.origin) : first, true);
       return;
     }
@@ -127,12 +127,12 @@ record Gaps(long since, List<Gap> sorted) {
     trim(gaps);
   }
 
-  private static boolean hasManyPieces(List<Gap> gaps, int i) {
+  private static boolean hasManyFragments(List<Gap> gaps, int i) {
     long origin = gaps.get(i).origin;
-    return gaps.subList(Math.max(0, i - MAX_PIECES), Math.min(gaps.size(), i + MAX_PIECES)).stream()
+    return gaps.subList(Math.max(0, i - MAX_FRAGMENTS), Math.min(gaps.size(), i + MAX_FRAGMENTS)).stream()
             .filter(gap -> gap.origin == origin)
             .count()
-        >= MAX_PIECES;
+        >= MAX_FRAGMENTS;
   }
 
   private static void trim(List<Gap> gaps) {

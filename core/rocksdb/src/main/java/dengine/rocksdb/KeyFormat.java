@@ -50,7 +50,7 @@ final class KeyFormat {
 
   static void check(int size, Path where) {
     if (size != Long.BYTES && size != MAX_BYTES) {
-      throw RocksErrors.damaged(where, "an entry of " + size + " bytes in the index of keys");
+      throw RocksErrors.corrupt(where, "an entry of " + size + " bytes in the index of keys");
     }
   }
 }

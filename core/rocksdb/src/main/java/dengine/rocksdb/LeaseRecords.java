@@ -79,7 +79,7 @@ final class LeaseRecords {
     boolean isKey = key[0] == LEASED_KEY && key.length > ID_BYTES;
     long id = isLease || isKey ? ByteBuffer.wrap(key, 1, Long.BYTES).getLong() : 0;
     if (id < 1 || (isKey && !leases.has(id))) {
-      throw RocksErrors.damaged(database.path, "an invalid lease or leased key");
+      throw RocksErrors.corrupt(database.path, "an invalid lease or leased key");
     }
     if (isLease) {
       ByteBuffer times = ByteBuffer.wrap(value);
@@ -90,7 +90,7 @@ final class LeaseRecords {
               times.getLong(),
               Arrays.copyOfRange(value, LEASE_BYTES, value.length));
       if (!stored.isValid()) {
-        throw RocksErrors.damaged(database.path, "an invalid deduplication cache");
+        throw RocksErrors.corrupt(database.path, "an invalid deduplication cache");
       }
       leases.load(stored);
     } else {

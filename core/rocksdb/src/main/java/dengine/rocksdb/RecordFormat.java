@@ -119,7 +119,7 @@ final class RecordFormat {
   /// Passes a record to the visitor of a range, unless it has expired at this cluster time.
   ///
   /// @param values whether entries need their values
-  /// @return whether to go on with the next record
+  /// @return whether to continue with the next record
   static boolean visit(Bytes key, byte[] stored, long time, boolean values, RecordVisitor visitor) {
     return hasExpired(stored, 0, time)
         || visitor.visit(
@@ -128,20 +128,20 @@ final class RecordFormat {
             () -> entry(key, stored, values && !visitor.onlyCounts()));
   }
 
-  /// Throws if the bytes are no record of this format: they are damaged, or of a newer version.
+  /// Throws if the bytes are not a record of this format: they are corrupt, or of a newer version.
   ///
   /// @param at offset of the header
   /// @param size length of header and value
   static void check(byte[] stored, int at, int size, Path where) {
     if (size < HEADER_BYTES) {
-      throw RocksErrors.damaged(
+      throw RocksErrors.corrupt(
           where, "a record of " + size + " bytes, expected at least " + HEADER_BYTES);
     }
     if ((stored[at] & ~HAS_DEADLINE) != 0) {
-      throw RocksErrors.damaged(where, "unknown flags " + (stored[at] & 0xff) + " of a record");
+      throw RocksErrors.corrupt(where, "unknown flags " + (stored[at] & 0xff) + " of a record");
     }
     if (size < headerBytes(stored, at)) {
-      throw RocksErrors.damaged(
+      throw RocksErrors.corrupt(
           where, "a record of " + size + " bytes, expected at least " + LONGEST_HEADER);
     }
   }

@@ -72,7 +72,7 @@ final class RecordScan {
     int header = RecordFormat.headerBytes(buffer, LONGEST_KEY);
     int keyLength = records.key(key) - 1;
     if (keyLength >= LONGEST_KEY) {
-      throw RocksErrors.damaged(database.path, "a key of " + keyLength + " bytes");
+      throw RocksErrors.corrupt(database.path, "a key of " + keyLength + " bytes");
     }
     // Over the header, which has been read, so that the key ends where the value begins.
     int at = LONGEST_KEY + header - keyLength;

@@ -87,7 +87,7 @@ final class Recount {
 
   private RuntimeException mismatch(RocksIterator entries) {
     database.check(entries);
-    return RocksErrors.damaged(database.path, "the index of keys does not match the records");
+    return RocksErrors.corrupt(database.path, "the index of keys does not match the records");
   }
 
   private void count(
@@ -117,13 +117,13 @@ final class Recount {
 
   void requireKeys(long expected) {
     if (keys != expected) {
-      throw RocksErrors.damaged(database.path, "found " + keys + " keys, expected " + expected);
+      throw RocksErrors.corrupt(database.path, "found " + keys + " keys, expected " + expected);
     }
   }
 
   void requireSum(long expected) {
     if (sum.value() != expected) {
-      throw RocksErrors.damaged(
+      throw RocksErrors.corrupt(
           database.path,
           "the records have the digest %016x, expected %016x".formatted(sum.value(), expected));
     }

@@ -57,15 +57,15 @@ final class Restorer {
     Database fresh = files.create(layout);
     try {
       LeaseTable leases = new LeaseTable(true);
-      RocksChangeLog past = new RocksChangeLog(fresh, failures);
+      RocksChangeLog changeLog = new RocksChangeLog(fresh, failures);
       if (withHistory) {
-        state.loadHistoryInto(past.history(), unused -> Long.MAX_VALUE);
+        state.loadHistoryInto(changeLog.history(), unused -> Long.MAX_VALUE);
       }
-      past.beginLoading();
-      AppliedPosition loaded = load(fresh, state, leases, past);
-      past.endLoading();
-      past.history().collectGarbage();
-      History history = withHistory ? past.history() : new History(new MemoryChangeLog());
+      changeLog.beginLoading();
+      AppliedPosition loaded = load(fresh, state, leases, changeLog);
+      changeLog.endLoading();
+      changeLog.history().collectGarbage();
+      History history = withHistory ? changeLog.history() : new History(new MemoryChangeLog());
       return new Restored(fresh, loaded, leases, history);
     } catch (IOException | RuntimeException | Error e) {
       fresh.releaseAndDelete();
@@ -182,15 +182,15 @@ final class Restorer {
       LeaseTable leases = LeaseRecords.read(fresh);
       var unused = DeadlineIndex.first(fresh, Due.FIRST);
       // Until the database is the store's, its failures say nothing about the store.
-      RocksChangeLog past = RocksChangeLog.open(fresh, counted.revision(), (source, failure) -> {});
-      if (past == null) {
-        past = new RocksChangeLog(fresh, failures);
+      RocksChangeLog changeLog = RocksChangeLog.open(fresh, counted.revision(), (source, failure) -> {});
+      if (changeLog == null) {
+        changeLog = new RocksChangeLog(fresh, failures);
       }
-      past.history().collectGarbage();
-      past.reportTo(failures);
+      changeLog.history().collectGarbage();
+      changeLog.reportTo(failures);
       counted.store(fresh);
       fresh.flush();
-      return new Restored(fresh, counted, leases, past.history());
+      return new Restored(fresh, counted, leases, changeLog.history());
     } catch (RuntimeException | Error e) {
       fresh.release();
       throw e;

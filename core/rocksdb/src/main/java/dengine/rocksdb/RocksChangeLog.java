@@ -105,7 +105,7 @@ final class RocksChangeLog implements ChangeLog {
     return header == null
         ? null
         : HistoryHeader.decode(header, revision)
-            .orElseThrow(() -> RocksErrors.damaged(database.path, "an invalid history header"));
+            .orElseThrow(() -> RocksErrors.corrupt(database.path, "an invalid history header"));
   }
 
   void reportTo(Failures other) {
@@ -352,7 +352,7 @@ final class RocksChangeLog implements ChangeLog {
     if (value.length < LoggedChange.HEADER_BYTES
         || change.headerFault(Limits.LONGEST_VALUE) != null
         || change.size() != value.length) {
-      throw RocksErrors.damaged(database.path, "an invalid change in the history");
+      throw RocksErrors.corrupt(database.path, "an invalid change in the history");
     }
     return change;
   }
@@ -382,7 +382,7 @@ final class RocksChangeLog implements ChangeLog {
   private IndexEntry indexEntry(byte[] stored) {
     int positionAt = stored.length - POSITION_BYTES;
     if (positionAt < 3) {
-      throw RocksErrors.damaged(database.path, "an invalid entry in the index of the history");
+      throw RocksErrors.corrupt(database.path, "an invalid entry in the index of the history");
     }
     ByteBuffer key = ByteBuffer.allocate(positionAt);
     for (int i = 1; i < positionAt - 2; i += stored[i] == 0 ? 2 : 1) {

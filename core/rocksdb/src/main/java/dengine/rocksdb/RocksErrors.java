@@ -68,7 +68,7 @@ final class RocksErrors {
   }
 
   /// The error for stored bytes that are not in the expected format.
-  static StorageException damaged(Path where, String what) {
+  static StorageException corrupt(Path where, String what) {
     return new StorageException.IoFailure(
         "reading", where, new CorruptionException(what + ADVICE, null));
   }

@@ -56,10 +56,10 @@ public record RocksOptions(
     return new RocksOptions(directory, blockCacheBytes, writeBufferBytes, other);
   }
 
-  private static void inRange(String field, long value, long least, long most) {
-    if (value < least || value > most) {
+  private static void inRange(String field, long value, long min, long max) {
+    if (value < min || value > max) {
       throw new IllegalArgumentException(
-          field + " = " + value + ", permitted: " + least + " to " + most);
+          field + " = " + value + ", permitted: " + min + " to " + max);
     }
   }
 }

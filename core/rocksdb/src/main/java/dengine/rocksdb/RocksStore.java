@@ -118,7 +118,7 @@ public final class RocksStore implements KeyValueStore {
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
 
-  /// The leases of the present state.
+  /// The leases of the current state.
   private volatile LeaseTable leases;
 
   /// Reads everything that a node needs to start.
@@ -140,10 +140,10 @@ public final class RocksStore implements KeyValueStore {
         AppliedPosition.isOutdated(stored) ? Due.NEVER : DeadlineIndex.first(database, Due.FIRST);
     leases = LeaseRecords.read(database);
     leases.continueAfter(applied.term());
-    RocksChangeLog past = RocksChangeLog.open(database, applied.revision(), this::reportIfCorrupt);
-    if (past != null) {
-      past.history().collectGarbage();
-      history.continueWith(past.history());
+    RocksChangeLog changeLog = RocksChangeLog.open(database, applied.revision(), this::reportIfCorrupt);
+    if (changeLog != null) {
+      changeLog.history().collectGarbage();
+      history.continueWith(changeLog.history());
     }
     growth =
         new Growth(
@@ -302,13 +302,13 @@ public final class RocksStore implements KeyValueStore {
 
   /// Moves the history into the database once it is durable, and sizes it for the next batch.
   private void prepareHistory(Database current) {
-    History past = history.current();
+    History currentHistory = history.current();
     if (!history.isDurable()) {
       history.setQuota(new Capacity(0, MemoryShare.DATA.of(memory)), memory);
       return;
     }
-    if (!(past.log() instanceof RocksChangeLog)) {
-      history.continueWith(new RocksChangeLog(current, this::reportIfCorrupt).copy(past));
+    if (!(currentHistory.log() instanceof RocksChangeLog)) {
+      history.continueWith(new RocksChangeLog(current, this::reportIfCorrupt).copy(currentHistory));
     }
     history.setQuota(dataCapacity(), memory);
   }
@@ -485,7 +485,7 @@ public final class RocksStore implements KeyValueStore {
 
   private void requireRestorable(long index) throws IOException {
     if (!published.peek().database.isCorrupt()) {
-      refuseAfterFailure();
+      throwIfFailed();
     }
     long applied = revision();
     if (index < applied) {
@@ -747,7 +747,7 @@ public final class RocksStore implements KeyValueStore {
   private <T> T writing(Function<Database, T> change) {
     writerLock.lock();
     try {
-      refuseAfterFailure();
+      throwIfFailed();
       Database current = database;
       if (current == null) {
         throw closed();
@@ -770,7 +770,7 @@ public final class RocksStore implements KeyValueStore {
     }
   }
 
-  private void refuseAfterFailure() {
+  private void throwIfFailed() {
     if (failure != null) {
       throw failure;
     }

@@ -156,7 +156,7 @@ final class SnapshotView implements StateMachine.View {
         parts.add(part, out -> Files.copy(file, out));
       }
     } catch (StorageException.Corrupt e) {
-      onFailure.accept(RocksErrors.damaged(file, e.what()));
+      onFailure.accept(RocksErrors.corrupt(file, e.what()));
       throw e;
     }
   }
@@ -168,7 +168,7 @@ final class SnapshotView implements StateMachine.View {
       while (left > 0) {
         int read = in.read(buffer, 0, (int) Math.min(left, buffer.length));
         if (read < 0) {
-          throw RocksErrors.damaged(file, "the manifest is shorter than " + bytes + " bytes");
+          throw RocksErrors.corrupt(file, "the manifest is shorter than " + bytes + " bytes");
         }
         out.write(buffer, 0, read);
         left -= read;

@@ -89,14 +89,14 @@ final class StateDirectory implements AutoCloseable {
               .formatted(FORMAT, directory));
     }
     if (!format.equals(FORMAT)) {
-      throw RocksErrors.damaged(pointer, "its first line should be '" + FORMAT + "'");
+      throw RocksErrors.corrupt(pointer, "its first line should be '" + FORMAT + "'");
     }
     if (lines.size() != 2 || !DATABASE.matcher(lines.get(1)).matches()) {
-      throw RocksErrors.damaged(pointer, "it should name a database, but contains " + lines);
+      throw RocksErrors.corrupt(pointer, "it should name a database, but contains " + lines);
     }
     Path current = directory.resolve(lines.get(1));
     if (!Files.isDirectory(current)) {
-      throw RocksErrors.damaged(pointer, "it points to " + current + ", which does not exist");
+      throw RocksErrors.corrupt(pointer, "it points to " + current + ", which does not exist");
     }
     return current;
   }

@@ -80,7 +80,7 @@ final class StateScrub implements StateMachine.Scrub {
         left -= verify(channel, table, left);
       } catch (NoSuchFileException e) {
         if (TableFile.listOf(database).contains(tables.getFirst())) {
-          throw RocksErrors.damaged(file, "the table file is missing");
+          throw RocksErrors.corrupt(file, "the table file is missing");
         }
         nextTable(); // a compaction has replaced it
       } catch (ClosedChannelException interrupted) {
@@ -100,7 +100,7 @@ final class StateScrub implements StateMachine.Scrub {
       int read = channel.read(buffer, offset);
       if (read < 0) {
         if (offset != table.bytes() || (int) checksum.getValue() != table.checksum()) {
-          throw RocksErrors.damaged(
+          throw RocksErrors.corrupt(
               database.path.resolve(table.name()), "the table file does not match its checksum");
         }
         nextTable();

@@ -24,7 +24,7 @@ record TableFile(SnapshotPart part, long lastSequence) {
     String name = nameOf(file.fileName());
     byte[] checksum = file.fileChecksum();
     if (checksum == null || checksum.length != Integer.BYTES) {
-      throw RocksErrors.damaged(database.path, "the manifest has no checksum for " + name);
+      throw RocksErrors.corrupt(database.path, "the manifest has no checksum for " + name);
     }
     return new TableFile(
         new SnapshotPart(name, file.size(), ByteBuffer.wrap(checksum).getInt()),

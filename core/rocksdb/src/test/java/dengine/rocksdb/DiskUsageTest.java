@@ -61,7 +61,7 @@ final class DiskUsageTest {
   @Test
   void countingKeysReadsNoValues() throws IOException {
     TestStores.fill(store, 100, 20_000);
-    long past = store.revision();
+    long pastRevision = store.revision();
     TestBatch.apply(store, new Command.Delete(TestStores.key(99)));
     store.defragment();
     DirectoryParts parts = DirectoryParts.of(store, directory);
@@ -72,7 +72,7 @@ final class DiskUsageTest {
     RangeQuery page = RangeQuery.of(KeyRange.all()).limit(2);
 
     assertThat(store.query(page).count()).isEqualTo(99);
-    assertThat(store.query(page.at(past)).count()).isEqualTo(100);
+    assertThat(store.query(page.at(pastRevision)).count()).isEqualTo(100);
     assertThatThrownBy(store::stateHash).hasMessageContaining("Corruption");
   }
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The errors of a store whose files are damaged or gone, or whose disk refuses writes.
+/// The errors of a store whose files are corrupt or missing, or whose disk rejects writes.
 class FailureTest {
 
   @TempDir Path directory;

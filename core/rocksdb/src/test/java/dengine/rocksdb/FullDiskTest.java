@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class FullDiskTest {
 
-  /// Linux answers each write to this device with ENOSPC. Unlike a mount, it takes no privileges.
-  private static final Path NO_ROOM = Path.of("/dev/full");
+  /// Linux fails each write to this device with ENOSPC. Unlike a mount, it takes no privileges.
+  private static final Path FULL_DEVICE = Path.of("/dev/full");
 
   private static final Bytes LARGE = Bytes.of(new byte[1 << 20]);
   private static final Bytes FILLS_A_BUFFER = Bytes.of(new byte[(int) RocksOptions.MIN_BUFFER]);
@@ -38,12 +38,12 @@ final class FullDiskTest {
   @Tag("slow")
   void aWriteThatWaitsForAFileLearnsThatTheDiskIsFullAndWithRoomTheStoreOpensAgain()
       throws IOException {
-    assumeTrue(Files.isWritable(NO_ROOM), "needs Linux");
+    assumeTrue(Files.isWritable(FULL_DEVICE), "needs Linux");
     try (RocksStore store = open()) {
       TestBatch.apply(store, new Command.Put(Bytes.of("earlier"), Bytes.of("kept")));
     }
     RocksStore store = open();
-    List<Path> links = leaveNoRoomForTables();
+    List<Path> links = leaveNoSpaceForTables();
     // Compressing this takes so long that all buffers are full before its file fails.
     store.apply(TestBatch.after(store, puts(48, LARGE)));
 
@@ -77,7 +77,7 @@ final class FullDiskTest {
 
     assertThat(capacity.usedBytes()).isEqualTo(stored);
     assertThat(capacity.limitBytes() - stored)
-        .as("other programs write to this disk too")
+        .as("other processes write to this disk too")
         .isCloseTo(disk.getUsableSpace() - space.reserve(), within(disk.getTotalSpace() / 25));
   }
 
@@ -100,12 +100,12 @@ final class FullDiskTest {
   }
 
   /// RocksDB numbers its files, and follows a link that has the name of a new one.
-  private List<Path> leaveNoRoomForTables() throws IOException {
+  private List<Path> leaveNoSpaceForTables() throws IOException {
     List<Path> links = new ArrayList<>();
     for (int number = 1; number < 100; number++) {
       Path table = directory.resolve("state-1").resolve("%06d.sst".formatted(number));
       if (Files.notExists(table)) {
-        links.add(Files.createSymbolicLink(table, NO_ROOM));
+        links.add(Files.createSymbolicLink(table, FULL_DEVICE));
       }
     }
     return links;

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Where RocksDB's Java binding behaves differently from what a Java program expects.
+/// Where RocksDB's Java binding behaves differently from what a Java application expects.
 final class NativeBindingTest {
 
   @TempDir Path directory;

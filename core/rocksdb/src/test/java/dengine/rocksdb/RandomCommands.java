@@ -55,7 +55,7 @@ final class RandomCommands {
           case 1 -> rules();
           case 2 -> truncate(write());
           case 3, 4, 5, 6, 7, 8 -> leaseCommand(leaseRequest());
-          case 9, 10, 11, 12, 13, 14, 15, 16 -> numbered();
+          case 9, 10, 11, 12, 13, 14, 15, 16 -> deduplicatedWrite();
           default -> write();
         };
     return random.nextInt(8) == 0 ? withCaller(new Caller("ada", 1), command) : command;
@@ -99,13 +99,13 @@ final class RandomCommands {
   }
 
   /// Often repeats a recent number, and sometimes skips far ahead.
-  private byte[] numbered() {
+  private byte[] deduplicatedWrite() {
     int session = (int) lease();
     lastNumbers[session] += random.nextInt(20) == 0 ? 40 : random.nextInt(2);
     long number = Math.max(1, lastNumbers[session] - random.nextInt(2));
-    long answered = Math.max(0, number - 1 - random.nextInt(60));
+    long acknowledged = Math.max(0, number - 1 - random.nextInt(60));
     long owner = random.nextInt(20) == 0 ? 9 : session % 2;
-    return deduplicated(session, number, answered, owner, write());
+    return deduplicated(session, number, acknowledged, owner, write());
   }
 
   private LeaseRequest leaseRequest() {

@@ -25,7 +25,7 @@ class RocksStoreTest extends KeyValueStoreConformance {
 
   /// Each attempt creates a database and syncs it.
   @Override
-  protected int damageStride() {
+  protected int corruptionStride() {
     return 7;
   }
 

@@ -98,10 +98,10 @@ public final class AppliedState {
     bytes.restart(position.index());
   }
 
-  /// The cluster was founded with these members, as a new one or from a backup.
-  void found(Membership founders) {
+  /// The cluster was bootstrapped with these members, as a new one or from a backup.
+  void bootstrap(Membership initialMembers) {
     if (membershipIndex == 0) {
-      membership = founders;
+      membership = initialMembers;
     }
   }
 
@@ -145,7 +145,7 @@ public final class AppliedState {
     private long last;
     private long total;
 
-    /// @param limit most bytes that the log keeps; at least 0
+    /// @param limit the maximum number of bytes that the log keeps; at least 0
     /// @param base index right before the log's first entry. The sizes of the entries from there to
     ///     `applied` are unknown. They count as the limit, spread evenly: the node kept at most
     ///     that many bytes before its restart, and a node that restarts often must not keep more
@@ -192,7 +192,7 @@ public final class AppliedState {
     }
 
     /// The first of the newest entries that together have about a given number of bytes; one after
-    /// the last if there is room for none. Later entries do not change the result.
+    /// the last if none fits. Later entries do not change the result.
     LongUnaryOperator firstWithin() {
       List<Range> newestFirst = new ArrayList<>(ranges);
       newestFirst.addFirst(new Range(openFirst, last, openBytes));

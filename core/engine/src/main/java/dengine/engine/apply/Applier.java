@@ -106,7 +106,7 @@ public final class Applier {
   private volatile long lastNanosPerEntry;
   private volatile boolean inSlices;
 
-  /// How long the present turn of the event loop has applied slices. Owned by the loop.
+  /// How long the current turn of the event loop has applied slices. Owned by the loop.
   private long slicesNanos;
 
   /// The deadline that was last posted to the event loop.
@@ -237,17 +237,17 @@ public final class Applier {
     }
   }
 
-  /// Completes these reads as soon as `index` is applied. Refuses them if too many wait already: a
-  /// state machine that hangs must not collect readers without limit, most of which have timed out
-  /// long ago.
+  /// Completes these reads as soon as `index` is applied. Rejects them if too many are already
+  /// waiting: a state machine that hangs must not collect readers without limit, most of which have
+  /// timed out long ago.
   public void serve(List<Ticket> readers, long index) {
     if (applied >= index) {
       release(readers);
     } else if (waitingReaders.get() >= maxWaitingReaders) {
-      NodeException refusal = new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls"));
-      readers.forEach(reader -> ((PendingCall.Read) reader).fail(refusal));
+      NodeException rejection = new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls"));
+      readers.forEach(reader -> ((PendingCall.Read) reader).fail(rejection));
       if (expiring.compareAndSet(false, true)) {
-        executor.submit(this::makeRoom, false);
+        executor.submit(this::freeReaderSlots, false);
       }
     } else {
       waitingReaders.addAndGet(readers.size());
@@ -255,10 +255,10 @@ public final class Applier {
     }
   }
 
-  /// Takes a view of the state between two batches. Answers on the thread that applies, or never if
-  /// the state machine is broken.
-  public void requestView(Consumer<ViewResult> answer) {
-    executor.submit(() -> answer.accept(viewUnlessPaused()), false);
+  /// Takes a view of the state between two batches. The callback runs on the apply thread, or never
+  /// if the state machine is broken.
+  public void requestView(Consumer<ViewResult> callback) {
+    executor.submit(() -> callback.accept(viewUnlessPaused()), false);
   }
 
   /// Restores a snapshot, after the work that is queued already. That takes long, so it never runs
@@ -295,15 +295,14 @@ public final class Applier {
 
   /// Pauses until a snapshot is restored that is newer than both the state and `index`.
   ///
-  /// @param answer receives that limit and a view of the state, on the thread
-  ///     that applies
-  public void quarantine(long index, BiConsumer<Long, ViewResult> answer) {
+  /// @param callback receives that limit and a view of the state, on the apply thread
+  public void quarantine(long index, BiConsumer<Long, ViewResult> callback) {
     pause();
     Runnable task =
         () -> {
           // A machine with its own storage may have applied a part of a batch that failed.
           untrustedUpTo = Math.max(Math.max(index, applied), stateMachine.appliedIndex());
-          answer.accept(untrustedUpTo, view());
+          callback.accept(untrustedUpTo, view());
         };
     executor.submit(task, false);
   }
@@ -313,9 +312,9 @@ public final class Applier {
     executor.submit(() -> restore(point), false);
   }
 
-  /// The cluster was founded with these members. Called before the first entry.
-  public void found(Membership founders) {
-    executor.submit(() -> state.found(founders), true);
+  /// The cluster was bootstrapped with these members. Called before the first entry.
+  public void bootstrap(Membership initialMembers) {
+    executor.submit(() -> state.bootstrap(initialMembers), true);
   }
 
   /// Whether the calling thread is applying.
@@ -326,9 +325,9 @@ public final class Applier {
   private void run(List<Runnable> batch) {
     try {
       process(batch);
-    } catch (Throwable defect) {
+    } catch (Throwable bug) {
       broken = true;
-      loop.fail(defect);
+      loop.fail(bug);
     }
   }
 
@@ -353,8 +352,8 @@ public final class Applier {
     }
   }
 
-  /// All places for readers are taken: frees those of readers that wait no more.
-  private void makeRoom() {
+  /// Called when all reader slots are taken. Frees the slots of readers that no longer wait.
+  private void freeReaderSlots() {
     expiring.set(false);
     dropExpired();
   }
@@ -374,26 +373,26 @@ public final class Applier {
   /// Applies the entries in as many batches as the state machine, checkpoints and versions need.
   private void applyNow(List<Entry> entries, List<PendingCall.Write> calls) {
     int done = Math.clamp(applied + 1 - entries.getFirst().index(), 0, entries.size());
-    int answered = 0;
+    int completed = 0;
     if (done > 0) {
-      answered = countApplied(calls, 0);
-      abandon(calls.subList(0, answered));
+      completed = countApplied(calls, 0);
+      abandon(calls.subList(0, completed));
       loop.post(new Event.Applied(entries.get(done - 1).index()), false);
     }
     int end = done;
     while (done < entries.size() && !broken) {
       if (paused) {
         held.add(entries.subList(done, entries.size()));
-        abandon(calls.subList(answered, calls.size()));
+        abandon(calls.subList(completed, calls.size()));
         return;
       }
       end = done < end ? end : endOfBatch(entries, done);
       EntryBatch batch =
           new EntryBatch(end - done == entries.size() ? entries : entries.subList(done, end));
       if (applyBatch(batch)) {
-        int first = answered;
-        answered = countApplied(calls, first);
-        report(calls.subList(first, answered), batch);
+        int first = completed;
+        completed = countApplied(calls, first);
+        report(calls.subList(first, completed), batch);
         done += batch.size();
       }
     }
@@ -487,7 +486,7 @@ public final class Applier {
     }
   }
 
-  /// Ends a restore that is under way; a batch runs to its end.
+  /// Ends a restore that is in progress; a batch runs to its end.
   public void close() {
     closing = true;
   }
@@ -576,16 +575,16 @@ public final class Applier {
     }
   }
 
-  /// The answer to a request for a view of the state.
+  /// The result of a request for a view of the state.
   public sealed interface ViewResult {
 
-    /// The state machine answered.
+    /// The state machine responded.
     ///
     /// @param point the position of the view; empty if no snapshot can be taken there
     /// @param view the receiver closes it; empty if the state machine does not support snapshots
     /// @param asParts see [StateMachine#writesParts]
     /// @param keepFrom the first entry that the log has to keep after a snapshot of this view,
-    ///     given the most bytes to keep
+    ///     given the maximum number of bytes to keep
     /// @param totalBytes of all entries applied by this process
     record Taken(
         Optional<SnapshotPoint> point,

@@ -22,8 +22,8 @@ public sealed interface LoopEvent
   /// An event for the core.
   record CoreEvent(Event event) implements LoopEvent {}
 
-  /// The leader's answer to a request that this node passed on.
-  record LeaderAnswer(int from, Message.Forward answer) implements LoopEvent {}
+  /// The leader's response to a request that this node forwarded.
+  record LeaderAnswer(int from, Message.Forward response) implements LoopEvent {}
 
   /// A renewal that the leader may keep in memory.
   record Deferral(Renewal renewal, CompletableFuture<Boolean> accepted) implements LoopEvent {}
@@ -32,7 +32,7 @@ public sealed interface LoopEvent
   record Task(Runnable action) implements LoopEvent {}
 
   /// A request for the node's status.
-  record StatusRequest(CompletableFuture<NodeStatus> answer) implements LoopEvent {}
+  record StatusRequest(CompletableFuture<NodeStatus> future) implements LoopEvent {}
 
   /// The node is about to stop, or has stopped.
   ///

@@ -60,7 +60,7 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     forAnyNode = true;
   }
 
-  /// Whether any node answers the call, and not only the leader.
+  /// Whether any node can serve the call, and not only the leader.
   public boolean isForAnyNode() {
     return forAnyNode;
   }
@@ -187,7 +187,8 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
       return origin;
     }
 
-    /// This node has passed the call on to a leader, or that one has refused it.
+    /// Records that this node has forwarded the call to a leader, or that the leader has rejected
+    /// it.
     public void passedOn(boolean now) {
       passedOn = now;
     }

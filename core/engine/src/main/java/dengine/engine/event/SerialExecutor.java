@@ -55,8 +55,9 @@ public final class SerialExecutor<T> {
     this.batch = new ArrayList<>(maxBatch);
   }
 
-  /// Has this thread run the batches in place of the carrier. It has other work too, so after a few
-  /// in a row the carrier goes on; as it does once the thread rejects tasks.
+  /// Runs the batches on this thread instead of the carrier. The thread has other work too, so the
+  /// carrier takes over after a few batches in a row. It also takes over once the thread rejects
+  /// tasks.
   public void runOn(Executor thread) {
     sharedThread = thread;
   }
@@ -244,7 +245,7 @@ public final class SerialExecutor<T> {
       batch.clear();
       runner = null;
       if (!worked && backlog.addAndGet(-count) > 0) {
-        // The work threw, against its contract. The remaining items must not wait for ever.
+        // The work threw, against its contract. The remaining items must not wait forever.
         unclaimed.set(true);
         handOver();
       }

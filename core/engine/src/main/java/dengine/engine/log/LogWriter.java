@@ -91,9 +91,9 @@ public final class LogWriter {
     worker.wake();
   }
 
-  /// Stores the founding members. Called by the event loop only.
-  public void found(Effect.Found found) {
-    queue.add(found);
+  /// Stores the initial members. Called by the event loop only.
+  public void bootstrap(Effect.Found effect) {
+    queue.add(effect);
     worker.wake();
   }
 
@@ -162,7 +162,7 @@ public final class LogWriter {
         if (!batch.isEmpty()) {
           write(batch);
         }
-        compactOrFound();
+        compactOrBootstrap();
       } while (closing && !queue.isEmpty());
       if (!queue.isEmpty()) {
         worker.wake(); // one batch at a time
@@ -229,19 +229,19 @@ public final class LogWriter {
     return batch;
   }
 
-  /// Compacts, or stores the founding members, if that is next in the queue.
-  private void compactOrFound() {
+  /// Compacts, or stores the initial members, if that is next in the queue.
+  private void compactOrBootstrap() {
     switch (queue.peek()) {
       case Effect.Compact(Position upTo) -> {
         queue.remove();
         log.compact(upTo);
       }
-      case Effect.Found(Membership founders) -> {
+      case Effect.Found(Membership initialMembers) -> {
         queue.remove();
         if (meta.restored().isPresent()) {
-          adoptListedIncarnation(founders);
+          adoptListedIncarnation(initialMembers);
         }
-        meta.found(founders);
+        meta.found(initialMembers);
         loop.post(new Event.Founded(), false);
       }
       case null, default -> {}
@@ -250,9 +250,9 @@ public final class LogWriter {
 
   /// See [Effect.Found]. After a crash before the members are stored, the directory gets a new
   /// incarnation again.
-  private void adoptListedIncarnation(Membership founders) {
+  private void adoptListedIncarnation(Membership initialMembers) {
     int self = meta.identity().orElseThrow().nodeId();
-    long listed = founders.member(self).incarnation();
+    long listed = initialMembers.member(self).incarnation();
     if (listed != 0 && listed != meta.incarnation()) {
       meta.reincarnate(listed);
       LOG.log(

@@ -15,7 +15,7 @@ final class EffectBatch {
 
   private final List<Effect.Persist> persists = new ArrayList<>();
   private final List<Effect.Compact> compactions = new ArrayList<>();
-  private final List<Effect.Found> foundings = new ArrayList<>();
+  private final List<Effect.Found> bootstraps = new ArrayList<>();
   private final List<Effect.Send> sends = new ArrayList<>();
 
   /// The applier needs it in this order.
@@ -33,9 +33,9 @@ final class EffectBatch {
     compactions.add(compact);
   }
 
-  void add(Effect.Found found) {
-    foundings.add(found);
-    applierWork.add(applier -> applier.found(found.membership()));
+  void add(Effect.Found effect) {
+    bootstraps.add(effect);
+    applierWork.add(applier -> applier.bootstrap(effect.membership()));
   }
 
   void add(Effect.Send send) {
@@ -77,8 +77,8 @@ final class EffectBatch {
       components.snapshots().logBegins(compact.upTo());
     }
     compactions.clear();
-    foundings.forEach(components.writer()::found);
-    foundings.clear();
+    bootstraps.forEach(components.writer()::bootstrap);
+    bootstraps.clear();
   }
 
   /// Passes on everything else: messages to peers, work for the applier, snapshot transfers.
@@ -123,7 +123,7 @@ final class EffectBatch {
   void clear() {
     persists.clear();
     compactions.clear();
-    foundings.clear();
+    bootstraps.clear();
     sends.clear();
     applierWork.clear();
     servedReads.clear();

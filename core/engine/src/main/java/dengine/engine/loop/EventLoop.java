@@ -103,7 +103,7 @@ public final class EventLoop implements EventQueue {
   /// @param leaseDuration how long a lease lasts from the heartbeat that it rests on
   /// @param callbacks runs the subscribers of [#lifecycle]
   /// @param outlets makes the components, which report to this loop
-  /// @param onFatal called with the reason why the node cannot go on
+  /// @param onFatal called with the reason why the node cannot continue
   public EventLoop(
       Raft raft,
       int id,
@@ -178,9 +178,9 @@ public final class EventLoop implements EventQueue {
     executor.submitTogether(new LoopEvent.CoreEvent(event), completions);
   }
 
-  /// Takes the leader's answer to a request that this node passed on.
-  public void answered(int from, Message.Forward answer) {
-    executor.submit(new LoopEvent.LeaderAnswer(from, answer), crowd <= FEW_CALLS);
+  /// Takes the leader's response to a request that this node forwarded.
+  public void onResponse(int from, Message.Forward response) {
+    executor.submit(new LoopEvent.LeaderAnswer(from, response), crowd <= FEW_CALLS);
   }
 
   /// See [Raft#defer].
@@ -199,9 +199,9 @@ public final class EventLoop implements EventQueue {
   }
 
   /// Completes the future with the node's status, also when the node has stopped.
-  public void requestStatus(CompletableFuture<NodeStatus> answer) {
-    executor.submit(new LoopEvent.StatusRequest(answer), true);
-    executor.leaveToCarrier(); // the shared thread may be the one that waits for the answer
+  public void requestStatus(CompletableFuture<NodeStatus> future) {
+    executor.submit(new LoopEvent.StatusRequest(future), true);
+    executor.leaveToCarrier(); // the shared thread may be the one that waits for the result
   }
 
   /// Publishes that the node is about to stop, or has stopped.
@@ -246,7 +246,7 @@ public final class EventLoop implements EventQueue {
     return idle;
   }
 
-  /// Ends the calls that wait for a leader; those that have one go on.
+  /// Ends the calls that wait for a leader; those that have one continue.
   public void stopWaitingForLeader(NodeException.Stopped why) {
     forwarded.close(why);
   }
@@ -257,9 +257,9 @@ public final class EventLoop implements EventQueue {
   /// @param done completes when the loop has stopped
   public void halt(NodeException.Stopped why, CompletableFuture<Void> done) {
     halting = why;
-    CompletableFuture<NodeStatus> answer = new CompletableFuture<>();
-    CompletableFuture<Boolean> unused = answer.handle((result, failure) -> done.complete(null));
-    requestStatus(answer);
+    CompletableFuture<NodeStatus> future = new CompletableFuture<>();
+    CompletableFuture<Boolean> unused = future.handle((result, failure) -> done.complete(null));
+    requestStatus(future);
   }
 
   private void turn(List<LoopEvent> batch) {
@@ -270,20 +270,20 @@ public final class EventLoop implements EventQueue {
           new NodeException.Stopped("the node is broken: " + broken.getMessage(), broken);
       stop(why);
       effects.clear();
-      calls.answerTransferred();
+      calls.completeTransfers();
       batch.forEach(event -> abandon(event, why));
       onFatal.accept(broken);
     }
   }
 
-  /// Answers the callers of a turn that failed.
+  /// Notifies the callers of a turn that failed.
   private void abandon(LoopEvent event, NodeException.Stopped why) {
     switch (event) {
       case PendingCall.Write call ->
           call.fail(new NodeException.OutcomeUnknown("the node is broken"));
       case PendingCall.Read call -> call.fail(why);
-      case LoopEvent.StatusRequest(CompletableFuture<NodeStatus> answer) ->
-          answer.completeExceptionally(why);
+      case LoopEvent.StatusRequest(CompletableFuture<NodeStatus> future) ->
+          future.completeExceptionally(why);
       case LoopEvent.CoreEvent(Event.TransferAsked(LeadershipTransfer transfer, var unusedTo)) ->
           transfer.failed(why);
       case LoopEvent.CoreEvent(
@@ -321,7 +321,7 @@ public final class EventLoop implements EventQueue {
           }
           step(now, news);
         }
-        case LoopEvent.LeaderAnswer(int from, Message.Forward answer) -> hear(from, answer);
+        case LoopEvent.LeaderAnswer(int from, Message.Forward response) -> hear(from, response);
         case LoopEvent.Task(Runnable action) when stopped == null -> action.run();
         case LoopEvent.Task unused -> {}
         case LoopEvent.Deferral(Renewal renewal, CompletableFuture<Boolean> accepted) ->
@@ -340,7 +340,7 @@ public final class EventLoop implements EventQueue {
       step(now, new Event.Tick());
     }
     endTurn(now);
-    statusRequests.forEach(request -> request.answer().complete(status(now)));
+    statusRequests.forEach(request -> request.future().complete(status(now)));
   }
 
   private void ask(List<Ticket> reads, long now) {
@@ -370,11 +370,11 @@ public final class EventLoop implements EventQueue {
 
   /// Rejects a command that the cluster's version does not have.
   private boolean isTooNew(Event.Proposal proposal) {
-    Refusal refusal = replicas.refusal(proposal.payload());
-    if (refusal != null) {
-      refuse(proposal.ticket(), refusal);
+    Refusal rejection = replicas.rejectionOf(proposal.payload());
+    if (rejection != null) {
+      reject(proposal.ticket(), rejection);
     }
-    return refusal != null;
+    return rejection != null;
   }
 
   private boolean take(PendingCall call, long now) {
@@ -408,31 +408,31 @@ public final class EventLoop implements EventQueue {
     if (leadership.isLeading()) {
       forwarded.take().forEach(call -> request(call, reads));
     } else if (leadership.role().role() != RoleChange.Kind.LEADER) {
-      forwarded.ask(leadership.role(), replicas::refusal, effects::add);
+      forwarded.ask(leadership.role(), replicas::rejectionOf, effects::add);
     }
   }
 
-  private void hear(int from, Message.Forward answer) {
-    List<PendingCall> asking = forwarded.answered(from, answer);
+  private void hear(int from, Message.Forward response) {
+    List<PendingCall> asking = forwarded.takeCallsFor(from, response);
     if (stopped != null || asking.isEmpty()) {
       return;
     }
-    switch (answer) {
+    switch (response) {
       case Message.Forward.Appended(var unusedTerm, var unusedCall, Position position) ->
           calls.accept((PendingCall.Write) asking.getFirst(), position);
       case Message.Forward.ReadIndex(long term, var unusedCall, long index) -> {
         asking.forEach(read -> ((PendingCall.Read) read).confirmedIn(term));
         effects.add(new Effect.ServeReads(List.copyOf(asking), index));
       }
-      case Message.Forward.Refused refusal -> forwarded.refused(asking, refusal);
+      case Message.Forward.Refused rejection -> forwarded.onRejected(asking, rejection);
       case Message.Forward.Propose unused ->
-          throw new IllegalArgumentException("not a response: " + answer);
+          throw new IllegalArgumentException("not a response: " + response);
       case Message.Forward.AskReadIndex unused ->
-          throw new IllegalArgumentException("not a response: " + answer);
+          throw new IllegalArgumentException("not a response: " + response);
     }
   }
 
-  /// Passes an event to the core and records what the core answers.
+  /// Passes an event to the core and records the core's output.
   private void step(long now, Event event) {
     switch (event) {
       case Event.TransferAsked(LeadershipTransfer transfer, var unusedTo) when stopped != null ->
@@ -447,7 +447,7 @@ public final class EventLoop implements EventQueue {
       }
       case Event.Unreachable(int peer) -> forwarded.disconnected(peer);
       case Event.Founded() -> {
-        components.membership().founded();
+        components.membership().finishBootstrap();
         calls.committed(components.membership().committed());
       }
       default -> {}
@@ -495,7 +495,7 @@ public final class EventLoop implements EventQueue {
         effects.add(reads);
       }
       case Effect.Accept(Ticket ticket, Position position) -> accept(ticket, position);
-      case Effect.Refuse(Ticket ticket, Refusal refusal) -> refuse(ticket, refusal);
+      case Effect.Refuse(Ticket ticket, Refusal rejection) -> reject(ticket, rejection);
       case Effect.Announce(RoleChange change) -> announce(change);
       case Effect.Configured configured -> {
         components.membership().configured(configured);
@@ -513,7 +513,7 @@ public final class EventLoop implements EventQueue {
         effects.add(install);
       }
       case Effect.Found found -> {
-        components.membership().founding(found.membership());
+        components.membership().beginBootstrap(found.membership());
         effects.add(found);
       }
       case Effect.Fatal(Throwable cause) -> {
@@ -564,21 +564,21 @@ public final class EventLoop implements EventQueue {
     }
   }
 
-  private void refuse(Ticket ticket, Refusal refusal) {
-    NodeException refused = new NodeException.Refused(refusal);
+  private void reject(Ticket ticket, Refusal rejection) {
+    NodeException rejected = new NodeException.Refused(rejection);
     switch (ticket) {
-      case PendingCall call when call.isForAnyNode() && isForAnother(refusal) ->
+      case PendingCall call when call.isForAnyNode() && isForAnother(rejection) ->
           forwarded.addAgain(call);
-      case PendingCall call -> call.fail(refused);
-      case LeadershipTransfer transfer -> calls.refuse(transfer, refused);
-      case PendingMembershipChange change -> change.fail(refused);
+      case PendingCall call -> call.fail(rejected);
+      case LeadershipTransfer transfer -> calls.reject(transfer, rejected);
+      case PendingMembershipChange change -> change.fail(rejected);
       default -> throw new IllegalStateException("refused " + ticket);
     }
   }
 
-  /// Whether the next leader may take what this node has refused.
-  private static boolean isForAnother(Refusal refusal) {
-    return refusal instanceof Refusal.NotLeader || refusal instanceof Refusal.Transferring;
+  /// Whether the next leader may accept what this node has rejected.
+  private static boolean isForAnother(Refusal rejection) {
+    return rejection instanceof Refusal.NotLeader || rejection instanceof Refusal.Transferring;
   }
 
   private void announce(RoleChange change) {
@@ -635,8 +635,8 @@ public final class EventLoop implements EventQueue {
     lifecycle.update(role, leads, firstApplied, effective);
   }
 
-  /// The end of the lease. None if the machine stood still since the heartbeat that it rests on:
-  /// the promises of the other nodes went on meanwhile.
+  /// The end of the lease. None if the machine was suspended since the heartbeat that the lease is
+  /// based on: the other nodes' promises kept running out in the meantime.
   private long trustedLease() {
     long until = raft.leaseUntil();
     return until == Long.MIN_VALUE || !suspensions.ranSince(until - leaseNanos)

@@ -31,12 +31,12 @@ public final class ForwardedCalls {
   /// Between two attempts to find a leader that takes the calls.
   private static final long PAUSE_NANOS = 20_000_000;
 
-  /// After this time a read index is asked for once more: the answer may be lost without notice,
-  /// and the leader may be another one.
+  /// After this time a read index is requested again: the response may be lost silently, and the
+  /// leader may have changed.
   private static final long PATIENCE_NANOS = 500_000_000;
 
-  /// Most bytes of commands that wait for the leader's answer: the transport drops what a slow
-  /// connection cannot take, and then the outcome of all of them is unknown.
+  /// The maximum total size of the commands that wait for the leader's response: the transport
+  /// drops what a slow connection cannot take, and then the outcome of all of them is unknown.
   private static final long MAX_BYTES = 8L << 20;
 
   /// What the leader was asked.
@@ -45,7 +45,7 @@ public final class ForwardedCalls {
   private record Request(int leader, List<PendingCall> calls, long bytes, long askedAt) {}
 
   private final DataQuota quota;
-  private final int mostWaiting;
+  private final int maxWaiting;
 
   /// Oldest first.
   private List<PendingCall> waiting = new ArrayList<>();
@@ -66,13 +66,13 @@ public final class ForwardedCalls {
   private volatile NodeException.@Nullable Stopped closing;
 
   /// @param before the numbers of requests begin after this one. No earlier run of the node may
-  ///     have used them: an answer may come late
-  /// @param quota knows which peers answer requests, and what has room if this node leads
-  /// @param mostWaiting for a leader
-  public ForwardedCalls(long before, DataQuota quota, int mostWaiting) {
+  ///     have used them: a response may arrive late
+  /// @param quota knows which peers respond to requests, and which writes fit if this node leads
+  /// @param maxWaiting the maximum number of calls that wait for a leader
+  public ForwardedCalls(long before, DataQuota quota, int maxWaiting) {
     this.last = before;
     this.quota = quota;
-    this.mostWaiting = mostWaiting;
+    this.maxWaiting = maxWaiting;
   }
 
   /// Calls that the leader was asked for so far. Any thread.
@@ -93,17 +93,17 @@ public final class ForwardedCalls {
       call.fail(why);
       return;
     }
-    if (waiting.size() >= mostWaiting) {
+    if (waiting.size() >= maxWaiting) {
       dropEnded();
     }
-    if (waiting.size() < mostWaiting) {
+    if (waiting.size() < maxWaiting) {
       waiting.add(call);
     } else {
       call.fail(new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls")));
     }
   }
 
-  /// Takes a call that a leader has refused because it does not lead any more, or not yet.
+  /// Takes a call that a leader has rejected because it no longer leads, or does not lead yet.
   void addAgain(PendingCall call) {
     notBefore = now + PAUSE_NANOS;
     add(call);
@@ -146,15 +146,15 @@ public final class ForwardedCalls {
     return !waiting.isEmpty() && now >= notBefore;
   }
 
-  /// The calls that wait, now that this node leads. Neither those whose callers were told that
-  /// nothing is written, nor writes for which there is no room.
+  /// Takes the waiting calls, now that this node leads. Omits those whose callers were told that
+  /// nothing was written, and writes for which there is no capacity.
   List<PendingCall> take() {
     List<PendingCall> taken = new ArrayList<>(waiting.size());
     for (PendingCall call : waiting) {
-      NodeException refusal =
-          call instanceof PendingCall.Write write ? quota.refusal(write.command()) : null;
-      if (refusal != null) {
-        call.fail(refusal);
+      NodeException rejection =
+          call instanceof PendingCall.Write write ? quota.rejectionOf(write.command()) : null;
+      if (rejection != null) {
+        call.fail(rejection);
       } else if (!call.isDone()) {
         taken.add(call);
       }
@@ -191,7 +191,7 @@ public final class ForwardedCalls {
           switch (check.apply(write.command())) {
             case null -> ask(leader, role.term(), write, send);
             case Refusal.NotLeader unused -> addAgain(write);
-            case Refusal refusal -> write.fail(new NodeException.Refused(refusal));
+            case Refusal rejection -> write.fail(new NodeException.Refused(rejection));
           }
         }
       }
@@ -224,25 +224,25 @@ public final class ForwardedCalls {
     passedOn.add(calls.size());
     requests.put(last, new Request(leader, calls, size, now));
     bytes += size;
-    if (requests.size() >= mostWaiting) {
+    if (requests.size() >= maxWaiting) {
       dropEnded();
     }
     return last;
   }
 
-  /// The calls that an answer is for; none if it comes late.
-  List<PendingCall> answered(int from, Message.Forward answer) {
-    Request request = requests.get(answer.call());
+  /// Takes the calls that a response belongs to; none if it arrives late.
+  List<PendingCall> takeCallsFor(int from, Message.Forward response) {
+    Request request = requests.get(response.call());
     if (request == null || request.leader != from) {
       return List.of();
     }
-    requests.remove(answer.call());
+    requests.remove(response.call());
     bytes -= request.bytes;
     return request.calls;
   }
 
   /// The leader has written nothing. What another one may take waits for it.
-  void refused(List<PendingCall> calls, Message.Forward.Refused why) {
+  void onRejected(List<PendingCall> calls, Message.Forward.Refused why) {
     for (PendingCall call : calls) {
       if (call instanceof PendingCall.Write write) {
         write.passedOn(false);
@@ -261,7 +261,7 @@ public final class ForwardedCalls {
     }
   }
 
-  /// The connection to a peer broke: what it was asked may be lost, or its answer.
+  /// The connection to a peer broke: requests to it, or its responses, may be lost.
   void disconnected(int peer) {
     List<Request> lost = requests.values().stream().filter(r -> r.leader == peer).toList();
     if (lost.isEmpty()) {
@@ -283,7 +283,7 @@ public final class ForwardedCalls {
     }
   }
 
-  /// Forgets everything: the calls have been answered.
+  /// Forgets everything: the calls have been completed.
   void clear() {
     waiting.clear();
     requests.clear();

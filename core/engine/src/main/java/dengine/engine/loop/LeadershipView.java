@@ -11,7 +11,7 @@ import dengine.raft.RoleChange;
 /// before the lease has ended.
 public final class LeadershipView {
 
-  /// A leader's permission to answer reads without asking a quorum.
+  /// A leader's permission to serve reads without asking a quorum.
   ///
   /// @param term the term it leads; a node leads a term for one uninterrupted stretch, so the same
   ///     term before and after a read means that it led all the while
@@ -28,7 +28,7 @@ public final class LeadershipView {
   private volatile boolean leading;
   private volatile long committed;
 
-  /// The term in which other nodes answer callers with this node's help; 0 for none.
+  /// The term in which other nodes serve callers with this node's help; 0 for none.
   private volatile long helps;
 
   LeadershipView(RoleChange role, Clock clock) {
@@ -58,8 +58,8 @@ public final class LeadershipView {
     return leading;
   }
 
-  /// Another node is about to answer callers. It may have applied more than this one, so from now
-  /// on a lease is not enough to read here.
+  /// Another node is about to serve callers. It may have applied more than this one, so from now on
+  /// a lease is not enough to read here.
   public void help(long term) {
     if (helps != term) {
       synchronized (this) {
@@ -82,8 +82,8 @@ public final class LeadershipView {
   /// Publishes the outcome of a turn **before** the turn's messages leave: one of them may hand
   /// leadership over, and no reader may trust the lease after that.
   ///
-  /// @param leaseUntil when the lease of the present term ends; [Long#MIN_VALUE] for none
-  /// @param offset of the wall clock at present
+  /// @param leaseUntil when the lease of the current term ends; [Long#MIN_VALUE] for none
+  /// @param offset the current offset of the wall clock
   /// @param commit index of the last committed entry that this node knows of: the messages tell
   ///     others
   void publish(long leaseUntil, long offset, boolean leads, long commit) {

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// write it, so all conditions have one order, whatever caused them.
 public final class LifecycleFeed {
 
-  /// Most conditions that wait for a slow subscriber; an election causes a few.
+  /// The maximum number of conditions that wait for a slow subscriber; an election causes a few.
   static final int MAX_WAITING = 64;
 
   private final PublishedState<Condition> conditions;
 
-  // What the present condition was computed from. Owned by the event loop.
+  // What the current condition was computed from. Owned by the event loop.
   private RoleChange role;
   private boolean leads;
   private @Nullable Configuration configuration;
@@ -44,11 +44,11 @@ public final class LifecycleFeed {
     this.conditions = new PublishedState<>(first, carrier, MAX_WAITING);
   }
 
-  public Condition present() {
-    return conditions.present();
+  public Condition current() {
+    return conditions.current();
   }
 
-  /// Passes the present condition to the callback, and then each new one, on tasks of their own.
+  /// Passes the current condition to the callback, and then each new one, on tasks of their own.
   public Watching watch(Consumer<Condition> callback) {
     return conditions.watch(callback);
   }
@@ -56,16 +56,16 @@ public final class LifecycleFeed {
   /// Completes a waiting caller's future if this condition is the wanted one, or fails it if the
   /// node has stopped and none can follow.
   public static void completeIfMet(
-      Predicate<Condition> wanted, Condition now, CompletableFuture<Condition> answer) {
+      Predicate<Condition> wanted, Condition now, CompletableFuture<Condition> future) {
     try {
       if (wanted.test(now)) {
-        answer.complete(now);
+        future.complete(now);
       } else if (now.phase() == Condition.Phase.STOPPED) {
         Throwable cause = now.cause().orElse(null);
-        answer.completeExceptionally(new NodeException.Stopped("the node has stopped", cause));
+        future.completeExceptionally(new NodeException.Stopped("the node has stopped", cause));
       }
     } catch (Throwable thrown) {
-      answer.completeExceptionally(thrown);
+      future.completeExceptionally(thrown);
     }
   }
 
@@ -80,7 +80,7 @@ public final class LifecycleFeed {
   /// @param mayAct whether the node leads and has applied what its predecessors committed
   /// @param firstApplied the core's [dengine.raft.Raft#firstApplied]
   void update(RoleChange now, boolean mayAct, long firstApplied, Configuration effective) {
-    Condition before = present();
+    Condition before = current();
     // Once known it stays the same, even if compaction removes the entry from the log.
     boolean isKnown = now.term() == before.term() && before.firstCommit() != 0;
     long first = isKnown ? before.firstCommit() : firstApplied;
@@ -118,7 +118,7 @@ public final class LifecycleFeed {
 
   /// The node takes no new calls, but completes the ones it has.
   void stopping() {
-    Condition before = present();
+    Condition before = current();
     if (!before.isEnding()) {
       publish(
           number ->
@@ -138,7 +138,7 @@ public final class LifecycleFeed {
   ///
   /// @param cause null if its owner stopped it
   void ended(Condition.Phase phase, @Nullable Throwable cause) {
-    Condition before = present();
+    Condition before = current();
     if (phase.compareTo(before.phase()) >= 0) {
       publish(
           number ->
@@ -155,10 +155,10 @@ public final class LifecycleFeed {
   }
 
   /// Publishes a condition under the next number, unless nothing but the number would change.
-  private void publish(LongFunction<Condition> numbered) {
-    Condition before = present();
-    if (!numbered.apply(before.number()).equals(before)) {
-      conditions.publish(numbered.apply(before.number() + 1));
+  private void publish(LongFunction<Condition> withNumber) {
+    Condition before = current();
+    if (!withNumber.apply(before.number()).equals(before)) {
+      conditions.publish(withNumber.apply(before.number() + 1));
     }
   }
 }

@@ -43,7 +43,7 @@ public final class MembershipView {
   private final Map<Integer, String> addresses = new LatestAddresses();
 
   private final List<Integer> leaving = new ArrayList<>();
-  private @Nullable Membership founding;
+  private @Nullable Membership bootstrapping;
   private boolean initialPeersConnected;
 
   /// @param effective the newest configuration in the log when the node starts
@@ -67,7 +67,7 @@ public final class MembershipView {
 
   /// The newest committed configuration. It cannot be rolled back.
   public Configuration committed() {
-    return committed.present();
+    return committed.current();
   }
 
   /// Whether the node knows that it is no longer a member.
@@ -76,7 +76,7 @@ public final class MembershipView {
     return !last.equals(Membership.NONE) && !last.isMember(self);
   }
 
-  /// Passes the present committed configuration to the callback, and then each new one, on tasks of
+  /// Passes the current committed configuration to the callback, and then each new one, on tasks of
   /// their own.
   public Watching watch(Consumer<Configuration> callback) {
     return committed.watch(callback);
@@ -90,11 +90,11 @@ public final class MembershipView {
     }
   }
 
-  /// Makes sure that the transport knows the receiver of an answer. A node that is behind may use a
-  /// configuration in which even its leader is not yet, or no longer, a member. It still answers
-  /// the leader, at the leader's last known address.
+  /// Makes sure that the transport knows the receiver of a response. A node that is behind may use
+  /// a configuration in which even its leader is not yet, or no longer, a member. It still responds
+  /// to the leader, at the leader's last known address.
   void beforeSend(Effect.Send send) {
-    boolean isAnswer =
+    boolean isResponse =
         switch (send.message()) {
           case Message.Vote unused -> true;
           case Message.Replicated unused -> true;
@@ -113,23 +113,23 @@ public final class MembershipView {
           case Message.Transfer unused -> false;
         };
     String address = addresses.get(send.to());
-    if (isAnswer && address != null && known.add(send.to())) {
+    if (isResponse && address != null && known.add(send.to())) {
       transport.peer(send.to(), address);
     }
   }
 
-  /// The log writer is storing these founding members.
-  void founding(Membership founders) {
-    founding = founders;
-    connect(founders);
+  /// The log writer is storing these initial members.
+  void beginBootstrap(Membership initialMembers) {
+    bootstrapping = initialMembers;
+    connect(initialMembers);
   }
 
-  /// The founding members are stored durably.
-  void founded() {
-    Membership founders = founding;
-    founding = null;
-    if (founders != null && committed().index() == 0) {
-      effective = new Configuration(0, founders, true);
+  /// The initial members are stored durably.
+  void finishBootstrap() {
+    Membership initialMembers = bootstrapping;
+    bootstrapping = null;
+    if (initialMembers != null && committed().index() == 0) {
+      effective = new Configuration(0, initialMembers, true);
       commit(effective);
     }
   }
@@ -179,7 +179,7 @@ public final class MembershipView {
   }
 
   /// Notes the peers that are in no configuration that may still take effect. A node with a new
-  /// disk knows no configuration yet, and still has to answer the peers that it was configured
+  /// disk knows no configuration yet, and still has to respond to the peers that it was configured
   /// with.
   private void noteRemoved() {
     Membership last = committed().membership();

@@ -44,7 +44,7 @@ final class PendingCalls {
   private boolean changesLost;
   private final List<LeadershipTransfer> transfers = new ArrayList<>();
 
-  /// Transfers that succeeded in this turn. Their callers are answered at its end: by then every
+  /// Transfers that succeeded in this turn. Their callers are notified at its end: by then every
   /// thread sees that this node does not lead any more.
   private final List<LeadershipTransfer> transferred = new ArrayList<>();
 
@@ -61,7 +61,7 @@ final class PendingCalls {
   /// The command is in the leader's log at this position.
   void accept(PendingCall.Write call, Position position) {
     if (position.index() <= handedOver) {
-      // Another node leads, and its answer came later than its entries.
+      // Another node leads, and its response arrived after its entries.
       call.fail(new NodeException.OutcomeUnknown(LATE));
       return;
     }
@@ -141,7 +141,7 @@ final class PendingCalls {
     transferred.add(transfer);
   }
 
-  void refuse(LeadershipTransfer transfer, NodeException why) {
+  void reject(LeadershipTransfer transfer, NodeException why) {
     transfers.remove(transfer);
     transfer.failed(why);
   }
@@ -155,8 +155,8 @@ final class PendingCalls {
     changesLost = true;
   }
 
-  /// Answers what this turn has decided. Ends calls whose deadline has passed, and forgets those
-  /// that have ended.
+  /// Completes the calls that this turn has decided. Ends calls whose deadline has passed, and
+  /// forgets those that have ended.
   void endTurn(long now) {
     if (changesLost) {
       changesLost = false;
@@ -164,12 +164,12 @@ final class PendingCalls {
           new NodeException.OutcomeUnknown("lost"),
           "the node lost its leadership during the membership change");
     }
-    answerTransferred();
+    completeTransfers();
     sweep(now);
   }
 
-  /// Answers the callers whose transfer of leadership has succeeded.
-  void answerTransferred() {
+  /// Notifies the callers whose leadership transfer has succeeded.
+  void completeTransfers() {
     transferred.forEach(LeadershipTransfer::succeeded);
     transferred.clear();
   }

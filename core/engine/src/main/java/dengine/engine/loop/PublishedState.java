@@ -22,31 +22,32 @@ final class PublishedState<T> {
   private final Executor carrier;
   private final int maxWaiting;
   private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
-  private volatile Versioned<T> present;
+  private volatile Versioned<T> current;
 
-  /// @param maxWaiting most states that wait for one callback; 1 keeps the newest only
+  /// @param maxWaiting the maximum number of states that wait for one callback; 1 keeps the newest
+  ///     only
   PublishedState(T initial, Executor carrier, int maxWaiting) {
-    this.present = new Versioned<>(0, initial);
+    this.current = new Versioned<>(0, initial);
     this.carrier = carrier;
     this.maxWaiting = maxWaiting;
   }
 
-  T present() {
-    return present.state;
+  T current() {
+    return current.state;
   }
 
   /// Called by the event loop only. Readers see the state before any subscriber gets it.
   void publish(T state) {
-    Versioned<T> next = new Versioned<>(present.version + 1, state);
-    present = next;
+    Versioned<T> next = new Versioned<>(current.version + 1, state);
+    current = next;
     subscribers.forEach(subscriber -> subscriber.offer(next));
   }
 
-  /// Passes the present state to the callback, and then each new one.
+  /// Passes the current state to the callback, and then each new one.
   Watching watch(Consumer<T> callback) {
-    // First subscribe, then read `present`: what is published in between is then delivered.
+    // First subscribe, then read `current`: what is published in between is then delivered.
     Subscriber subscriber = subscribe(callback);
-    subscriber.offer(present);
+    subscriber.offer(current);
     return subscriber;
   }
 

@@ -98,7 +98,7 @@ final class Repair {
   }
 
   /// The error of a node that must stay out of service.
-  static StorageException refusal(String reason) {
+  static StorageException outOfServiceError(String reason) {
     return new StorageException.Inconsistent(
         reason
             + ". The file QUARANTINE keeps it from starting. Move its data directory aside, and"
@@ -263,13 +263,13 @@ final class Repair {
     }
   }
 
-  /// Takes this node out of the cluster for good, because its data cannot be repaired.
+  /// Takes this node out of the cluster permanently, because its data cannot be repaired.
   void abandon(String reason) {
     if (!stopping) {
       Quarantine quarantine = new Quarantine(raft.last().index(), true, reason);
       store(Optional.of(quarantine));
       if (own.health().isSound()) {
-        corruption = refusal(reason); // a lost log says nothing against the node's snapshots
+        corruption = outOfServiceError(reason); // a lost log says nothing against the node's snapshots
       }
       announceStop(reason);
       stop(reason);
@@ -285,7 +285,7 @@ final class Repair {
   /// The log writer stores the quarantine before it closes.
   private void stop(String reason) {
     stopping = true;
-    loop.fail(refusal("node " + self + " is out of service because " + reason));
+    loop.fail(outOfServiceError("node " + self + " is out of service because " + reason));
   }
 
   /// A snapshot is offered for a repair.

@@ -22,15 +22,15 @@ public final class ReplicaFeed {
   private static final Logger LOG = System.getLogger(ReplicaFeed.class.getName());
 
   private final int self;
-  private volatile ReplicaStatus present =
+  private volatile ReplicaStatus current =
       new ReplicaStatus(ClusterVersion.OLDEST, ClusterVersion.OLDEST, 0, 0, List.of());
 
-  /// Follows `present` once a second.
+  /// Follows `current` once a second.
   private final PublishedState<ReplicaStatus> notifications;
 
   ReplicaFeed(int self, Executor carrier) {
     this.self = self;
-    this.notifications = new PublishedState<>(present, carrier, 1);
+    this.notifications = new PublishedState<>(current, carrier, 1);
   }
 
   static State stateOf(Health health) {
@@ -43,8 +43,8 @@ public final class ReplicaFeed {
     };
   }
 
-  public ReplicaStatus present() {
-    return present;
+  public ReplicaStatus current() {
+    return current;
   }
 
   /// Passes the status to the callback about once a second, on tasks of their own.
@@ -53,7 +53,7 @@ public final class ReplicaFeed {
   }
 
   void notifySubscribers() {
-    notifications.publish(present);
+    notifications.publish(current);
   }
 
   /// @param ownReason what is wrong with this node's state, if anything is
@@ -65,9 +65,9 @@ public final class ReplicaFeed {
       Map<Integer, Placement> placements,
       Optional<FaultTolerance> tolerance,
       String ownReason) {
-    long divergences = present.divergences();
+    long divergences = current.divergences();
     for (Member member : members) {
-      if (isWrong(member) && present.member(member.id()).filter(ReplicaFeed::isWrong).isEmpty()) {
+      if (isWrong(member) && current.member(member.id()).filter(ReplicaFeed::isWrong).isEmpty()) {
         divergences++;
         String detail =
             member.id() == self
@@ -79,7 +79,7 @@ public final class ReplicaFeed {
                 .formatted(self, member.id(), detail));
       }
     }
-    present =
+    current =
         new ReplicaStatus(
             version, supported, agreedIndex, divergences, members, placements, tolerance);
   }

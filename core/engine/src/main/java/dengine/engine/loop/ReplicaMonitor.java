@@ -54,10 +54,10 @@ public final class ReplicaMonitor {
       Placement placement,
       Duration electionTimeout) {
 
-    /// Refuses to start a node whose data is wrong and will not be repaired.
+    /// Fails the startup of a node whose data is wrong and will not be repaired.
     public void requireRepairable(int node, Quarantine stored) {
       if (stored.permanent() || !autoRepair) {
-        throw Repair.refusal("node " + node + " is out of service because " + stored.reason());
+        throw Repair.outOfServiceError("node " + node + " is out of service because " + stored.reason());
       }
     }
   }
@@ -252,9 +252,9 @@ public final class ReplicaMonitor {
     return own.health() == Health.QUARANTINED && !repair.isUnreadable();
   }
 
-  /// See [VersionNegotiation#refusal].
-  @Nullable Refusal refusal(byte[] command) {
-    return versions.refusal(command, loop.components().membership().committed().membership());
+  /// See [VersionNegotiation#rejectionOf].
+  @Nullable Refusal rejectionOf(byte[] command) {
+    return versions.rejectionOf(command, loop.components().membership().committed().membership());
   }
 
   /// Stops the node rather than let it store data of a version that it does not know.

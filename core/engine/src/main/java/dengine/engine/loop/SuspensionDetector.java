@@ -37,14 +37,14 @@ final class SuspensionDetector {
 
   /// Compares the clocks again; called in every turn.
   ///
-  /// @return the present offset
+  /// @return the current offset
   long look() {
-    long present = offset(clock);
-    if (present - offset > TOLERATED_NANOS) {
+    long current = offset(clock);
+    if (current - offset > TOLERATED_NANOS) {
       noticedAt = clock.nanoTime();
     }
-    offset = present;
-    return present;
+    offset = current;
+    return current;
   }
 
   /// Whether the machine ran all the time since then, as far as can be told.

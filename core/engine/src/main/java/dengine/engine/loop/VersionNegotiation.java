@@ -130,7 +130,7 @@ final class VersionNegotiation {
   ///
   /// A follower has to check too, because its leader may run a release that does not know the
   /// command. It relies on the committed version only: that leader's log may lack a later one.
-  @Nullable Refusal refusal(byte[] command, Membership committed) {
+  @Nullable Refusal rejectionOf(byte[] command, Membership committed) {
     if (versions.permits(committed.version(), command)) {
       return null;
     }

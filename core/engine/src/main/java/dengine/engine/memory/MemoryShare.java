@@ -99,8 +99,8 @@ public enum MemoryShare {
     return Math.max(minimum, totalBytes / denominator * numerator);
   }
 
-  /// The most data that the in-memory store can hold, whatever its configured quota. This depends
-  /// on the whole heap, because a configured quota may exceed a node's budget.
+  /// The maximum amount of data that the in-memory store can hold, whatever its configured quota.
+  /// This depends on the whole heap, because a configured quota may exceed a node's budget.
   public static long maxDataBytes() {
     return Math.max(DATA.of(MemoryBudget.wholeHeap()), MAX_DATA.of(heapAboveBase()));
   }

@@ -51,7 +51,7 @@ public final class DataQuota {
   /// The latest rejection that this node made or was told of.
   private volatile Rejection rejection = new Rejection(0, -1);
 
-  /// @param node the voter that had no room
+  /// @param node the voter that had no capacity left
   /// @param ownBytes the size of this node's state at the time
   private record Rejection(int node, long ownBytes) {}
 
@@ -61,7 +61,7 @@ public final class DataQuota {
   /// @param number counts the reports of all peers
   private record Report(Capacity capacity, long ceiling, long number) {}
 
-  /// @param isVoter whether a node has a vote at present
+  /// @param isVoter whether a node currently has a vote
   public DataQuota(int self, StateMachine machine, IntPredicate isVoter) {
     this.self = self;
     this.machine = machine;
@@ -115,7 +115,7 @@ public final class DataQuota {
   }
 
   /// The voters that count as full, in ascending order. The state never quite reaches its limit, so
-  /// these are the ones without room for a large write, and the one that caused the latest
+  /// these are the ones without capacity for a large write, and the one that caused the latest
   /// rejection if the size has not changed since.
   public List<Integer> fullVoters() {
     Capacity own = machine.capacity();
@@ -145,17 +145,17 @@ public final class DataQuota {
     return machine.bytesWritten(command);
   }
 
-  /// Why this command may not be proposed; null if it may. If it will have room when the writes
-  /// under way are done and replaced values are gone, it may be proposed again soon.
-  public @Nullable NodeException refusal(byte[] command) {
-    return refusal(command, bytesWritten(command));
+  /// Why this command may not be proposed; null if it may. If it will fit once the writes in flight
+  /// are done and replaced values are gone, it may be proposed again soon.
+  public @Nullable NodeException rejectionOf(byte[] command) {
+    return rejectionOf(command, bytesWritten(command));
   }
 
   /// The same for a caller that already knows [#bytesWritten].
-  public @Nullable NodeException refusal(byte[] command, long written) {
-    NodeException refusal = refusalByGrowth(command, written);
-    return refusal != null || headroom.isEmpty() || written == 0 || takeHeadroom(written)
-        ? refusal
+  public @Nullable NodeException rejectionOf(byte[] command, long written) {
+    NodeException failure = rejectionByGrowth(command, written);
+    return failure != null || headroom.isEmpty() || written == 0 || takeHeadroom(written)
+        ? failure
         : new NodeException.Refused(new Refusal.Overloaded(BUSY));
   }
 
@@ -169,7 +169,7 @@ public final class DataQuota {
     return true;
   }
 
-  private @Nullable NodeException refusalByGrowth(byte[] command, long written) {
+  private @Nullable NodeException rejectionByGrowth(byte[] command, long written) {
     Capacity own = machine.capacity();
     long before = own.usedBytes() + pending.get();
     if (before + Math.max(command.length, written) <= Math.min(own.limitBytes(), leastCeiling)) {

@@ -130,14 +130,14 @@ public record NodeRecovery(
       DiskLog disk,
       StateMachineRecovery.Result state) {
     Raft.Bootstrap bootstrap = bootstrap(parts, disk.log);
-    Optional<Membership> founders = parts.storage().meta().founders();
+    Optional<Membership> storedMembers = parts.storage().meta().founders();
     Membership initial =
-        bootstrap == Raft.Bootstrap.FOUND ? foundingMembers(parts) : Membership.NONE;
+        bootstrap == Raft.Bootstrap.FOUND ? initialMembers(parts) : Membership.NONE;
     Membership base =
         newest
             .filter(NodeRecovery::namesDisks)
             .map(SnapshotPoint::membership)
-            .or(() -> founders)
+            .or(() -> storedMembers)
             .orElse(initial);
     base = base.withVersion(base.version().max(versionOf(newest)));
     long baseIndex = newest.map(SnapshotPoint::membershipIndex).orElse(0L);
@@ -178,9 +178,9 @@ public record NodeRecovery(
     return point.membershipIndex() > 0 || !point.membership().namesNoDisk();
   }
 
-  /// The founding members. If a backup was restored here for certain members, they take precedence
+  /// The initial members. If a backup was restored here for certain members, they take precedence
   /// over the configured ones.
-  private static Membership foundingMembers(NodeParts parts) {
+  private static Membership initialMembers(NodeParts parts) {
     return parts.storage().meta().restored().orElse(parts.membership());
   }
 
@@ -191,7 +191,7 @@ public record NodeRecovery(
     if (!unfounded || meta.founders().isPresent()) {
       return Raft.Bootstrap.DONE;
     }
-    Membership members = foundingMembers(parts);
+    Membership members = initialMembers(parts);
     if (members.equals(Membership.NONE)) {
       return Raft.Bootstrap.JOIN;
     }

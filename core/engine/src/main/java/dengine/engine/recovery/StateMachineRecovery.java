@@ -25,7 +25,7 @@ import java.util.Optional;
 /// Such a state is discarded and rebuilt if that costs nothing but time. With `DiskFirst`, no crash
 /// removes applied entries from the log (rule D9). If the node's own state is ahead of the log
 /// anyway, that state is the only evidence that the log has lost what it promised to keep, and the
-/// node refuses to start.
+/// node fails to start.
 ///
 /// A corrupt part is corrupt in every snapshot that shares it, and a linked one in the machine's
 /// own files too. The node may then have no intact copy of its state, but still has its log and its
@@ -118,7 +118,7 @@ final class StateMachineRecovery {
 
   private void discard(Mismatch mismatch) {
     if (!mismatch.foreign && parts.options().persistence() instanceof Persistence.DiskFirst) {
-      throw refusal(
+      throw startupFailure(
           mismatch,
           "With DiskFirst, a crash cannot cause this: the log lost synced writes or was replaced"
               + " with an older copy, so this node may have lost votes and acknowledged entries."
@@ -128,7 +128,7 @@ final class StateMachineRecovery {
     // Before the state is discarded, the snapshot that replaces it must be readable.
     newest.ifPresent(this::verify);
     if (!machine.discard()) {
-      throw refusal(mismatch, "The state machine cannot discard its state automatically:");
+      throw startupFailure(mismatch, "The state machine cannot discard its state automatically:");
     }
     LOG.log(
         Logger.Level.WARNING,
@@ -137,7 +137,7 @@ final class StateMachineRecovery {
                 .formatted(parts.identity().nodeId(), contradiction(mismatch), source()));
   }
 
-  private StorageException refusal(Mismatch mismatch, String why) {
+  private StorageException startupFailure(Mismatch mismatch, String why) {
     return new StorageException.Inconsistent(
         ("%s. %s move the state directory (not the log directory) aside while the node is stopped,"
                 + " and start it again: the state is rebuilt from %s")

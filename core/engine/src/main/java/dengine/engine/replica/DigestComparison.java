@@ -108,7 +108,7 @@ public final class DigestComparison {
   public List<Result> compare(int peer, PeerReport report, Membership membership) {
     boolean counts = !report.unconfirmedCopy() && report.health() != Health.SUSPECT;
     TreeMap<Long, Result> results = new TreeMap<>();
-    for (List<Checkpoint> checkpoints : List.of(report.answers(), report.latest())) {
+    for (List<Checkpoint> checkpoints : List.of(report.replies(), report.latest())) {
       for (Checkpoint checkpoint : checkpoints) {
         TreeMap<Integer, Vote> known = digests.get(checkpoint.index());
         if (known != null) {

@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
 /// @param acknowledged from a leader, what the receiver has acknowledged to it
 /// @param lostEntries whether the sender no longer has what the receiver says it acknowledged
 /// @param latest the sender's newest checkpoints
-/// @param answers the sender's checkpoints at the indexes of the receiver's `latest`, so that a
+/// @param replies the sender's checkpoints at the indexes of the receiver's `latest`, so that a
 ///     node that is behind can compare too
 /// @param applied the index of the last entry that the sender has applied
 /// @param committed the terms of the sender's committed entries; none from release 0.3.0
@@ -51,12 +51,12 @@ public record PeerReport(
     Acknowledged acknowledged,
     boolean lostEntries,
     List<Checkpoint> latest,
-    List<Checkpoint> answers,
+    List<Checkpoint> replies,
     long applied,
     Candidacy candidacy,
     LogTerms committed) {
 
-  /// The most checkpoints in each list.
+  /// The maximum number of checkpoints in each list.
   public static final int MAX_CHECKPOINTS = 8;
 
   private static final long MAGIC = 0x64656e6772657074L; // "dengrept"
@@ -88,9 +88,9 @@ public record PeerReport(
 
   /// Whether a message carries a report.
   public static boolean isCarriedBy(Message message) {
-    return message instanceof Message.Transfer.Piece piece
-        && piece.fingerprint() == MAGIC
-        && piece.position().index() == 0;
+    return message instanceof Message.Transfer.Piece chunk
+        && chunk.fingerprint() == MAGIC
+        && chunk.position().index() == 0;
   }
 
   public Message toMessage() {
@@ -101,7 +101,7 @@ public record PeerReport(
             83
                 + zone.length
                 + name.length
-                + 16 * (latest.size() + answers.size())
+                + 16 * (latest.size() + replies.size())
                 + committed.encodedBytes());
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
@@ -110,7 +110,7 @@ public record PeerReport(
     out.put((byte) HEALTH_CODES.indexOf(health)).putLong(agreedIndex).putInt(repairs);
     out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
     out.putLong(acknowledged.term).putLong(acknowledged.incarnation).putLong(acknowledged.index);
-    for (List<Checkpoint> checkpoints : List.of(latest, answers)) {
+    for (List<Checkpoint> checkpoints : List.of(latest, replies)) {
       out.put((byte) checkpoints.size());
       checkpoints.forEach(
           checkpoint -> out.putLong(checkpoint.index()).putLong(checkpoint.digest()));

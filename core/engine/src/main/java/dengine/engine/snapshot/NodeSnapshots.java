@@ -80,14 +80,14 @@ public final class NodeSnapshots {
   /// has any more.
   public void start(Applier applier, LogWriter writer) {
     taker.start(
-        answer ->
+        callback ->
             applier.requestView(
                 view ->
                     writer.onceSynced(
-                        () -> answer.accept(view),
+                        () -> callback.accept(view),
                         why -> {
                           view.release();
-                          answer.accept(new Applier.ViewResult.Failed(why));
+                          callback.accept(new Applier.ViewResult.Failed(why));
                         })));
     transfers.start();
   }

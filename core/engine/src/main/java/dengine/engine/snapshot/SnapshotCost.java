@@ -38,7 +38,7 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
   /// With the default thresholds, a large state would be written again for every few megabytes of
   /// log. So the next snapshot waits until the log has grown by what it will have to rewrite.
   ///
-  /// @param maxEntries the most entries for which there is memory
+  /// @param maxEntries the maximum number of entries for which there is memory
   SnapshotPolicy adapt(SnapshotPolicy configured, long bytesPerEntry, long maxEntries) {
     SnapshotPolicy standard = SnapshotOptions.DEFAULT.policy();
     if (configured.maxEntries() != standard.maxEntries()
@@ -64,7 +64,7 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
         : configured;
   }
 
-  /// An older native snapshot shares most files with the newest, so it is no fallback. It would
+  /// An older native snapshot shares most files with the newest, so it is not a fallback. It would
   /// only keep the files that the state machine has replaced.
   int retainCount(int configured) {
     return isNative && configured == SnapshotOptions.DEFAULT.retainCount() ? 1 : configured;

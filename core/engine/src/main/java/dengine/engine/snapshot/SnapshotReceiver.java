@@ -40,7 +40,7 @@ final class SnapshotReceiver {
     long heardAt;
     long requestedAt;
 
-    /// How long to wait for a piece before requesting it again. Grows while none arrives in time,
+    /// How long to wait for a chunk before requesting it again. Grows while none arrives in time,
     /// because repeated requests make a slow connection slower.
     long patience;
 
@@ -79,134 +79,134 @@ final class SnapshotReceiver {
 
   /// Starts a transfer, or continues with the same file from another sender. A newer snapshot
   /// replaces the one in progress. An older one does not (rule C6), unless it comes from another
-  /// sender and the present one is silent: the former leader may be gone, and this node would stay
+  /// sender and the current one is silent: the former leader may be gone, and this node would stay
   /// behind until the transfer times out.
   void fetch(Effect.FetchSnapshot fetch) {
     Message.OfferSnapshot offer = fetch.offer();
-    Incoming present = incoming;
-    if (present != null) {
+    Incoming transfer = incoming;
+    if (transfer != null) {
       Position position = offer.point().position();
-      if (present.is(position, offer.fingerprint())) {
-        continueFrom(present, fetch);
+      if (transfer.is(position, offer.fingerprint())) {
+        continueFrom(transfer, fetch);
         return;
       }
       boolean silent =
-          fetch.from() != present.from
-              && node.clock().nanoTime() - present.heardAt
+          fetch.from() != transfer.from
+              && node.clock().nanoTime() - transfer.heardAt
                   >= node.options().pieceTimeout().toNanos();
-      if (position.index() < present.position().index() && !silent) {
+      if (position.index() < transfer.position().index() && !silent) {
         return;
       }
-      close(present);
+      close(transfer);
     }
     begin(fetch);
   }
 
-  /// A piece has arrived. Pieces from an earlier sender of the same file are accepted, too.
-  void arrived(Message.Transfer.Piece piece) {
-    Incoming present = incoming;
-    if (present == null
-        || !present.is(piece.position(), piece.fingerprint())
-        || !present.window.arrived(piece.offset(), piece.bytes())) {
+  /// A chunk has arrived. Chunks from an earlier sender of the same file are accepted, too.
+  void arrived(Message.Transfer.Piece chunk) {
+    Incoming transfer = incoming;
+    if (transfer == null
+        || !transfer.is(chunk.position(), chunk.fingerprint())
+        || !transfer.window.arrived(chunk.offset(), chunk.bytes())) {
       return;
     }
-    present.heardAt = node.clock().nanoTime();
-    present.requestedAt = present.heardAt;
-    present.patience =
-        Math.max(node.options().pieceTimeout().toNanos(), present.patience - present.patience / 8);
-    node.counters().bytesReceived.add(piece.bytes().length);
+    transfer.heardAt = node.clock().nanoTime();
+    transfer.requestedAt = transfer.heardAt;
+    transfer.patience =
+        Math.max(node.options().pieceTimeout().toNanos(), transfer.patience - transfer.patience / 8);
+    node.counters().bytesReceived.add(chunk.bytes().length);
     try {
-      writeInOrder(present);
+      writeInOrder(transfer);
     } catch (Throwable failure) {
-      if (isRestorable(present)) { // otherwise the space for the parts does not matter
-        abort(present, failure);
+      if (isRestorable(transfer)) { // otherwise the space for the parts does not matter
+        abort(transfer, failure);
         return;
       }
     }
-    proceed(present);
+    proceed(transfer);
   }
 
-  private void proceed(Incoming present) {
+  private void proceed(Incoming transfer) {
     try {
-      if (!isRestorable(present)) {
-        rejectFormat(present);
-      } else if (present.file.received() == present.offer.bytes()) {
-        finish(present);
+      if (!isRestorable(transfer)) {
+        rejectFormat(transfer);
+      } else if (transfer.file.received() == transfer.offer.bytes()) {
+        finish(transfer);
       } else {
-        requestPieces(present);
+        requestChunks(transfer);
       }
     } catch (Throwable failure) {
-      abort(present, failure);
+      abort(transfer, failure);
     }
   }
 
-  private boolean isRestorable(Incoming present) {
-    String format = present.file.format().orElse(SnapshotParts.STREAM);
+  private boolean isRestorable(Incoming transfer) {
+    String format = transfer.file.format().orElse(SnapshotParts.STREAM);
     return format.equals(SnapshotParts.STREAM) || node.machine().canRestore(format);
   }
 
-  /// This is no failure: the sender offers a portable snapshot next.
-  private void rejectFormat(Incoming present) {
-    String reason = OTHER_FORMAT + present.file.format().orElseThrow();
-    close(present);
-    sendEnd(present.from, present.offer, false, reason);
-    log(Logger.Level.INFO, "snapshot-refused", present.from, present.offer, reason);
-    node.loop().post(new Event.FetchFailed(present.position()), false);
+  /// This is not a failure: the sender offers a portable snapshot next.
+  private void rejectFormat(Incoming transfer) {
+    String reason = OTHER_FORMAT + transfer.file.format().orElseThrow();
+    close(transfer);
+    sendEnd(transfer.from, transfer.offer, false, reason);
+    log(Logger.Level.INFO, "snapshot-refused", transfer.from, transfer.offer, reason);
+    node.loop().post(new Event.FetchFailed(transfer.position()), false);
   }
 
   /// The sender has ended the transfer.
   void ended(int from, Message.Transfer.End end) {
-    Incoming present = incoming;
-    if (present != null && from == present.from && present.position().equals(end.position())) {
-      giveUp(present, end.reason());
+    Incoming transfer = incoming;
+    if (transfer != null && from == transfer.from && transfer.position().equals(end.position())) {
+      giveUp(transfer, end.reason());
     }
   }
 
-  /// Requests missing pieces again, and gives up after a long silence. Returns the time of the next
+  /// Requests missing chunks again, and gives up after a long silence. Returns the time of the next
   /// check.
   long work(long now) {
-    Incoming present = incoming;
-    if (present == null) {
+    Incoming transfer = incoming;
+    if (transfer == null) {
       return Long.MAX_VALUE;
     }
-    long over = present.heardAt + node.options().idleTimeout().toNanos();
+    long over = transfer.heardAt + node.options().idleTimeout().toNanos();
     if (now - over >= 0) {
       String why = "no data received for " + node.options().idleTimeout();
-      // Otherwise the sender would offer the same snapshot for ever.
-      sendEnd(present.from, present.offer, false, why);
-      giveUp(present, why);
+      // Otherwise the sender would offer the same snapshot forever.
+      sendEnd(transfer.from, transfer.offer, false, why);
+      giveUp(transfer, why);
       return Long.MAX_VALUE;
     }
-    if (now - present.requestedAt >= present.patience) {
-      long most =
+    if (now - transfer.requestedAt >= transfer.patience) {
+      long max =
           Math.max(
               node.options().pieceTimeout().toNanos(), node.options().idleTimeout().toNanos() / 8);
-      present.patience = Math.min(2 * present.patience, most);
-      present.window.requestAllAgain();
-      present.requestedAt = now;
-      requestPieces(present);
+      transfer.patience = Math.min(2 * transfer.patience, max);
+      transfer.window.requestAllAgain();
+      transfer.requestedAt = now;
+      requestChunks(transfer);
     }
-    return Math.min(over, present.requestedAt + present.patience);
+    return Math.min(over, transfer.requestedAt + transfer.patience);
   }
 
   /// The transfer in progress, if there is one.
   Optional<NodeStatus.Transfer> status() {
     return Optional.ofNullable(incoming)
         .map(
-            present ->
+            transfer ->
                 new NodeStatus.Transfer(
-                    present.from,
+                    transfer.from,
                     false,
-                    present.position(),
-                    present.file.received(),
-                    present.offer.bytes()));
+                    transfer.position(),
+                    transfer.file.received(),
+                    transfer.offer.bytes()));
   }
 
   /// Ends the transfer and keeps the received part.
   void close() {
-    Incoming present = incoming;
-    if (present != null) {
-      close(present);
+    Incoming transfer = incoming;
+    if (transfer != null) {
+      close(transfer);
     }
   }
 
@@ -241,56 +241,56 @@ final class SnapshotReceiver {
     proceed(begun);
   }
 
-  /// Continues with this sender: the pieces requested from the former one are requested again.
-  private void continueFrom(Incoming present, Effect.FetchSnapshot fetch) {
-    boolean another = present.from != fetch.from();
-    present.from = fetch.from();
-    present.offer = fetch.offer();
+  /// Continues with this sender: the chunks requested from the former one are requested again.
+  private void continueFrom(Incoming transfer, Effect.FetchSnapshot fetch) {
+    boolean another = transfer.from != fetch.from();
+    transfer.from = fetch.from();
+    transfer.offer = fetch.offer();
     if (another) {
-      present.heardAt = node.clock().nanoTime();
-      present.requestedAt = present.heardAt;
-      present.window.requestAllAgain();
-      requestPieces(present);
+      transfer.heardAt = node.clock().nanoTime();
+      transfer.requestedAt = transfer.heardAt;
+      transfer.window.requestAllAgain();
+      requestChunks(transfer);
     }
   }
 
-  private void requestPieces(Incoming present) {
-    Message.OfferSnapshot offer = present.offer;
-    for (TransferWindow.PieceRequest pieceRequest : present.window.nextRequests()) {
+  private void requestChunks(Incoming transfer) {
+    Message.OfferSnapshot offer = transfer.offer;
+    for (TransferWindow.PieceRequest chunkRequest : transfer.window.nextRequests()) {
       Message.Transfer.Ask ask =
           new Message.Transfer.Ask(
               offer.term(),
               offer.session(),
-              present.position(),
+              transfer.position(),
               offer.fingerprint(),
-              pieceRequest.offset(),
-              pieceRequest.length());
-      transport.send(present.from, ask);
+              chunkRequest.offset(),
+              chunkRequest.length());
+      transport.send(transfer.from, ask);
     }
   }
 
-  private static void writeInOrder(Incoming present) {
-    long at = present.file.received();
-    for (byte[] bytes = present.window.take(at); bytes != null; bytes = present.window.take(at)) {
-      present.file.write(at, bytes);
+  private static void writeInOrder(Incoming transfer) {
+    long at = transfer.file.received();
+    for (byte[] bytes = transfer.window.take(at); bytes != null; bytes = transfer.window.take(at)) {
+      transfer.file.write(at, bytes);
       at += bytes.length;
-      if (present.file.received() > at) { // this node has the next parts already
-        at = present.file.received();
-        present.window.skipTo(at);
+      if (transfer.file.received() > at) { // this node has the next parts already
+        at = transfer.file.received();
+        transfer.window.skipTo(at);
       }
     }
   }
 
   /// Reports the snapshot only after it is verified and durable under its name (rule C5). Older
   /// snapshots stay: the state machine may be restoring one of them (rule C6).
-  private void finish(Incoming present) {
-    beforeDurable.accept(present.from, present.position().index());
-    Snapshot whole = present.file.finish();
-    close(present);
+  private void finish(Incoming transfer) {
+    beforeDurable.accept(transfer.from, transfer.position().index());
+    Snapshot whole = transfer.file.finish();
+    close(transfer);
     node.counters().received.increment();
-    sendEnd(present.from, present.offer, true, "");
-    log(Logger.Level.INFO, "snapshot-fetched", present.from, present.offer, "complete");
-    lastSender = present.from;
+    sendEnd(transfer.from, transfer.offer, true, "");
+    log(Logger.Level.INFO, "snapshot-fetched", transfer.from, transfer.offer, "complete");
+    lastSender = transfer.from;
     node.loop().post(new Event.SnapshotFetched(whole.point()), false);
   }
 
@@ -303,24 +303,24 @@ final class SnapshotReceiver {
   }
 
   /// This node cannot continue the transfer.
-  private void abort(Incoming present, Throwable failure) {
-    sendEnd(present.from, present.offer, false, reason(failure));
-    giveUp(present, reason(failure));
+  private void abort(Incoming transfer, Throwable failure) {
+    sendEnd(transfer.from, transfer.offer, false, reason(failure));
+    giveUp(transfer, reason(failure));
   }
 
-  private void giveUp(Incoming present, String why) {
-    close(present);
+  private void giveUp(Incoming transfer, String why) {
+    close(transfer);
     node.counters().transfersFailed.increment();
-    log(Logger.Level.WARNING, "snapshot-fetch-failed", present.from, present.offer, why);
-    node.loop().post(new Event.FetchFailed(present.position()), false);
+    log(Logger.Level.WARNING, "snapshot-fetch-failed", transfer.from, transfer.offer, why);
+    node.loop().post(new Event.FetchFailed(transfer.position()), false);
   }
 
-  private void close(Incoming present) {
+  private void close(Incoming transfer) {
     incoming = null;
     try {
-      present.file.close();
+      transfer.file.close();
     } catch (RuntimeException failure) {
-      log(Logger.Level.WARNING, "close-failed", present.from, present.offer, reason(failure));
+      log(Logger.Level.WARNING, "close-failed", transfer.from, transfer.offer, reason(failure));
     }
   }
 

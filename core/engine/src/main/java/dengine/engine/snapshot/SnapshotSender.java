@@ -38,14 +38,14 @@ final class SnapshotSender {
 
   private static final long LAST_WAIT = 60_000_000_000L;
 
-  /// Pieces sent before the worker handles new messages.
-  private static final int PIECES_PER_TURN = 16;
+  /// Chunks sent before the worker handles new messages.
+  private static final int CHUNKS_PER_TURN = 16;
 
   private final SnapshotContext node;
   private final Transport transport;
   private final LongSupplier logBase;
   private final TokenBucket tokens;
-  private final int pieceBytes;
+  private final int chunkBytes;
   private final Map<Integer, OutgoingSnapshot> active = new LinkedHashMap<>();
   private final Map<Integer, Effect.SendSnapshot> waiting = new LinkedHashMap<>();
   private final Map<Integer, Backoff> backoffs = new HashMap<>();
@@ -74,19 +74,19 @@ final class SnapshotSender {
     this.transport = transport;
     this.logBase = logBase;
     this.tokens = new TokenBucket(node.options().transferBytesPerSecond(), node.clock().nanoTime());
-    this.pieceBytes = pieceBytes(node.options());
+    this.chunkBytes = chunkBytes(node.options());
   }
 
   /// A peer needs a snapshot. The latest request of a peer counts; a transfer in progress
   /// continues.
   void send(Effect.SendSnapshot send) {
-    OutgoingSnapshot present = active.get(send.to());
-    if (present == null) {
+    OutgoingSnapshot transfer = active.get(send.to());
+    if (transfer == null) {
       waiting.put(send.to(), send);
-    } else if (present.position().index() >= logBase.getAsLong()) {
-      present.renew(send, node.clock().nanoTime());
+    } else if (transfer.position().index() >= logBase.getAsLong()) {
+      transfer.renew(send, node.clock().nanoTime());
     } else { // rule C7: the log does not reach back to that snapshot any more
-      end(present);
+      end(transfer);
       waiting.put(send.to(), send);
     }
   }
@@ -99,21 +99,21 @@ final class SnapshotSender {
   }
 
   void asked(int from, Message.Transfer.Ask ask) {
-    OutgoingSnapshot present = active.get(from);
-    if (present == null || !present.is(ask.position(), ask.fingerprint())) {
+    OutgoingSnapshot transfer = active.get(from);
+    if (transfer == null || !transfer.is(ask.position(), ask.fingerprint())) {
       transport.send(
           from,
           new Message.Transfer.End(
               ask.term(), ask.session(), ask.position(), false, "the snapshot is not being sent"));
       return;
     }
-    present.asked(ask, node.clock().nanoTime());
+    transfer.asked(ask, node.clock().nanoTime());
   }
 
   /// The receiver has ended the transfer.
   void ended(int from, Message.Transfer.End end) {
-    OutgoingSnapshot present = active.get(from);
-    if (present == null || !present.position().equals(end.position())) {
+    OutgoingSnapshot transfer = active.get(from);
+    if (transfer == null || !transfer.position().equals(end.position())) {
       return;
     }
     if (end.complete()) {
@@ -121,40 +121,40 @@ final class SnapshotSender {
       interrupted.remove(from);
       needPortable.remove(from);
       backoffs.remove(from);
-      log(Logger.Level.INFO, "snapshot-sent", present, "complete");
-      end(present);
-      report(present.effect());
+      log(Logger.Level.INFO, "snapshot-sent", transfer, "complete");
+      end(transfer);
+      report(transfer.effect());
     } else if (end.reason().startsWith(SnapshotReceiver.OTHER_FORMAT) && needPortable.add(from)) {
-      log(Logger.Level.INFO, "snapshot-converting", present, end.reason());
-      end(present);
-      waiting.put(from, present.effect());
+      log(Logger.Level.INFO, "snapshot-converting", transfer, end.reason());
+      end(transfer);
+      waiting.put(from, transfer.effect());
     } else {
-      if (present.isFullySent() || end.reason().startsWith(SnapshotReceiver.CORRUPT)) {
-        // The bytes are sent as they are on disk, and may be damaged there.
-        node.unreadable().suspect(present.position());
+      if (transfer.isFullySent() || end.reason().startsWith(SnapshotReceiver.CORRUPT)) {
+        // The bytes are sent as they are on disk, and may be corrupt there.
+        node.unreadable().suspect(transfer.position());
       }
       backOff(from);
-      fail(present, end.reason());
+      fail(transfer, end.reason());
     }
   }
 
-  /// Does all due work: ends silent transfers, starts waiting ones, repeats offers, sends pieces.
+  /// Does all due work: ends silent transfers, starts waiting ones, repeats offers, sends chunks.
   /// Returns the time of the next check, which is in the past if there is more to do at once.
   long work(long now) {
-    for (OutgoingSnapshot present : List.copyOf(active.values())) {
-      if (present.isIdle(now, node.options().idleTimeout().toNanos())) {
-        fail(present, "the peer is not responding");
+    for (OutgoingSnapshot transfer : List.copyOf(active.values())) {
+      if (transfer.isIdle(now, node.options().idleTimeout().toNanos())) {
+        fail(transfer, "the peer is not responding");
       }
     }
     begin(now);
     offer(now);
-    long more = sendPieces(now);
+    long more = sendChunks(now);
     return Math.min(more, due(now));
   }
 
   List<NodeStatus.Transfer> status() {
     List<NodeStatus.Transfer> all = new ArrayList<>();
-    active.values().forEach(present -> all.add(present.status()));
+    active.values().forEach(transfer -> all.add(transfer.status()));
     return all;
   }
 
@@ -167,9 +167,9 @@ final class SnapshotSender {
     }
   }
 
-  /// At a low rate, pieces are so small that every peer receives one within its timeout: a slow
+  /// At a low rate, chunks are so small that every peer receives one within its timeout: a slow
   /// transfer must not fail.
-  private static int pieceBytes(SnapshotOptions options) {
+  private static int chunkBytes(SnapshotOptions options) {
     if (options.transferBytesPerSecond() == 0) {
       return options.pieceBytes();
     }
@@ -272,14 +272,14 @@ final class SnapshotSender {
 
   private void offer(long now) {
     for (int peer : List.copyOf(active.keySet())) {
-      OutgoingSnapshot present = active.get(peer);
-      if (present != null && present.mustOffer(now) && isOutdated(present)) {
-        end(present);
-        begin(present.effect(), now);
-        present = active.get(peer);
+      OutgoingSnapshot transfer = active.get(peer);
+      if (transfer != null && transfer.mustOffer(now) && isOutdated(transfer)) {
+        end(transfer);
+        begin(transfer.effect(), now);
+        transfer = active.get(peer);
       }
-      if (present != null && present.mustOffer(now)) {
-        transport.send(peer, present.offer(now));
+      if (transfer != null && transfer.mustOffer(now)) {
+        transport.send(peer, transfer.offer(now));
       }
     }
   }
@@ -287,15 +287,15 @@ final class SnapshotSender {
   /// Whether the peer has requested nothing of this snapshot yet, and the log does not reach back
   /// to it any more (rule C7): a peer that was unreachable for a while would receive all of it, and
   /// then need another one.
-  private boolean isOutdated(OutgoingSnapshot present) {
-    return !present.wasRequested() && present.position().index() < logBase.getAsLong();
+  private boolean isOutdated(OutgoingSnapshot transfer) {
+    return !transfer.wasRequested() && transfer.position().index() < logBase.getAsLong();
   }
 
   /// The time of the next work if no message arrives.
   private long due(long now) {
     long due = Long.MAX_VALUE;
-    for (OutgoingSnapshot present : active.values()) {
-      due = Math.min(due, present.due(node.options().idleTimeout().toNanos()));
+    for (OutgoingSnapshot transfer : active.values()) {
+      due = Math.min(due, transfer.due(node.options().idleTimeout().toNanos()));
     }
     if (active.size() < node.options().concurrentSends()) {
       for (int peer : waiting.keySet()) {
@@ -305,61 +305,61 @@ final class SnapshotSender {
     return due;
   }
 
-  /// Sends one piece to each peer in turn.
-  private long sendPieces(long now) {
+  /// Sends one chunk to each peer in turn.
+  private long sendChunks(long now) {
     int sent = 0;
     boolean more = true;
     while (more) {
       more = false;
-      for (OutgoingSnapshot present : List.copyOf(active.values())) {
-        if (present.hasAsks()) {
+      for (OutgoingSnapshot transfer : List.copyOf(active.values())) {
+        if (transfer.hasAsks()) {
           if (!tokens.isOpen(now)) {
             return tokens.due(now);
           }
-          if (sent == PIECES_PER_TURN) {
+          if (sent == CHUNKS_PER_TURN) {
             return now;
           }
-          sendPiece(present);
+          sendChunk(transfer);
           sent++;
-          more |= present.hasAsks();
+          more |= transfer.hasAsks();
         }
       }
     }
     return Long.MAX_VALUE;
   }
 
-  private void sendPiece(OutgoingSnapshot present) {
+  private void sendChunk(OutgoingSnapshot transfer) {
     try {
-      Message.Transfer.Piece piece = present.nextPiece(pieceBytes, node.clock().nanoTime());
-      tokens.pass(piece.bytes().length);
-      node.counters().bytesSent.add(piece.bytes().length);
-      transport.send(present.peer(), piece);
+      Message.Transfer.Piece chunk = transfer.nextChunk(chunkBytes, node.clock().nanoTime());
+      tokens.pass(chunk.bytes().length);
+      node.counters().bytesSent.add(chunk.bytes().length);
+      transport.send(transfer.peer(), chunk);
     } catch (Throwable failure) {
-      Effect.SendSnapshot effect = present.effect();
+      Effect.SendSnapshot effect = transfer.effect();
       String reason = failure.toString();
       if (failure instanceof StorageException) {
-        node.unreadable().suspect(present.position());
+        node.unreadable().suspect(transfer.position());
       }
       transport.send(
-          present.peer(),
+          transfer.peer(),
           new Message.Transfer.End(
-              effect.term(), effect.session(), present.position(), false, reason));
-      backOff(present.peer());
-      fail(present, reason);
+              effect.term(), effect.session(), transfer.position(), false, reason));
+      backOff(transfer.peer());
+      fail(transfer, reason);
     }
   }
 
   /// Ends a transfer that may be resumed later.
-  private void fail(OutgoingSnapshot present, String why) {
+  private void fail(OutgoingSnapshot transfer, String why) {
     node.counters().transfersFailed.increment();
-    log(Logger.Level.WARNING, "snapshot-not-sent", present, why);
-    if (present.wasRequested()) {
-      interrupted.put(present.peer(), present.position());
+    log(Logger.Level.WARNING, "snapshot-not-sent", transfer, why);
+    if (transfer.wasRequested()) {
+      interrupted.put(transfer.peer(), transfer.position());
     } else {
-      needPortable.remove(present.peer()); // a peer that is gone is not worth another conversion
+      needPortable.remove(transfer.peer()); // a peer that is gone is not worth another conversion
     }
-    end(present);
-    report(present.effect());
+    end(transfer);
+    report(transfer.effect());
   }
 
   private void backOff(int peer) {
@@ -368,12 +368,12 @@ final class SnapshotSender {
         .failed(node.clock().nanoTime());
   }
 
-  private void end(OutgoingSnapshot present) {
-    active.remove(present.peer());
+  private void end(OutgoingSnapshot transfer) {
+    active.remove(transfer.peer());
     try {
-      present.close();
+      transfer.close();
     } catch (RuntimeException failure) {
-      log(Logger.Level.WARNING, "close-failed", present, failure.toString());
+      log(Logger.Level.WARNING, "close-failed", transfer, failure.toString());
     }
   }
 
@@ -381,7 +381,7 @@ final class SnapshotSender {
     node.loop().post(new Event.SnapshotSent(effect.to(), effect.session()), false);
   }
 
-  private void log(Logger.Level level, String event, OutgoingSnapshot present, String detail) {
+  private void log(Logger.Level level, String event, OutgoingSnapshot transfer, String detail) {
     LOG.log(
         level,
         () ->
@@ -389,10 +389,10 @@ final class SnapshotSender {
                 .formatted(
                     node.id(),
                     event,
-                    present.peer(),
-                    present.position().index(),
-                    present.status().bytes(),
-                    present.sentBytes(),
+                    transfer.peer(),
+                    transfer.position().index(),
+                    transfer.status().bytes(),
+                    transfer.sentBytes(),
                     detail));
   }
 
@@ -400,8 +400,8 @@ final class SnapshotSender {
   /// replace it.
   private static final class OutgoingSnapshot {
 
-    /// Most waiting requests; further ones are dropped. A peer requests only a few pieces at a
-    /// time.
+    /// The maximum number of waiting requests; further ones are dropped. A peer requests only a few
+    /// chunks at a time.
     private static final int MAX_ASKS = 64;
 
     private final Snapshot snapshot;
@@ -415,7 +415,7 @@ final class SnapshotSender {
     private long sent;
     private long sentBytes;
 
-    /// @param offerAfter nanoseconds without a request or a piece after which the snapshot is
+    /// @param offerAfter nanoseconds without a request or a chunk after which the snapshot is
     ///     offered again
     OutgoingSnapshot(
         Effect.SendSnapshot effect,
@@ -481,12 +481,12 @@ final class SnapshotSender {
           snapshot.fingerprint());
     }
 
-    /// Whether the peer ever requested a piece.
+    /// Whether the peer ever requested a chunk.
     boolean wasRequested() {
       return asked || sent > 0;
     }
 
-    /// Whether the last piece was sent.
+    /// Whether the last chunk was sent.
     boolean isFullySent() {
       return sent == snapshot.bytes();
     }
@@ -508,8 +508,8 @@ final class SnapshotSender {
       return !asks.isEmpty();
     }
 
-    /// Reads the piece that was requested first.
-    Message.Transfer.Piece nextPiece(int maxBytes, long now) {
+    /// Reads the chunk that was requested first.
+    Message.Transfer.Piece nextChunk(int maxBytes, long now) {
       Message.Transfer.Ask ask = asks.remove();
       byte[] bytes = file.read(ask.offset(), Math.min(maxBytes, ask.length()));
       offerDue = now + offerAfter;
@@ -519,7 +519,7 @@ final class SnapshotSender {
           ask.term(), ask.position(), ask.fingerprint(), ask.offset(), bytes);
     }
 
-    /// All bytes sent, repeated pieces included.
+    /// All bytes sent, repeated chunks included.
     long sentBytes() {
       return sentBytes;
     }

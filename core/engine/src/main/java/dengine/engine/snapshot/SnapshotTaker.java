@@ -58,7 +58,7 @@ public final class SnapshotTaker implements Applier.Progress {
       new ConcurrentLinkedQueue<>();
   private final AtomicInteger waitingRequests = new AtomicInteger();
   private final AtomicInteger urgentRequests = new AtomicInteger();
-  private final ConcurrentLinkedQueue<Applier.ViewResult> answers = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Applier.ViewResult> viewResults = new ConcurrentLinkedQueue<>();
 
   /// The applier wakes the worker when it reaches this index or this number of bytes.
   private volatile long wakeAtIndex = Long.MAX_VALUE;
@@ -123,13 +123,13 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   /// Takes a snapshot, unless the newest one already covers everything applied. One snapshot may
-  /// answer several requests. Until it is done nothing is throttled, not even an earlier snapshot
+  /// satisfy several requests. Until it is done nothing is throttled, not even an earlier snapshot
   /// that the request has to wait for.
   public CompletableFuture<Snapshot> request() {
     urgentRequests.incrementAndGet();
-    CompletableFuture<Snapshot> answer = requestThrottled();
-    var unused = answer.whenComplete((taken, failure) -> urgentRequests.decrementAndGet());
-    return answer;
+    CompletableFuture<Snapshot> future = requestThrottled();
+    var unused = future.whenComplete((taken, failure) -> urgentRequests.decrementAndGet());
+    return future;
   }
 
   /// Like [#request], but the snapshot is not in the state machine's own format. If another request
@@ -160,21 +160,21 @@ public final class SnapshotTaker implements Applier.Progress {
 
   /// Like [#request], but at the configured write rate.
   public CompletableFuture<Snapshot> requestThrottled() {
-    CompletableFuture<Snapshot> answer = new CompletableFuture<>();
+    CompletableFuture<Snapshot> future = new CompletableFuture<>();
     if (waitingRequests.incrementAndGet() > MAX_REQUESTS) {
       waitingRequests.decrementAndGet();
-      answer.completeExceptionally(
+      future.completeExceptionally(
           new NodeException.Refused(
               new Refusal.Overloaded(MAX_REQUESTS + " snapshot requests are already pending")));
-      return answer;
+      return future;
     }
-    requests.add(answer);
+    requests.add(future);
     if (closing) {
       failRequests();
     } else {
       worker.wake();
     }
-    return answer;
+    return future;
   }
 
   @Override
@@ -265,8 +265,8 @@ public final class SnapshotTaker implements Applier.Progress {
     lastAt -= Math.min(ageMillis, Long.MAX_VALUE / 4_000_000) * 1_000_000;
   }
 
-  private void answer(Applier.ViewResult view) {
-    answers.add(view);
+  private void onView(Applier.ViewResult view) {
+    viewResults.add(view);
     if (closing) {
       releaseViews();
     } else {
@@ -288,7 +288,7 @@ public final class SnapshotTaker implements Applier.Progress {
       cleanUp();
     }
     node.unreadable().readSuspected(() -> closing);
-    Applier.@Nullable ViewResult view = answers.poll();
+    Applier.@Nullable ViewResult view = viewResults.poll();
     if (view != null) {
       viewRequested = false;
       finish(view);
@@ -372,7 +372,7 @@ public final class SnapshotTaker implements Applier.Progress {
     }
     portable = portableRequested.getAndSet(false) || (portable && outdatedViews > 0);
     renewing |= renewalRequested.getAndSet(false);
-    views.accept(this::answer);
+    views.accept(this::onView);
   }
 
   private void finish(Applier.ViewResult view) {
@@ -387,7 +387,7 @@ public final class SnapshotTaker implements Applier.Progress {
       case Applier.ViewResult.Failed(Throwable cause) -> failed(cause);
       case Applier.ViewResult.Taken taken when taken.view().isEmpty() -> {
         unsupported = true;
-        refuse("this state machine does not support snapshots");
+        reject("this state machine does not support snapshots");
       }
       case Applier.ViewResult.Taken taken -> {
         try (StateMachine.View state = taken.view().orElseThrow()) {
@@ -412,7 +412,7 @@ public final class SnapshotTaker implements Applier.Progress {
         // Not a failure, but checking all the time would be useless.
         backoff.failed(node.clock().nanoTime());
       }
-      refuse("nothing has been applied yet that a snapshot could contain");
+      reject("nothing has been applied yet that a snapshot could contain");
       return;
     }
     Optional<Snapshot> newest = node.store().latest();
@@ -509,7 +509,7 @@ public final class SnapshotTaker implements Applier.Progress {
     inProgress.clear();
   }
 
-  private void refuse(String why) {
+  private void reject(String why) {
     fail(new NodeException.Refused(new Refusal.Invalid(why)));
   }
 
@@ -548,7 +548,7 @@ public final class SnapshotTaker implements Applier.Progress {
   /// Closes the queued views. The thread that takes a view out of the queue closes it, so none is
   /// closed twice.
   private void releaseViews() {
-    for (Applier.ViewResult next = answers.poll(); next != null; next = answers.poll()) {
+    for (Applier.ViewResult next = viewResults.poll(); next != null; next = viewResults.poll()) {
       next.release();
     }
   }

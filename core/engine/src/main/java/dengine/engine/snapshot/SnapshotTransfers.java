@@ -20,7 +20,8 @@ public final class SnapshotTransfers {
   private static final int MAX_MESSAGES = 1000;
   private static final long MAX_BYTES = 64L << 20;
 
-  /// Most messages taken per round, so that a flood of them does not hold up the transfers.
+  /// The maximum number of messages taken per round, so that a flood of them does not hold up the
+  /// transfers.
   private static final int MAX_TASKS_PER_ROUND = 64;
 
   private final Clock clock;
@@ -133,7 +134,7 @@ public final class SnapshotTransfers {
     bytes.addAndGet(-size(message));
     switch (message) {
       case Message.Transfer.Ask ask -> sender.asked(from, ask);
-      case Message.Transfer.Piece piece -> receiver.arrived(piece);
+      case Message.Transfer.Piece chunk -> receiver.arrived(chunk);
       case Message.Transfer.End end -> {
         sender.ended(from, end);
         receiver.ended(from, end);
@@ -143,7 +144,7 @@ public final class SnapshotTransfers {
 
   private static int size(Message.Transfer message) {
     return switch (message) {
-      case Message.Transfer.Piece piece -> piece.bytes().length;
+      case Message.Transfer.Piece chunk -> chunk.bytes().length;
       case Message.Transfer.Ask unused -> 0;
       case Message.Transfer.End unused -> 0;
     };

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// [SnapshotReceiver].
 final class TransferWindow {
 
-  /// A piece to request.
+  /// A chunk to request.
   record PieceRequest(long offset, int length) {}
 
   private record Requested(int length, long number) {}
 
   private final long end;
-  private final int pieceBytes;
-  private final int maxPieces;
+  private final int chunkBytes;
+  private final int maxChunks;
   private final TreeMap<Long, Requested> requested = new TreeMap<>();
   private final TreeMap<Long, byte[]> outOfOrder = new TreeMap<>();
   private final List<PieceRequest> repeated = new ArrayList<>();
@@ -28,30 +28,30 @@ final class TransferWindow {
 
   /// @param from bytes that are received already
   /// @param end length of the file
-  TransferWindow(long from, long end, int pieceBytes, int maxPieces) {
+  TransferWindow(long from, long end, int chunkBytes, int maxChunks) {
     this.next = from;
     this.end = end;
-    this.pieceBytes = pieceBytes;
-    this.maxPieces = maxPieces;
+    this.chunkBytes = chunkBytes;
+    this.maxChunks = maxChunks;
   }
 
-  /// The pieces to request now, lost ones first.
+  /// The chunks to request now, lost ones first.
   List<PieceRequest> nextRequests() {
     List<PieceRequest> requests = new ArrayList<>(repeated);
     repeated.clear();
-    while (next < end && requested.size() + outOfOrder.size() + requests.size() < maxPieces) {
-      int length = (int) Math.min(pieceBytes, end - next);
+    while (next < end && requested.size() + outOfOrder.size() + requests.size() < maxChunks) {
+      int length = (int) Math.min(chunkBytes, end - next);
       requests.add(new PieceRequest(next, length));
       next += length;
     }
     requests.forEach(
-        pieceRequest ->
-            requested.put(pieceRequest.offset, new Requested(pieceRequest.length, ++number)));
+        chunkRequest ->
+            requested.put(chunkRequest.offset, new Requested(chunkRequest.length, ++number)));
     return requests;
   }
 
-  /// Takes a piece that has arrived. Messages of one peer keep their order, so a piece that was
-  /// requested before this one and has not arrived is lost. Returns whether this piece was
+  /// Takes a chunk that has arrived. Messages of one peer keep their order, so a chunk that was
+  /// requested before this one and has not arrived is lost. Returns whether this chunk was
   /// requested.
   boolean arrived(long offset, byte[] bytes) {
     Requested request = requested.get(offset);
@@ -60,14 +60,14 @@ final class TransferWindow {
     }
     requested.remove(offset);
     outOfOrder.put(offset, bytes);
-    if (bytes.length < request.length) { // the sender sends smaller pieces than requested
+    if (bytes.length < request.length) { // the sender sends smaller chunks than requested
       repeated.add(new PieceRequest(offset + bytes.length, request.length - bytes.length));
     }
     requestAgain(request.number);
     return true;
   }
 
-  /// All requested pieces are lost: they are requested again.
+  /// All requested chunks are lost: they are requested again.
   void requestAllAgain() {
     requestAgain(Long.MAX_VALUE);
   }
@@ -80,7 +80,7 @@ final class TransferWindow {
     next = offset;
   }
 
-  /// Removes the piece that begins here and returns it; null if it has not arrived.
+  /// Removes the chunk that begins here and returns it; null if it has not arrived.
   byte @Nullable [] take(long offset) {
     return outOfOrder.remove(offset);
   }

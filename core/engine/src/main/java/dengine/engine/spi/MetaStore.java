@@ -70,11 +70,11 @@ public interface MetaStore {
   /// node's log thread, before the first entry that was not [#restored].
   ///
   /// @throws StorageException if the disk operation fails
-  void found(Membership founders) throws StorageException;
+  void found(Membership initialMembers) throws StorageException;
 
   /// Durably marks the storage as holding data of this cluster version, so that older releases
-  /// refuse to open it. Called at startup with the highest version in the log and the newest
-  /// snapshot, and by the node's log thread before it writes a configuration with a version.
+  /// reject it. Called at startup with the highest version in the log and the newest snapshot, and
+  /// by the node's log thread before it writes a configuration with a version.
   ///
   /// @throws StorageException if the disk operation fails
   default void recordVersion(ClusterVersion version) throws StorageException {}

@@ -58,7 +58,7 @@ public interface StateMachine extends AutoCloseable {
   /// has been verified. [#restore] and [#apply] follow as on a new machine.
   ///
   /// @return true if [#appliedIndex] is 0 now; false (the default) if the machine does not support
-  ///     this: then the node refuses to start
+  ///     this: then the node fails to start
   default boolean discard() {
     return false;
   }

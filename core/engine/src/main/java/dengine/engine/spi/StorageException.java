@@ -83,7 +83,7 @@ public sealed class StorageException extends RuntimeException {
     }
   }
 
-  /// The data read from disk differs from what was written. The node refuses to serve it.
+  /// The data read from disk differs from what was written. The node does not serve it.
   public static final class Corrupt extends StorageException {
     private static final long serialVersionUID = 1L;
     private final transient Path file;

@@ -6,16 +6,16 @@ import java.util.concurrent.locks.LockSupport;
 /// The [Execution] that runs a node on platform threads.
 final class ThreadedExecution implements Execution {
 
-  private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+  private static final int CPUS = Runtime.getRuntime().availableProcessors();
   private static final int SPARES = 8;
 
   // Shared by all nodes of the process.
-  private final ElasticPool tasks = new ElasticPool("dengine-task", PROCESSORS, SPARES, false);
+  private final ElasticPool tasks = new ElasticPool("dengine-task", CPUS, SPARES, false);
   private final ElasticPool blocking = new ElasticPool("dengine-blocking", 16, 0, false);
 
   /// Few threads, because results arrive in batches and most callbacks are very short.
   private final ElasticPool callbacks =
-      new ElasticPool("dengine-callback", Math.ceilDiv(PROCESSORS, 2), SPARES, true);
+      new ElasticPool("dengine-callback", Math.ceilDiv(CPUS, 2), SPARES, true);
 
   /// Every running node has workers. Guarded by this object's lock.
   private int runningWorkers;

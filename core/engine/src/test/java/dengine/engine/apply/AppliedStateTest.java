@@ -20,7 +20,7 @@ final class AppliedStateTest {
   void aSnapshotContainsItsPositionAndTheMembersAtThatPosition() {
     AppliedState state = fresh(100, 1 << 20);
 
-    state.found(Membership.of(1));
+    state.bootstrap(Membership.of(1));
     state.advance(List.of(new Entry(1, 3, 500, Entry.Kind.NOOP, new byte[0])));
     byte[] grown = Membership.of(1, 2).encode();
     state.advance(List.of(new Entry(2, 3, 700, Entry.Kind.MEMBERSHIP, grown)));

@@ -169,7 +169,7 @@ final class ApplierTest {
   @Test
   void aSnapshotThatCannotBeRestoredStopsTheNode() {
     store.add(point(9), new byte[] {99}, 0);
-    store.damaged = true;
+    store.corrupt = true;
 
     applier.install(point(9));
     applier.apply(entries(10, 10), List.of());
@@ -254,7 +254,7 @@ final class ApplierTest {
 
   @Test
   void aSnapshotContainsTheFoundingMembers() {
-    applier.found(Membership.of(1, 2, 3));
+    applier.bootstrap(Membership.of(1, 2, 3));
     applier.apply(entries(1, 1), List.of());
     applier.requestView(views::add);
     threads.settle();

@@ -74,7 +74,7 @@ public class InterleavedApplierTest {
           readers[0].mustHaveSucceeded();
           readers[2].mustHaveSucceeded();
           readers[3].mustHaveSucceeded();
-          require(readers[1].ends == 1 && readers[1].refused, "too many wait");
+          require(readers[1].ends == 1 && readers[1].rejected, "too many wait");
         });
   }
 
@@ -98,7 +98,7 @@ public class InterleavedApplierTest {
               bench::watch);
           bench.mustHaveApplied(1, 1);
           require(calls[0].await().equals(10L), "a wrong result");
-          require(!calls[1].isDone() && !calls[2].isDone(), "answered though not applied");
+          require(!calls[1].isDone() && !calls[2].isDone(), "completed though not applied");
           require(readers[1].ends == 0, "a reader was let go though it was not applied");
         });
   }
@@ -135,7 +135,7 @@ public class InterleavedApplierTest {
     private final long index;
     private final PendingCall.Read call;
     private int ends;
-    private boolean refused;
+    private boolean rejected;
 
     Reader(Bench bench, long index) {
       this.index = index;
@@ -144,13 +144,13 @@ public class InterleavedApplierTest {
               0,
               (unused, failure) -> {
                 ends++;
-                refused = failure != null;
-                bench.wrong |= !refused && bench.machineAt < index;
+                rejected = failure != null;
+                bench.wrong |= !rejected && bench.machineAt < index;
               });
     }
 
     void mustHaveSucceeded() {
-      require(ends == 1 && !refused, "reader of " + index + ": ends " + ends);
+      require(ends == 1 && !rejected, "reader of " + index + ": ends " + ends);
     }
   }
 

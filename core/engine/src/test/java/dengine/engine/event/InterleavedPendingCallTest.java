@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves a caller with threads that complete its call. In the checker every
-/// parked thread wakes by itself, so only [PendingCallTest] finds an outcome that the caller
+/// parked thread wakes spuriously, so only [PendingCallTest] finds an outcome that the caller
 /// misses.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
 @Tag("slow")

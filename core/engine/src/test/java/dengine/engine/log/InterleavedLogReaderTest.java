@@ -32,7 +32,7 @@ public class InterleavedLogReaderTest {
           Shelf shelf = new Shelf();
           LogReader reader = reader(carrier, shelf);
           ModelThreads.run(carrier, reader::start, () -> askForFour(reader));
-          shelf.mustHaveAnsweredFour();
+          shelf.mustHaveCompletedFour();
         });
   }
 
@@ -49,9 +49,9 @@ public class InterleavedLogReaderTest {
               () -> {
                 askForFour(reader);
                 reader.close();
-                shelf.mustHaveAnsweredFour();
+                shelf.mustHaveCompletedFour();
               });
-          shelf.mustHaveAnsweredFour();
+          shelf.mustHaveCompletedFour();
         });
   }
 
@@ -69,16 +69,16 @@ public class InterleavedLogReaderTest {
     }
   }
 
-  /// A log, and the answers. Plain fields on purpose: they are correct only if rounds never
-  /// overlap.
+  /// A log, and the results of its reads. Plain fields on purpose: they are correct only if rounds
+  /// never overlap.
   private static final class Shelf implements LogStore, EventQueue {
     private long read;
-    private long answered;
+    private long completed;
     private boolean wrong;
 
     @Override
     public List<Entry> read(long from, long upTo, long maxBytes) {
-      wrong |= from != answered + 1;
+      wrong |= from != completed + 1;
       read = from;
       if (from == 3) {
         throw new StorageException.Corrupt(Path.of("log"), 0, "broken");
@@ -94,12 +94,12 @@ public class InterleavedLogReaderTest {
         case Event.StorageFailed unused -> wrong |= read != 3;
         default -> wrong = true;
       }
-      answered++;
+      completed++;
     }
 
-    void mustHaveAnsweredFour() {
-      if (wrong || answered != 4) {
-        throw new AssertionError("answered " + answered + ", in order: " + !wrong);
+    void mustHaveCompletedFour() {
+      if (wrong || completed != 4) {
+        throw new AssertionError("completed " + completed + ", in order: " + !wrong);
       }
     }
 

@@ -104,7 +104,7 @@ public class InterleavedLogWriterTest {
               carrier,
               writer::start,
               () -> {
-                writer.found(new Effect.Found(Membership.of(1, 2)));
+                writer.bootstrap(new Effect.Found(Membership.of(1, 2)));
                 writer.submit(List.of(change(1), change(2)));
                 writer.compact(new Effect.Compact(new Position(2, 1)));
                 writer.submit(List.of(change(3)));
@@ -112,7 +112,7 @@ public class InterleavedLogWriterTest {
                 writer.submit(List.of(change(4)));
               });
           book.mustEndWith(4, 4, 0);
-          book.mustHaveFoundedAndCompacted(3);
+          book.mustHaveBootstrappedAndCompacted(3);
         });
   }
 
@@ -178,8 +178,8 @@ public class InterleavedLogWriterTest {
     private int forces;
     private int failures;
     private long compacted;
-    private @Nullable Membership founders;
-    private boolean founded;
+    private @Nullable Membership initialMembers;
+    private boolean bootstrapped;
     private boolean wrong;
 
     Book(Persistence persistence, long failing) {
@@ -215,8 +215,8 @@ public class InterleavedLogWriterTest {
 
     @Override
     public void found(Membership members) {
-      wrong |= founders != null || written > 0;
-      founders = members;
+      wrong |= initialMembers != null || written > 0;
+      initialMembers = members;
     }
 
     @Override
@@ -229,17 +229,17 @@ public class InterleavedLogWriterTest {
           reported = sequence;
         }
         case Event.Founded() -> {
-          wrong |= founders == null || founded;
-          founded = true;
+          wrong |= initialMembers == null || bootstrapped;
+          bootstrapped = true;
         }
         case Event.StorageFailed unused -> failures++;
         default -> wrong = true;
       }
     }
 
-    void mustHaveFoundedAndCompacted(long upTo) {
-      if (!founded || compacted != upTo) {
-        throw new AssertionError("founded=%s compacted=%s".formatted(founded, compacted));
+    void mustHaveBootstrappedAndCompacted(long upTo) {
+      if (!bootstrapped || compacted != upTo) {
+        throw new AssertionError("bootstrapped=%s compacted=%s".formatted(bootstrapped, compacted));
       }
     }
 

@@ -74,10 +74,10 @@ final class ForwardedCallsTest {
     assertThat(sent)
         .containsExactly(
             new Message.Forward.Propose(5, 101, DEADLINE - 2 * PAUSE, write.command()));
-    assertThat(calls.answered(3, new Message.Forward.Appended(5, 101, new Position(9, 5))))
+    assertThat(calls.takeCallsFor(3, new Message.Forward.Appended(5, 101, new Position(9, 5))))
         .as("another node than the one that was asked")
         .isEmpty();
-    assertThat(calls.answered(2, new Message.Forward.Appended(5, 101, new Position(9, 5))))
+    assertThat(calls.takeCallsFor(2, new Message.Forward.Appended(5, 101, new Position(9, 5))))
         .containsExactly(write);
   }
 
@@ -91,7 +91,7 @@ final class ForwardedCallsTest {
     ask(0, FOLLOWS_2);
 
     assertThat(sent).containsExactly(new Message.Forward.AskReadIndex(5, 101, 500));
-    assertThat(calls.answered(2, new Message.Forward.ReadIndex(5, 101, 9)))
+    assertThat(calls.takeCallsFor(2, new Message.Forward.ReadIndex(5, 101, 9)))
         .containsExactly(one, other);
   }
 
@@ -116,8 +116,8 @@ final class ForwardedCallsTest {
     ask(0, FOLLOWS_2);
     assertThat(write.expired()).isInstanceOf(NodeException.OutcomeUnknown.class);
 
-    Message.Forward.Refused refusal = new Message.Forward.Refused(5, 101, "", 0, 0, 0);
-    calls.refused(calls.answered(2, refusal), refusal);
+    Message.Forward.Refused rejection = new Message.Forward.Refused(5, 101, "", 0, 0, 0);
+    calls.onRejected(calls.takeCallsFor(2, rejection), rejection);
 
     assertThat(calls.areDue(1)).as("at once").isFalse();
     assertThat(write.expired()).isInstanceOf(NodeException.DeadlinePassed.class);
@@ -153,7 +153,7 @@ final class ForwardedCallsTest {
     assertThat(first.isDone()).isFalse();
     assertThat(second.isDone()).isTrue();
     assertThat(calls.passedOn()).isEqualTo(1);
-    calls.answered(2, new Message.Forward.Appended(5, 101, new Position(9, 5)));
+    calls.takeCallsFor(2, new Message.Forward.Appended(5, 101, new Position(9, 5)));
     PendingCall.Write third = write(5 << 20);
     calls.add(third);
     ask(0, FOLLOWS_2);
@@ -162,7 +162,7 @@ final class ForwardedCallsTest {
     PendingCall.Write fourth = write(5 << 20);
     calls.add(fourth);
     ask(PAUSE, FOLLOWS_2);
-    assertThat(fourth.isDone()).as("refused for a call that has ended").isFalse();
+    assertThat(fourth.isDone()).as("rejected for a call that has ended").isFalse();
   }
 
   @Test
@@ -183,7 +183,7 @@ final class ForwardedCallsTest {
     assertThat(next.isDone()).isFalse();
   }
 
-  /// The answer may be lost on its way, and this node does not notice.
+  /// The response may be lost in transit, and this node does not notice.
   @Test
   void aReadIndexIsAskedForAgain() {
     calls.add(new PendingCall.Read(DEADLINE, null));
@@ -194,8 +194,8 @@ final class ForwardedCallsTest {
     ask(DEADLINE / 2, new RoleChange(6, Kind.FOLLOWER, 3));
 
     assertThat(sent).hasSize(2);
-    assertThat(calls.answered(2, new Message.Forward.ReadIndex(5, 101, 9))).isEmpty();
-    assertThat(calls.answered(3, new Message.Forward.ReadIndex(6, 102, 9))).hasSize(1);
+    assertThat(calls.takeCallsFor(2, new Message.Forward.ReadIndex(5, 101, 9))).isEmpty();
+    assertThat(calls.takeCallsFor(3, new Message.Forward.ReadIndex(6, 102, 9))).hasSize(1);
   }
 
   @Test

@@ -59,7 +59,8 @@ public class InterleavedLifecycleFeedTest {
       Watching unused = lifecycle.watch(this::see);
     }
 
-    /// The first condition may be any. After that none is skipped: there is room for all of them.
+    /// The first condition may be any. After that none is skipped: there is capacity for all of
+    /// them.
     private void see(Condition now) {
       wrong |= seen != 0 && now.term() != seen + 1;
       seen = now.term();

@@ -44,8 +44,8 @@ public class InterleavedMembershipViewTest {
     private boolean wrong;
 
     Bench() {
-      Configuration founded = new Configuration(0, Membership.of(1), true);
-      this.membership = new MembershipView(1, founded, founded, this, carrier);
+      Configuration initial = new Configuration(0, Membership.of(1), true);
+      this.membership = new MembershipView(1, initial, initial, this, carrier);
       ModelThreads.share(this, membership);
     }
 

@@ -53,14 +53,14 @@ final class LifecycleFeedTest {
     turn(CAMPAIGNS, false, 0);
 
     turn(ELECTED, false, 0);
-    assertThat(lifecycle.present().role()).contains(Kind.CANDIDATE);
-    assertThat(lifecycle.present().leader()).isZero();
-    assertThat(lifecycle.present().phase()).isEqualTo(Condition.Phase.WAITING);
+    assertThat(lifecycle.current().role()).contains(Kind.CANDIDATE);
+    assertThat(lifecycle.current().leader()).isZero();
+    assertThat(lifecycle.current().phase()).isEqualTo(Condition.Phase.WAITING);
     turn(ELECTED, true, 7);
 
-    assertThat(lifecycle.present().isLeading()).isTrue();
-    assertThat(lifecycle.present().phase()).isEqualTo(Condition.Phase.SERVING);
-    assertThat(lifecycle.present().firstCommit()).isEqualTo(7);
+    assertThat(lifecycle.current().isLeading()).isTrue();
+    assertThat(lifecycle.current().phase()).isEqualTo(Condition.Phase.SERVING);
+    assertThat(lifecycle.current().firstCommit()).isEqualTo(7);
   }
 
   @Test
@@ -87,11 +87,11 @@ final class LifecycleFeedTest {
 
   @Test
   void thePreVoteOfAFollowerWithoutALeaderPublishesNothing() {
-    long before = lifecycle.present().number();
+    long before = lifecycle.current().number();
 
     turn(new RoleChange(1, Kind.PRE_CANDIDATE, 0), false, 0);
 
-    assertThat(lifecycle.present().number()).isEqualTo(before);
+    assertThat(lifecycle.current().number()).isEqualTo(before);
   }
 
   @Test
@@ -118,7 +118,7 @@ final class LifecycleFeedTest {
     threads.settle();
 
     assertThat(seen).hasSize(2);
-    assertThat(seen.getLast()).isEqualTo(lifecycle.present());
+    assertThat(seen.getLast()).isEqualTo(lifecycle.current());
     assertThat(seen.getLast().number() - seen.getFirst().number())
         .isEqualTo(LifecycleFeed.MAX_WAITING + 1);
   }
@@ -126,11 +126,11 @@ final class LifecycleFeedTest {
   @Test
   void aTurnThatChangesNothingPublishesNothing() {
     turn(CAMPAIGNS, false, 0);
-    Condition before = lifecycle.present();
+    Condition before = lifecycle.current();
 
     turn(CAMPAIGNS, false, 0);
 
-    assertThat(lifecycle.present()).isSameAs(before);
+    assertThat(lifecycle.current()).isSameAs(before);
   }
 
   @Test
@@ -140,17 +140,17 @@ final class LifecycleFeedTest {
     turn(follows, false, 7);
 
     turn(follows, false, 900); // the log forgot where the term began
-    assertThat(lifecycle.present().firstCommit()).isEqualTo(7);
+    assertThat(lifecycle.current().firstCommit()).isEqualTo(7);
     turn(new RoleChange(3, Kind.FOLLOWER, 3), false, 0);
 
-    assertThat(lifecycle.present().firstCommit()).isZero();
+    assertThat(lifecycle.current().firstCommit()).isZero();
   }
 
   @Test
   void theLeadersAddressIsPublishedOnceItIsKnown() {
     RoleChange follows = new RoleChange(2, Kind.FOLLOWER, 2);
     turn(follows, false, 0);
-    assertThat(lifecycle.present().leaderAddress()).isEmpty();
+    assertThat(lifecycle.current().leaderAddress()).isEmpty();
 
     Membership.Member there = new Membership.Member("there:2", 0, false, 0);
     Membership found =
@@ -158,8 +158,8 @@ final class LifecycleFeedTest {
             List.of(1, 2), List.of(), List.of(), List.of(), new TreeMap<>(Map.of(2, there)));
     lifecycle.update(follows, false, 0, new Configuration(5, found, false));
 
-    assertThat(lifecycle.present().leaderAddress()).isEqualTo("there:2");
-    assertThat(lifecycle.present().number()).isEqualTo(3);
+    assertThat(lifecycle.current().leaderAddress()).isEqualTo("there:2");
+    assertThat(lifecycle.current().number()).isEqualTo(3);
   }
 
   @Test
@@ -167,14 +167,14 @@ final class LifecycleFeedTest {
     turn(ELECTED, true, 7);
 
     lifecycle.stopping();
-    assertThat(lifecycle.present().isLeading()).isTrue();
+    assertThat(lifecycle.current().isLeading()).isTrue();
     turn(new RoleChange(3, Kind.FOLLOWER, 2), false, 0);
-    assertThat(lifecycle.present().phase()).isEqualTo(Condition.Phase.STOPPING);
-    assertThat(lifecycle.present().leader()).isEqualTo(2);
+    assertThat(lifecycle.current().phase()).isEqualTo(Condition.Phase.STOPPING);
+    assertThat(lifecycle.current().leader()).isEqualTo(2);
     lifecycle.ended(Condition.Phase.STOPPING, null);
 
-    assertThat(lifecycle.present().role()).isEmpty();
-    assertThat(lifecycle.present().leader()).isZero();
+    assertThat(lifecycle.current().role()).isEmpty();
+    assertThat(lifecycle.current().leader()).isZero();
   }
 
   @Test
@@ -183,12 +183,12 @@ final class LifecycleFeedTest {
     lifecycle.ended(Condition.Phase.STOPPING, why);
     lifecycle.stopping();
     lifecycle.ended(Condition.Phase.STOPPED, new IllegalStateException("and unclean"));
-    Condition last = lifecycle.present();
+    Condition last = lifecycle.current();
 
     lifecycle.stopping();
     lifecycle.ended(Condition.Phase.STOPPING, null);
 
-    assertThat(lifecycle.present()).isSameAs(last);
+    assertThat(lifecycle.current()).isSameAs(last);
     assertThat(last.phase()).isEqualTo(Condition.Phase.STOPPED);
     assertThat(last.cause()).isEqualTo(Optional.of(why));
   }

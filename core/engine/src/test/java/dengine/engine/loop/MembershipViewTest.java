@@ -143,9 +143,9 @@ final class MembershipViewTest {
     membership.watch(seen::add);
     threads.settle();
 
-    membership.founding(TWO);
+    membership.beginBootstrap(TWO);
     threads.settle();
-    membership.founded();
+    membership.finishBootstrap();
     threads.settle();
 
     assertThat(membership.effective()).isEqualTo(new Configuration(0, TWO, true));
@@ -167,9 +167,9 @@ final class MembershipViewTest {
 
     // Meanwhile the cluster has added the new disk as a member; this node has yet to receive those
     // entries.
-    membership.founding(Membership.NONE);
+    membership.beginBootstrap(Membership.NONE);
     membership.configured(new Effect.Configured(0, Membership.NONE, true));
-    membership.founded();
+    membership.finishBootstrap();
     membership.disconnectRemoved();
     assertThat(calls).containsExactly("peer 2 at ");
 
@@ -202,8 +202,8 @@ final class MembershipViewTest {
     assertThat(calls.getLast()).isEqualTo("forget 2");
   }
 
-  private MembershipView view(Membership present) {
-    Configuration configuration = new Configuration(0, present, true);
+  private MembershipView view(Membership current) {
+    Configuration configuration = new Configuration(0, current, true);
     return new MembershipView(
         1, configuration, configuration, new RecordingTransport(), threads::execute);
   }

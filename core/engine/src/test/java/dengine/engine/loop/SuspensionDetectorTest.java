@@ -12,7 +12,7 @@ class SuspensionDetectorTest {
 
   private final MachineClock clock = new MachineClock();
 
-  /// Both clocks of a machine. While it is suspended, only the wall clock goes on.
+  /// Both clocks of a machine. While it is suspended, only the wall clock advances.
   private static final class MachineClock implements Clock {
     private long nanos = 5;
     private long wall = 1_700_000_000_000L;

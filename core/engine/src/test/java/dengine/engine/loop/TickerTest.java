@@ -15,20 +15,20 @@ class TickerTest {
 
   @Test
   void aTickThatFailsIsReportedAndLaterTicksRun() {
-    OutOfMemoryError noRoom = new OutOfMemoryError("planted");
+    OutOfMemoryError outOfMemory = new OutOfMemoryError("planted");
     int[] ticks = new int[1];
     Ticker ticker =
         ticker(
             () -> {
               if (ticks[0]++ == 0) {
-                throw noRoom;
+                throw outOfMemory;
               }
             });
 
     ticker.wakeAt(execution.nanoTime() + 1);
     execution.pass(Duration.ofMillis(30));
 
-    assertThat(failures).containsExactly(noRoom);
+    assertThat(failures).containsExactly(outOfMemory);
     assertThat(ticks[0]).as("ticks").isEqualTo(2);
   }
 

@@ -41,7 +41,7 @@ final class MemoryShareTest {
       case PENDING_WRITES -> Math.max(16 * MIB, total / 8);
       case RESPONSE -> Math.max(4 * MIB, total / 16);
       case WATCH_BUFFERS -> total / 16;
-      case WATCHES -> Math.max(16 * MIB, total / 16); // and room for its 10,000 native watches
+      case WATCHES -> Math.max(16 * MIB, total / 16); // and memory for its 10,000 native watches
       case ETCD_RANGE -> Math.max(4 * MIB, total / 6); // newer than that release
       case REQUESTS -> total / 20;
       case UNAPPLIED_ENTRIES -> Math.max(4 * MIB, total / 32);

@@ -31,8 +31,8 @@ final class DataQuotaTest {
 
       failure.run();
 
-      assertThat(quota.refusal(new byte[40])).isNull();
-      assertThat(quota.refusal(new byte[41])).isInstanceOf(NodeException.QuotaExceeded.class);
+      assertThat(quota.rejectionOf(new byte[40])).isNull();
+      assertThat(quota.rejectionOf(new byte[41])).isInstanceOf(NodeException.QuotaExceeded.class);
     }
   }
 
@@ -40,8 +40,8 @@ final class DataQuotaTest {
   void theLeadersOwnLimitCounts() {
     machine.capacity = new Capacity(90, 100);
 
-    assertThat(quota.refusal(new byte[10])).isNull();
-    assertThat(quota.refusal(new byte[11]))
+    assertThat(quota.rejectionOf(new byte[10])).isNull();
+    assertThat(quota.rejectionOf(new byte[11]))
         .isInstanceOfSatisfying(
             NodeException.QuotaExceeded.class,
             full -> assertThat(full.capacity()).isEqualTo(machine.capacity));
@@ -64,11 +64,11 @@ final class DataQuotaTest {
     machine.capacity = new Capacity(50, 1000);
     quota.reported(2, new Capacity(50, 60));
 
-    assertThat(quota.refusal(new byte[10])).isNull();
-    assertThat(quota.refusal(new byte[11])).isInstanceOf(NodeException.QuotaExceeded.class);
+    assertThat(quota.rejectionOf(new byte[10])).isNull();
+    assertThat(quota.rejectionOf(new byte[11])).isInstanceOf(NodeException.QuotaExceeded.class);
 
     voters.remove(2);
-    assertThat(quota.refusal(new byte[11])).isNull();
+    assertThat(quota.rejectionOf(new byte[11])).isNull();
   }
 
   @Test
@@ -77,10 +77,10 @@ final class DataQuotaTest {
     quota.reported(2, new Capacity(50, 100));
 
     machine.capacity = new Capacity(95, 1000);
-    assertThat(quota.refusal(new byte[6])).isInstanceOf(NodeException.QuotaExceeded.class);
+    assertThat(quota.rejectionOf(new byte[6])).isInstanceOf(NodeException.QuotaExceeded.class);
 
     quota.reported(2, new Capacity(95, 200));
-    assertThat(quota.refusal(new byte[6])).isNull();
+    assertThat(quota.rejectionOf(new byte[6])).isNull();
   }
 
   @Test
@@ -88,19 +88,19 @@ final class DataQuotaTest {
     machine.capacity = new Capacity(100, 100);
     machine.growth = 0;
 
-    assertThat(quota.refusal(new byte[50])).isNull();
+    assertThat(quota.rejectionOf(new byte[50])).isNull();
   }
 
   @Test
   void passingBytesAreNoReasonToDeleteKeys() {
     machine.capacity = new Capacity(95, 100, 60);
-    assertThat(quota.refusal(new byte[10]))
+    assertThat(quota.rejectionOf(new byte[10]))
         .isInstanceOf(NodeException.Refused.class)
         .isNotInstanceOf(NodeException.QuotaExceeded.class);
 
     machine.capacity = new Capacity(50, 100);
     quota.pendingBytes().set(45);
-    assertThat(quota.refusal(new byte[10]))
+    assertThat(quota.rejectionOf(new byte[10]))
         .isInstanceOf(NodeException.Refused.class)
         .isNotInstanceOf(NodeException.QuotaExceeded.class);
   }
@@ -110,8 +110,8 @@ final class DataQuotaTest {
     machine.capacity = new Capacity(90, 1000, 60);
     quota.reported(2, new Capacity(30, 100));
 
-    assertThat(quota.refusal(new byte[60])).isNull();
-    assertThat(quota.refusal(new byte[80])).isInstanceOf(NodeException.QuotaExceeded.class);
+    assertThat(quota.rejectionOf(new byte[60])).isNull();
+    assertThat(quota.rejectionOf(new byte[80])).isInstanceOf(NodeException.QuotaExceeded.class);
   }
 
   @Test
@@ -129,7 +129,7 @@ final class DataQuotaTest {
     machine.written = 10;
     machine.growth = 10;
 
-    assertThat(quota.refusal(new byte[1])).isInstanceOf(NodeException.Refused.class);
+    assertThat(quota.rejectionOf(new byte[1])).isInstanceOf(NodeException.Refused.class);
   }
 
   @Test
@@ -139,12 +139,12 @@ final class DataQuotaTest {
     machine.written = 10;
     quota.reported(2, new Capacity(75, 100, 45));
 
-    assertThat(quota.refusal(new byte[1])).isNull();
-    assertThat(quota.refusal(new byte[1])).isNull();
-    assertThat(quota.refusal(new byte[1])).isInstanceOf(NodeException.Refused.class);
+    assertThat(quota.rejectionOf(new byte[1])).isNull();
+    assertThat(quota.rejectionOf(new byte[1])).isNull();
+    assertThat(quota.rejectionOf(new byte[1])).isInstanceOf(NodeException.Refused.class);
 
     quota.reported(2, new Capacity(30, 100));
-    assertThat(quota.refusal(new byte[1])).isNull();
+    assertThat(quota.rejectionOf(new byte[1])).isNull();
   }
 
   @Test
@@ -153,13 +153,13 @@ final class DataQuotaTest {
     quota.reported(2, new Capacity(200, 100, 170));
     quota.reported(4, new Capacity(200, 100, 170));
     machine.growth = 0;
-    assertThat(quota.refusal(new byte[10])).isNull();
+    assertThat(quota.rejectionOf(new byte[10])).isNull();
 
     machine.growth = 10;
     machine.written = 10;
-    assertThat(quota.refusal(new byte[10])).isInstanceOf(NodeException.Refused.class);
+    assertThat(quota.rejectionOf(new byte[10])).isInstanceOf(NodeException.Refused.class);
     quota.disconnected(2);
-    assertThat(quota.refusal(new byte[10])).isNull();
+    assertThat(quota.rejectionOf(new byte[10])).isNull();
   }
 
   /// A state machine that only has a size.

@@ -310,7 +310,7 @@ final class NodeRecoveryTest {
     disk.found(THREE);
     disk.append(List.of(persist(1, command(2))));
     disk.snapshots.add(point(9, 4, THREE, 0), new byte[] {9}, 0);
-    disk.snapshots.damaged = true;
+    disk.snapshots.corrupt = true;
 
     assertThatThrownBy(() -> begin(THREE)).isInstanceOf(StorageException.Corrupt.class);
     assertThat(disk.recovered().log().lastIndex()).isEqualTo(2);

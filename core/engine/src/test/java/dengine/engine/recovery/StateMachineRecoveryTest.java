@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// When a state machine's own state is kept, rebuilt or refused.
+/// When a state machine's own state is kept, rebuilt or rejected.
 final class StateMachineRecoveryTest {
 
   private static final Membership THREE = Membership.of(1, 2, 3);
@@ -187,7 +187,7 @@ final class StateMachineRecoveryTest {
     disk.found(THREE);
     disk.append(List.of(persist(1, command(2))));
     disk.snapshots.add(point(2, 1, THREE, 0), new byte[] {9}, 0);
-    disk.snapshots.damaged = true;
+    disk.snapshots.corrupt = true;
     machine.applied = 5;
 
     assertThatThrownBy(() -> begin(THREE)).isInstanceOf(StorageException.Corrupt.class);

@@ -84,7 +84,7 @@ public class InterleavedSnapshotTakerTest {
     }
   }
 
-  /// A state machine that answers with views on threads of its own, and an event loop that records
+  /// A state machine that returns views on threads of its own, and an event loop that records
   /// events.
   private static final class Bench implements EventQueue {
     private final ModelThreads carrier = new ModelThreads();
@@ -112,7 +112,7 @@ public class InterleavedSnapshotTakerTest {
     }
 
     void start() {
-      taker.start(answer -> carrier.execute(() -> giveView(answer)));
+      taker.start(callback -> carrier.execute(() -> giveView(callback)));
     }
 
     void apply(long index) {
@@ -126,11 +126,11 @@ public class InterleavedSnapshotTakerTest {
           demand.handle((result, failure) -> ends.incrementAndGet());
     }
 
-    private void giveView(Consumer<Applier.ViewResult> answer) {
+    private void giveView(Consumer<Applier.ViewResult> callback) {
       openViews.incrementAndGet();
       SnapshotPoint point =
           new SnapshotPoint(new Position(appliedIndex, 1), 0, Membership.of(1), 0);
-      answer.accept(
+      callback.accept(
           new Applier.ViewResult.Taken(
               Optional.of(point),
               Optional.of(new OneByte()),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves the event loop, which starts a transfer, and the network, which
-/// delivers its pieces, with the worker that writes them.
+/// delivers its chunks, with the worker that writes them.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
 @Tag("slow")
 public class InterleavedSnapshotTransfersTest {
@@ -45,7 +45,7 @@ public class InterleavedSnapshotTransfersTest {
         });
   }
 
-  /// A node that receives two bytes, in two pieces, from a network that answers on a thread of its
+  /// A node that receives two bytes, in two chunks, from a network that responds on a thread of its
   /// own.
   private static final class Bench implements Transport, EventQueue {
     private static final SnapshotPoint POINT =

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /// Transfers that are interrupted, and how they resume.
 final class InterruptedTransferTest extends TransferHosts {
 
-  private static final Class<Message.Transfer.Piece> PIECES = Message.Transfer.Piece.class;
+  private static final Class<Message.Transfer.Piece> CHUNKS = Message.Transfer.Piece.class;
 
   @Test
   void anInterruptedTransferResumesWhereItStopped() {
@@ -19,13 +19,13 @@ final class InterruptedTransferTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) ->
-            message instanceof Message.Transfer.Piece && said(1, PIECES).size() > 9;
+            message instanceof Message.Transfer.Piece && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     pass(Duration.ofSeconds(60));
     assertThat(host(2).events.heard).containsExactly(new Event.FetchFailed(new Position(50, 1)));
     assertThat(host(1).heard(Event.SnapshotSent.class)).hasSize(1);
     long there = host(2).store.partBytes();
-    int before = said(1, PIECES).size();
+    int before = said(1, CHUNKS).size();
 
     loses = (unused, ignored) -> false;
     host(2).restart();
@@ -33,7 +33,7 @@ final class InterruptedTransferTest extends TransferHosts {
     settle();
 
     assertThat(there).isEqualTo(90);
-    assertThat(said(1, PIECES).size() - before).as("what was missing").isEqualTo(11);
+    assertThat(said(1, CHUNKS).size() - before).as("what was missing").isEqualTo(11);
     assertThat(host(2).heard(Event.SnapshotFetched.class)).hasSize(1);
     assertThat(host(2).counters.resumed.sum()).isEqualTo(1);
   }
@@ -44,17 +44,17 @@ final class InterruptedTransferTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) ->
-            message instanceof Message.Transfer.Piece && said(1, PIECES).size() > 9;
+            message instanceof Message.Transfer.Piece && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     settle();
-    int before = said(1, PIECES).size();
+    int before = said(1, CHUNKS).size();
     loses = (unused, ignored) -> false;
 
     host(2).restart();
     pass(OPTIONS.pieceTimeout().plusMillis(20));
 
     assertThat(host(2).heard(Event.SnapshotFetched.class)).hasSize(1);
-    assertThat(said(1, PIECES).size() - before).as("what was missing").isEqualTo(11);
+    assertThat(said(1, CHUNKS).size() - before).as("what was missing").isEqualTo(11);
     assertThat(host(1).heard(Event.SnapshotSent.class)).hasSize(1);
   }
 
@@ -64,7 +64,7 @@ final class InterruptedTransferTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) ->
-            message instanceof Message.Transfer.Piece && said(1, PIECES).size() > 9;
+            message instanceof Message.Transfer.Piece && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     pass(Duration.ofSeconds(60));
     host(1).has(60, 200);
@@ -84,7 +84,7 @@ final class InterruptedTransferTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) ->
-            message instanceof Message.Transfer.Piece && said(1, PIECES).size() > 9;
+            message instanceof Message.Transfer.Piece && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     pass(Duration.ofSeconds(60));
     host(1).has(60, 200);
@@ -104,7 +104,7 @@ final class InterruptedTransferTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) ->
-            message instanceof Message.Transfer.Piece && said(1, PIECES).size() > 9;
+            message instanceof Message.Transfer.Piece && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     settle();
 
@@ -122,7 +122,7 @@ final class InterruptedTransferTest extends TransferHosts {
     host(1).has(50, 200);
     host(3).has(50, 200);
     host(2);
-    loses = (from, message) -> from == 1 && said(1, PIECES).size() > 9;
+    loses = (from, message) -> from == 1 && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     settle();
 
@@ -130,7 +130,7 @@ final class InterruptedTransferTest extends TransferHosts {
     settle();
 
     assertThat(host(2).heard(Event.SnapshotFetched.class)).hasSize(1);
-    assertThat(said(3, PIECES)).hasSize(11);
+    assertThat(said(3, CHUNKS)).hasSize(11);
     assertThat(host(3).counters.sent.sum()).isEqualTo(1);
   }
 }

@@ -69,7 +69,7 @@ final class SnapshotTakerTest {
     assertThat(asked).isEmpty();
     taker.applied(10, 0);
     threads.settle();
-    answer(10);
+    giveView(10);
 
     assertThat(indexes()).containsExactly(10L);
     assertThat(events.heard).containsExactly(new Event.SnapshotTaken(point(10), 3));
@@ -106,7 +106,7 @@ final class SnapshotTakerTest {
     threads.settle();
     asked.remove().accept(taken(1, outdated));
     threads.settle();
-    answer(2);
+    giveView(2);
     CompletableFuture<Snapshot> second = taker.request();
     for (threads.settle(); !asked.isEmpty(); threads.settle()) {
       asked.remove().accept(taken(3, outdated));
@@ -121,12 +121,12 @@ final class SnapshotTakerTest {
   @Test
   void aSnapshotThatCannotFitIsNotStarted() {
     SnapshotTaker taker = start(SnapshotPolicy.onDemand());
-    store.room = 99;
+    store.freeBytes = 99;
     minBytes = 100;
 
     CompletableFuture<Snapshot> requested = taker.request();
     threads.settle();
-    answer(1);
+    giveView(1);
 
     assertThat(requested.exceptionNow()).isInstanceOf(StorageException.DiskFull.class);
     assertThat(store.writes).hasValue(0);
@@ -162,7 +162,7 @@ final class SnapshotTakerTest {
     SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
     taker.applied(10, 0);
     threads.settle();
-    answer(12);
+    giveView(12);
 
     taker.applied(21, 0);
     threads.settle();
@@ -194,7 +194,7 @@ final class SnapshotTakerTest {
     assertThat(asked).as("nothing has changed").isEmpty();
     taker.applied(1, 1);
     threads.settle();
-    answer(1);
+    giveView(1);
     taker.applied(2, 2);
     threads.pass(Duration.ofMinutes(59));
     assertThat(asked).as("it is young").isEmpty();
@@ -224,7 +224,7 @@ final class SnapshotTakerTest {
     CompletableFuture<Snapshot> one = taker.request();
     CompletableFuture<Snapshot> other = taker.request();
     threads.settle();
-    answer(7);
+    giveView(7);
 
     assertThat(one).isCompletedWithValue(store.latest().orElseThrow());
     assertThat(other).isCompletedWithValue(store.latest().orElseThrow());
@@ -238,8 +238,8 @@ final class SnapshotTakerTest {
     threads.settle();
 
     CompletableFuture<Snapshot> second = taker.request();
-    answer(7);
-    answer(8);
+    giveView(7);
+    giveView(8);
 
     assertThat(first.join().point()).isEqualTo(point(7));
     assertThat(second.join().point()).isEqualTo(point(8));
@@ -250,11 +250,11 @@ final class SnapshotTakerTest {
     Snapshot there = store.add(point(7), new byte[3], 0);
     SnapshotTaker taker = start(SnapshotPolicy.onDemand());
 
-    CompletableFuture<Snapshot> answer = taker.request();
+    CompletableFuture<Snapshot> future = taker.request();
     threads.settle();
-    answer(7);
+    giveView(7);
 
-    assertThat(answer).isCompletedWithValue(there);
+    assertThat(future).isCompletedWithValue(there);
     assertThat(store.writes.get()).isZero();
     assertThat(openViews).isZero();
   }
@@ -262,22 +262,22 @@ final class SnapshotTakerTest {
   @Test
   void aFullDiskStopsNothingAndIsRetriedWithBackoff() {
     SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
-    store.room = 0;
+    store.freeBytes = 0;
     taker.applied(10, 0);
     threads.settle();
-    answer(10);
+    giveView(10);
     assertThat(counters.failed.sum()).isEqualTo(1);
 
     taker.applied(11, 0);
     threads.pass(Duration.ofMillis(999));
     assertThat(asked).isEmpty();
     threads.pass(Duration.ofMillis(1));
-    answer(11);
+    giveView(11);
     threads.pass(Duration.ofMillis(1999));
     assertThat(asked).as("twice as long").isEmpty();
     threads.pass(Duration.ofMillis(1));
-    store.room = Long.MAX_VALUE;
-    answer(11);
+    store.freeBytes = Long.MAX_VALUE;
+    giveView(11);
 
     assertThat(indexes()).containsExactly(11L);
     assertThat(counters.failed.sum()).isEqualTo(2);
@@ -294,7 +294,7 @@ final class SnapshotTakerTest {
     store.add(point(30), new byte[1], threads.wallMillis());
     store.add(point(40), new byte[1], threads.wallMillis());
 
-    answer(10);
+    giveView(10);
     assertThat(indexes()).as("two are yet to be installed").contains(20L, 30L, 40L);
     taker.applied(20, 0);
     taker.installed();
@@ -310,13 +310,13 @@ final class SnapshotTakerTest {
   @Test
   void aRequestFailsWithTheReasonWhyThereIsNoSnapshot() {
     SnapshotTaker taker = start(SnapshotPolicy.onDemand());
-    store.room = 0;
+    store.freeBytes = 0;
 
-    CompletableFuture<Snapshot> answer = taker.request();
+    CompletableFuture<Snapshot> future = taker.request();
     threads.settle();
-    answer(7);
+    giveView(7);
 
-    assertThatThrownBy(answer::join).hasMessageContaining("no space left");
+    assertThatThrownBy(future::join).hasMessageContaining("no space left");
   }
 
   @Test
@@ -327,7 +327,7 @@ final class SnapshotTakerTest {
 
     asked.remove().accept(new Applier.ViewResult.Failed(new IllegalStateException("not now")));
     threads.pass(Duration.ofSeconds(1));
-    answer(10);
+    giveView(10);
 
     assertThat(indexes()).containsExactly(10L);
   }
@@ -347,7 +347,7 @@ final class SnapshotTakerTest {
     threads.pass(Duration.ofHours(1));
 
     assertThat(asked).isEmpty();
-    CompletableFuture<Snapshot> answer = taker.request();
+    CompletableFuture<Snapshot> future = taker.request();
     threads.settle();
     asked
         .remove()
@@ -355,7 +355,7 @@ final class SnapshotTakerTest {
             new Applier.ViewResult.Taken(
                 Optional.of(point(10)), Optional.empty(), false, bytes -> 1, 0));
     threads.settle();
-    assertThatThrownBy(answer::join).hasMessageContaining("does not support snapshots");
+    assertThatThrownBy(future::join).hasMessageContaining("does not support snapshots");
   }
 
   @Test
@@ -381,7 +381,7 @@ final class SnapshotTakerTest {
     for (long index = 1; index <= 5; index++) {
       CompletableFuture<Snapshot> taken = taker.request();
       threads.settle();
-      answer(index);
+      giveView(index);
       assertThat(taken).isCompleted();
     }
 
@@ -396,7 +396,7 @@ final class SnapshotTakerTest {
     CompletableFuture<Snapshot> waiting = taker.request();
 
     taker.close();
-    answer(7);
+    giveView(7);
     CompletableFuture<Snapshot> late = taker.request();
 
     for (CompletableFuture<Snapshot> demand : List.of(served, waiting, late)) {
@@ -430,7 +430,7 @@ final class SnapshotTakerTest {
     SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
     taker.applied(10, 0);
     threads.settle();
-    answer(10);
+    giveView(10);
 
     unreadable.add(point(9).position());
     unreadable.suspect(point(10).position());
@@ -439,7 +439,7 @@ final class SnapshotTakerTest {
     store.rotten = true;
     unreadable.suspect(point(10).position());
     threads.settle();
-    answer(10);
+    giveView(10);
     threads.pass(Duration.ofMinutes(1));
 
     assertThat(store.writes.get()).isEqualTo(2);
@@ -452,10 +452,10 @@ final class SnapshotTakerTest {
     SnapshotTaker taker = start(new SnapshotPolicy.Entries(10));
     taker.applied(10, 0);
     threads.settle();
-    taker.applied(20, 0); // the clock stands still: with time it would wait for ever
+    taker.applied(20, 0); // the clock stands still: with time it would wait forever
     asked.remove().accept(taken(10, SnapshotTakerTest::muchInTwoSteps));
     threads.settle();
-    answer(20);
+    giveView(20);
     assertThat(indexes()).containsExactly(10L, 20L);
   }
 
@@ -481,7 +481,7 @@ final class SnapshotTakerTest {
     SnapshotTaker taker = start(SnapshotPolicy.onDemand());
     CompletableFuture<Snapshot> requested = taker.request();
     threads.settle();
-    answer(1);
+    giveView(1);
     assertThat(requested).isCompleted();
 
     CompletableFuture<Snapshot> throttled = taker.requestThrottled();
@@ -505,8 +505,8 @@ final class SnapshotTakerTest {
         new SnapshotContext(1, store, unused -> {}, options, threads, events, counters, unreadable);
     SnapshotTaker taker = new SnapshotTaker("snapshot", node, threads);
     taker.start(
-        answer -> {
-          asked.add(answer);
+        callback -> {
+          asked.add(callback);
           askedInAll++;
         });
     threads.settle();
@@ -518,7 +518,7 @@ final class SnapshotTakerTest {
     void to(OutputStream out) throws IOException;
   }
 
-  private void answer(long index) {
+  private void giveView(long index) {
     asked.remove().accept(taken(index, out -> out.write(new byte[(int) index])));
     threads.settle();
   }

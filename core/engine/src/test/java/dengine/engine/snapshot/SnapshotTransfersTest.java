@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// Transfers of snapshots from node 1 to other nodes, with lost messages, full disks and damaged
+/// Transfers of snapshots from node 1 to other nodes, with lost messages, full disks and corrupt
 /// files.
 final class SnapshotTransfersTest extends TransferHosts {
 
   private static final Class<Message.Transfer.Ask> ASK = Message.Transfer.Ask.class;
-  private static final Class<Message.Transfer.Piece> PIECES = Message.Transfer.Piece.class;
+  private static final Class<Message.Transfer.Piece> CHUNKS = Message.Transfer.Piece.class;
   private static final Class<Message.Transfer.End> END = Message.Transfer.End.class;
   private static final Class<Message.OfferSnapshot> OFFER = Message.OfferSnapshot.class;
 
@@ -103,13 +103,13 @@ final class SnapshotTransfersTest extends TransferHosts {
     host(3).has(60, 100);
     host(4).has(40, 100);
     host(2);
-    loses = (from, message) -> from == 1 && said(1, PIECES).size() > 9;
+    loses = (from, message) -> from == 1 && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     settle();
 
     host(4).sendTo(2, 8);
     settle();
-    assertThat(said(4, PIECES)).isEmpty();
+    assertThat(said(4, CHUNKS)).isEmpty();
     host(3).sendTo(2, 9);
     settle();
 
@@ -120,7 +120,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   @Test
   void aReceiverWithoutRoomRefusesAndIsRetriedWithBackoff() {
     host(1).has(50, 30);
-    host(2).store.room = 20;
+    host(2).store.freeBytes = 20;
 
     host(1).sendTo(2, 1);
     settle();
@@ -135,7 +135,7 @@ final class SnapshotTransfersTest extends TransferHosts {
     host(1).sendTo(2, 3);
     pass(Duration.ofMillis(180));
     assertThat(said(1, OFFER)).hasSize(2);
-    host(2).store.room = 30;
+    host(2).store.freeBytes = 30;
     pass(Duration.ofMillis(40));
 
     assertThat(said(1, OFFER)).hasSize(3);
@@ -149,7 +149,7 @@ final class SnapshotTransfersTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) -> {
-          host(2).store.room = said(1, PIECES).size() > 5 ? 0 : Long.MAX_VALUE;
+          host(2).store.freeBytes = said(1, CHUNKS).size() > 5 ? 0 : Long.MAX_VALUE;
           return false;
         };
 
@@ -166,7 +166,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   void aSnapshotThatArrivesDamagedIsTransferredAgain() {
     host(1).has(50, 100);
     host(2);
-    changes = message -> message instanceof Message.Transfer.Piece piece ? zeros(piece) : message;
+    changes = message -> message instanceof Message.Transfer.Piece chunk ? zeros(chunk) : message;
 
     host(1).sendTo(2, 7);
     settle();
@@ -183,7 +183,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   void aSenderThatCannotReadItsSnapshotSaysSo() {
     host(1).has(50, 100);
     host(2);
-    host(1).store.damaged = true;
+    host(1).store.corrupt = true;
 
     host(1).sendTo(2, 7);
     settle();
@@ -197,7 +197,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   void aSenderVerifiesItsOwnFileWhenASnapshotArrivesDamaged() {
     host(1).has(50, 100);
     host(2);
-    changes = message -> message instanceof Message.Transfer.Piece piece ? zeros(piece) : message;
+    changes = message -> message instanceof Message.Transfer.Piece chunk ? zeros(chunk) : message;
 
     host(1).sendTo(2, 7);
     settle();
@@ -216,7 +216,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   void aPartlySentSnapshotIsReplacedByANewerOneIfItIsUnreadable() {
     host(1).has(50, 100);
     host(2);
-    changes = message -> message instanceof Message.Transfer.Piece piece ? zeros(piece) : message;
+    changes = message -> message instanceof Message.Transfer.Piece chunk ? zeros(chunk) : message;
     host(1).sendTo(2, 7);
     settle();
     host(1).has(60, 100);
@@ -229,9 +229,9 @@ final class SnapshotTransfersTest extends TransferHosts {
     assertThat(host(2).events.heard).contains(new Event.SnapshotFetched(point(60)));
   }
 
-  private static Message zeros(Message.Transfer.Piece piece) {
+  private static Message zeros(Message.Transfer.Piece chunk) {
     return new Message.Transfer.Piece(
-        piece.term(), piece.position(), piece.fingerprint(), piece.offset(), new byte[PIECE]);
+        chunk.term(), chunk.position(), chunk.fingerprint(), chunk.offset(), new byte[CHUNK]);
   }
 
   @Test
@@ -244,7 +244,7 @@ final class SnapshotTransfersTest extends TransferHosts {
             0,
             OPTIONS.writeBytesPerSecond(),
             0,
-            PIECE,
+            CHUNK,
             4,
             2,
             OPTIONS.pieceTimeout(),
@@ -290,7 +290,7 @@ final class SnapshotTransfersTest extends TransferHosts {
     host(1).has(50, 100);
     host(2);
 
-    host(1).transfers.received(2, new Message.Transfer.Ask(1, 7, new Position(50, 1), 0, 0, PIECE));
+    host(1).transfers.received(2, new Message.Transfer.Ask(1, 7, new Position(50, 1), 0, 0, CHUNK));
     settle();
 
     assertThat(said(1, END)).hasSize(1);
@@ -313,7 +313,7 @@ final class SnapshotTransfersTest extends TransferHosts {
     }
     settle();
 
-    assertThat(said(1, PIECES)).isEmpty();
+    assertThat(said(1, CHUNKS)).isEmpty();
     assertThat(host(1).transfers.inProgress()).hasSize(1);
   }
 
@@ -339,7 +339,7 @@ final class SnapshotTransfersTest extends TransferHosts {
     host(2);
     loses =
         (unused, message) ->
-            message instanceof Message.Transfer.Piece && said(1, PIECES).size() > 9;
+            message instanceof Message.Transfer.Piece && said(1, CHUNKS).size() > 9;
     host(1).sendTo(2, 7);
     settle();
 

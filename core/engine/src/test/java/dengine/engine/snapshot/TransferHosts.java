@@ -28,10 +28,10 @@ import java.util.function.UnaryOperator;
 /// each offer as a core would.
 class TransferHosts {
 
-  static final int PIECE = 10;
+  static final int CHUNK = 10;
   static final SnapshotOptions OPTIONS =
       SnapshotOptions.DEFAULT
-          .withTransfer(0, PIECE, 4)
+          .withTransfer(0, CHUNK, 4)
           .withTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(10));
 
   final SteppedExecution threads = new SteppedExecution();
@@ -44,7 +44,7 @@ class TransferHosts {
   /// Changes a message in transit.
   UnaryOperator<Message> changes = message -> message;
 
-  private final Queue<Runnable> underWay = new ArrayDeque<>();
+  private final Queue<Runnable> inFlight = new ArrayDeque<>();
 
   record Said(int from, int to, Message message) {}
 
@@ -117,7 +117,7 @@ class TransferHosts {
   /// Runs all tasks and delivers all messages that are due now.
   void settle() {
     threads.settle();
-    for (Runnable next = underWay.poll(); next != null; next = underWay.poll()) {
+    for (Runnable next = inFlight.poll(); next != null; next = inFlight.poll()) {
       next.run();
       threads.settle();
     }
@@ -167,7 +167,7 @@ class TransferHosts {
     public void send(int to, Message message) {
       said.add(new Said(self, to, message));
       if (!loses.test(self, message)) {
-        underWay.add(() -> deliver(self, to, changes.apply(message)));
+        inFlight.add(() -> deliver(self, to, changes.apply(message)));
       }
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.engine.snapshot.TransferWindow.PieceRequest;
 import org.junit.jupiter.api.Test;
 
-/// Which pieces a receiver requests, and which it requests again.
+/// Which chunks a receiver requests, and which it requests again.
 final class TransferWindowTest {
 
   @Test

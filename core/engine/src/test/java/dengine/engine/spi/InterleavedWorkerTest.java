@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A model checker interleaves a worker with threads that wake it and one that closes it. In the
-/// checker every parked thread wakes by itself, so only [WorkerTest] finds a lost wake.
+/// checker every parked thread wakes spuriously, so only [WorkerTest] finds a lost wake.
 @SuppressWarnings("missing-explicit-ctor") // public because the model checker asks for it
 @Tag("slow")
 public class InterleavedWorkerTest {

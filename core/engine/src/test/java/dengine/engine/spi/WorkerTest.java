@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Parking and waking with real threads. In the model checker every parked thread wakes by itself,
+/// Parking and waking with real threads. In the model checker every parked thread wakes spuriously,
 /// so only this test hangs when a wake is lost.
 @Tag("slow")
 final class WorkerTest {

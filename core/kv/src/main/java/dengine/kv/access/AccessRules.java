@@ -302,7 +302,7 @@ public final class AccessRules {
   public AccessRules withAccount(Account account) {
     existing(account.name());
     checkCount("roles of " + account.name(), account.roles().size(), MAX_PARTS);
-    return with(tokenKey, put(accounts, account.name(), account)).orRefuseLockout();
+    return with(tokenKey, put(accounts, account.name(), account)).orRejectLockout();
   }
 
   /// Returns a copy with a new secret for signing tokens.
@@ -315,7 +315,7 @@ public final class AccessRules {
     existing(name);
     SortedMap<String, Account> fewer = new TreeMap<>(accounts);
     fewer.remove(name);
-    return with(tokenKey, fewer).orRefuseLockout();
+    return with(tokenKey, fewer).orRejectLockout();
   }
 
   /// Returns a copy with a role granted to a user.
@@ -379,7 +379,7 @@ public final class AccessRules {
   }
 
   /// @throws InvalidRequestException if nobody could change anything any more
-  private AccessRules orRefuseLockout() {
+  private AccessRules orRejectLockout() {
     return enabled ? withEnabled(true) : this;
   }
 
@@ -421,9 +421,9 @@ public final class AccessRules {
     }
   }
 
-  private static void checkCount(String what, int count, int most) {
-    if (count > most) {
-      throw new InvalidRequestException(what, count, "0 to " + most);
+  private static void checkCount(String what, int count, int max) {
+    if (count > max) {
+      throw new InvalidRequestException(what, count, "0 to " + max);
     }
   }
 

@@ -30,7 +30,7 @@ public interface CallerAware {
   AccessRules rules();
 
   /// Whether the node has applied the rules that it knew before its last restart. Until then it
-  /// must refuse all callers.
+  /// must reject all callers.
   boolean hasCaughtUp();
 
   /// Whether the node is the leader but has not yet applied the entries that earlier leaders

@@ -89,7 +89,7 @@ public final class RulesCodec {
 
   /// Reads what [#encode] has written.
   ///
-  /// @throws IllegalArgumentException if these bytes are no rules
+  /// @throws IllegalArgumentException if these bytes are not valid rules
   public static AccessRules decode(byte[] encoded) {
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded))) {
       int version = in.readUnsignedByte();
@@ -166,10 +166,10 @@ public final class RulesCodec {
     return new Account(name, generation, roles, password);
   }
 
-  private static int count(DataInputStream in, int most) throws IOException {
+  private static int count(DataInputStream in, int max) throws IOException {
     int count = in.readUnsignedShort();
-    if (count > most) {
-      throw new IOException("a count of " + count + ", permitted: 0 to " + most);
+    if (count > max) {
+      throw new IOException("a count of " + count + ", permitted: 0 to " + max);
     }
     return count;
   }
@@ -179,9 +179,9 @@ public final class RulesCodec {
     out.write(bytes);
   }
 
-  private static byte[] readBytes(DataInputStream in, int most) throws IOException {
+  private static byte[] readBytes(DataInputStream in, int max) throws IOException {
     int length = in.readUnsignedShort();
-    if (length > most || length > in.available()) {
+    if (length > max || length > in.available()) {
       throw new IOException(length + " bytes declared, which is not a valid length");
     }
     return in.readNBytes(length);

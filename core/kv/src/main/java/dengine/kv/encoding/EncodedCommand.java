@@ -172,7 +172,8 @@ public final class EncodedCommand {
         + end;
   }
 
-  /// The result of an entry whose bytes are no command: the client gets it instead of a revision.
+  /// The result of an entry whose bytes are not a command: the client gets it instead of a
+  /// revision.
   ///
   /// @param fault what [#parse] returned
   public static InvalidRequestException malformed(long revision, String fault) {

@@ -62,7 +62,7 @@ public final class LeaseTable {
 
     private static final byte[] NONE = {};
 
-    /// A lease that is no client's session.
+    /// A lease that is not a client's session.
     public Stored(long id, long ttl, long deadline) {
       this(id, ttl, deadline, NONE);
     }
@@ -240,10 +240,10 @@ public final class LeaseTable {
 
   /// Removes expired leases, the earliest deadline first.
   ///
-  /// @param most number of keys after which no further lease ends; one may end in any case
-  public void expire(long time, int most, Keys store) {
+  /// @param maxKeys number of keys after which no further lease ends; one may end in any case
+  public void expire(long time, int maxKeys, Keys store) {
     int removed = 0;
-    while (removed < most && earliest() <= time) {
+    while (removed < maxKeys && earliest() <= time) {
       Lease first = order.first();
       removed += 1 + end(first, true, store);
     }
@@ -318,7 +318,7 @@ public final class LeaseTable {
     return deduplicator;
   }
 
-  /// The most bytes by which a write enlarges its session. Any thread.
+  /// The maximum number of bytes by which a write enlarges its session. Any thread.
   public long growthOfSession(long id, long unacknowledged) {
     Lease lease = leases.get(id);
     if (lease == null) {

@@ -147,7 +147,7 @@ public final class MvccState {
     return read(key, null, (unused, slab, at) -> RecordLayout.entry(slab, at, true));
   }
 
-  /// Reads a range of keys at the present revision or at a past one.
+  /// Reads a range of keys at the current revision or at a past one.
   public RangeResult collect(RangeCollector collector, VersionHistory history) {
     RangeQuery query = collector.query();
     boolean isOneKey =

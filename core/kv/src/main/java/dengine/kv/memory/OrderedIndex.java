@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 /// For the writer thread; any thread may read the tree that [#publish] returned.
 final class OrderedIndex {
 
-  /// Most slots in a leaf, most children of a branch.
+  /// The maximum number of slots in a leaf, and of children of a branch.
   private static final int CAPACITY = 64;
 
   /// A node smaller than this is merged with a neighbour, if both together are not above [#MERGED]:
-  /// that leaves some room, so that the next insertion does not split it again.
+  /// that leaves some free space, so that the next insertion does not split it again.
   private static final int SMALL = CAPACITY / 4;
 
   private static final int MERGED = CAPACITY * 3 / 4;
@@ -57,8 +57,8 @@ final class OrderedIndex {
     return root;
   }
 
-  /// The tree as the batch under way has left it. Only valid until the next change.
-  Node present() {
+  /// The tree as the current batch has left it. Only valid until the next change.
+  Node current() {
     return root;
   }
 

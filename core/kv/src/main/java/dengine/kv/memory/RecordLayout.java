@@ -223,7 +223,7 @@ public final class RecordLayout {
   ///
   /// @param end of the range, exclusive; null if it has none
   /// @param values whether entries need their values
-  /// @return whether to go on with the next record
+  /// @return whether to continue with the next record
   static boolean visit(
       byte[] slab,
       int at,

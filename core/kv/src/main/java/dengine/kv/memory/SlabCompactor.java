@@ -35,14 +35,14 @@ final class SlabCompactor {
   private final VersionedRecords records;
   private @Nullable Slab victim;
 
-  /// Offset in the victim where scanning goes on.
+  /// Offset in the victim where scanning resumes.
   private int at;
 
   SlabCompactor(VersionedRecords records) {
     this.records = records;
   }
 
-  /// Does a piece of work after a batch.
+  /// Does an increment of work after a batch.
   ///
   /// @param written bytes that the batch wrote
   /// @param indexBytes the memory that the store uses outside of the slabs

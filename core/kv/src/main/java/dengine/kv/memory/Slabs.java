@@ -31,8 +31,8 @@ public final class Slabs {
   /// space.
   public static final int LARGE_RECORD_BYTES = 1 << 18;
 
-  /// Most slabs that [#reclaim] frees in one call, besides twice as many as were emptied since the
-  /// last one: after a long view a great many may be waiting.
+  /// The maximum number of slabs that [#reclaim] frees in one call, besides twice as many as were
+  /// emptied since the last one: after a long view a great many may be waiting.
   static final int MAX_FREED = 256;
 
   private static final int OFFSET_BITS = 20;
@@ -82,11 +82,11 @@ public final class Slabs {
       this.tag = tag;
     }
 
-    private boolean hasRoom(int size) {
+    private boolean hasSpace(int size) {
       return bytes.length - end >= size;
     }
 
-    /// Takes room for a record.
+    /// Reserves space for a record.
     ///
     /// @return its offset
     int take(int size) {
@@ -106,7 +106,7 @@ public final class Slabs {
   private @Nullable RegionArrays loading;
 
   Slabs() {
-    // Has no room: the first record opens a real one.
+    // Has no free space: the first record opens a real one.
     open = new Slab(new byte[0], 0);
   }
 
@@ -126,15 +126,15 @@ public final class Slabs {
     return (slab.tag << OFFSET_BITS) | (offset >>> UNIT_SHIFT);
   }
 
-  /// The slab to write a record of this size to; the caller must [Slab#take] the room.
-  Slab withRoom(int size) {
+  /// The slab to write a record of this size to; the caller must [Slab#take] the space.
+  Slab withSpace(int size) {
     liveBytes += size;
     if (size > LARGE_RECORD_BYTES) {
       Slab own = add(new byte[size]);
       own.sealed = true;
       return own;
     }
-    if (!open.hasRoom(size)) {
+    if (!open.hasSpace(size)) {
       seal(open);
       open = add(loading == null ? new byte[SLAB_BYTES] : loading.allocate(SLAB_BYTES, allBytes));
     }
@@ -162,12 +162,12 @@ public final class Slabs {
   /// @param published newest revision of readers: they need no superseded record from there on
   /// @param oldestRead oldest revision that a reader works at
   void reclaim(long published, long oldestRead) {
-    int most = MAX_FREED + 2 * emptied.size();
+    int remaining = MAX_FREED + 2 * emptied.size();
     for (Slab slab = emptied.poll(); slab != null; slab = emptied.poll()) {
       retired.add(new Retired(slab, published));
       retiredBytes += slab.bytes.length;
     }
-    while (most-- > 0 && !retired.isEmpty() && retired.peek().since() <= oldestRead) {
+    while (remaining-- > 0 && !retired.isEmpty() && retired.peek().since() <= oldestRead) {
       free(retired.remove().slab());
     }
   }

@@ -150,8 +150,8 @@ final class StoreWriter implements CommandInterpreter.Records {
         + leases.bytes();
   }
 
-  /// Compacts slabs, and frees records and tombstones that no reader needs: a piece of work whose
-  /// size the batch's bounds.
+  /// Compacts slabs, and frees records and tombstones that no reader needs. The amount of work is
+  /// bounded by the size of the batch.
   ///
   /// @param revision published just now
   /// @param entries size of the batch
@@ -160,8 +160,8 @@ final class StoreWriter implements CommandInterpreter.Records {
     compactor.compact(written, indexBytes());
     if (!tombstones.isEmpty() || records.slabs.hasDead()) {
       long oldestRead = pins.oldest(revision);
-      int most = PURGED_PER_ENTRY * (entries + removed) + PURGED_PER_BATCH;
-      while (most-- > 0 && !tombstones.isEmpty() && tombstones.peek().mod() <= oldestRead) {
+      int remaining = PURGED_PER_ENTRY * (entries + removed) + PURGED_PER_BATCH;
+      while (remaining-- > 0 && !tombstones.isEmpty() && tombstones.peek().mod() <= oldestRead) {
         purge(tombstones.remove());
       }
       records.slabs.reclaim(revision, oldestRead);
@@ -201,7 +201,7 @@ final class StoreWriter implements CommandInterpreter.Records {
   public void visit(KeyRange keys, boolean values, long time, RecordVisitor visitor) {
     byte[] end = keys.to().map(Bytes::unsafeArray).orElse(null);
     orderedIndex
-        .present()
+        .current()
         .visit(
             records,
             RangeCollector.from(keys).unsafeArray(),

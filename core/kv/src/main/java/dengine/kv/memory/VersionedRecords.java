@@ -90,7 +90,7 @@ final class VersionedRecords {
         tombstone
             ? RecordLayout.size(command.keyLength, 0, false)
             : RecordLayout.size(command.keyLength, command.valueLength, command.deadline != 0);
-    Slab slab = slabs.withRoom(size);
+    Slab slab = slabs.withSpace(size);
     int at = slab.take(size);
     RecordLayout.writeRevisions(slab.bytes, at, mod, previous, create, version);
     RecordLayout.writeContent(slab.bytes, at, slot, tombstone, command);
@@ -100,7 +100,7 @@ final class VersionedRecords {
 
   /// Copies the newest record of a key to another slab, so that its own can be freed.
   void relocate(Slab from, int at, int size) {
-    Slab to = slabs.withRoom(size);
+    Slab to = slabs.withSpace(size);
     int copy = to.take(size);
     System.arraycopy(from.bytes, at, to.bytes, copy, size);
     slots.set(RecordLayout.slot(from.bytes, at), Slabs.address(to, copy));

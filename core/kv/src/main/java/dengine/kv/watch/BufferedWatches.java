@@ -95,7 +95,7 @@ final class BufferedWatches {
       WatchEvent event =
           watcher.isSynced()
               ? change.as(watcher.withPrevious ? withPrevious : plain)
-              : unread.ofThePast(change, watcher.withPrevious, dispatcher.repairedAt());
+              : unread.historicalEvent(change, watcher.withPrevious, dispatcher.repairedAt());
       watcher.blocked = true;
       if (!watcher.watch.offer(event)) {
         noteFull(watcher, change);
@@ -167,7 +167,8 @@ final class BufferedWatches {
       }
       long now = clock.nanoTime();
       if (now - watcher.readAt >= PATIENCE_NANOS) {
-        // The buffer reports room only when it is half empty, which may take a slow reader longer.
+        // The buffer reports free capacity only when it is half empty, which may take a slow reader
+        // longer.
         long waiting = watcher.watch.waitingBytes();
         if (waiting >= watcher.unreadBytes) {
           endOverflown(watcher);

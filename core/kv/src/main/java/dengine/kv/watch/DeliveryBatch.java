@@ -27,7 +27,7 @@ final class DeliveryBatch {
 
   private final WatcherIndex watchers;
   private final WatchDispatcher.Group group;
-  private final PastChanges past;
+  private final PastChanges pastChanges;
   private final List<Watcher> concerned = new ArrayList<>();
   private final Consumer<Watcher> match = this::match;
 
@@ -37,7 +37,7 @@ final class DeliveryBatch {
   private final long upTo;
   private Position end;
 
-  /// Whether the batch goes on for the leader alone.
+  /// Whether the batch continues for the leader alone.
   private boolean isExclusive;
 
   private @Nullable RecordedChange last;
@@ -55,12 +55,12 @@ final class DeliveryBatch {
   DeliveryBatch(
       WatcherIndex watchers,
       WatchDispatcher.Group group,
-      PastChanges past,
+      PastChanges pastChanges,
       @Nullable Watcher leader,
       long upTo) {
     this.watchers = watchers;
     this.group = group;
-    this.past = past;
+    this.pastChanges = pastChanges;
     this.leader = leader;
     this.upTo = upTo;
     this.end = Position.startOf(upTo + 1);
@@ -123,7 +123,7 @@ final class DeliveryBatch {
       return;
     }
     if (shared == null) {
-      shared = new SharedChange(change, past);
+      shared = new SharedChange(change, pastChanges);
       bytes += shared.bytes();
     }
     if (watcher.equals(leader)) {

@@ -47,12 +47,12 @@ final class LostChanges {
       addUnknown(change.sequence());
       return;
     }
-    AtomicLongArray present = bits;
-    if (present == null) {
-      present = new AtomicLongArray(words);
-      bits = present;
+    AtomicLongArray current = bits;
+    if (current == null) {
+      current = new AtomicLongArray(words);
+      bits = current;
     } else if (last != 0 && last <= dispatched) {
-      clear(present);
+      clear(current);
     }
     last = change.sequence();
     byte[] key = change.key();
@@ -60,10 +60,10 @@ final class LostChanges {
     for (int i = change.keyAt(); i < change.keyAt() + change.keyLength(); i++) {
       hash = next(hash, key[i]);
       if (key[i] == '/') {
-        set(present, spread(hash ^ PREFIX));
+        set(current, spread(hash ^ PREFIX));
       }
     }
-    set(present, spread(hash));
+    set(current, spread(hash));
   }
 
   /// Counts the changes up to this one as lost for all watches.
@@ -82,8 +82,8 @@ final class LostChanges {
     if (unknown.getOpaque() >= from) {
       return true;
     }
-    AtomicLongArray present = bits;
-    if (present == null) {
+    AtomicLongArray current = bits;
+    if (current == null) {
       return false;
     }
     byte[] watched = what.bytes().unsafeArray();
@@ -96,7 +96,7 @@ final class LostChanges {
     for (int i = 0; i < length; i++) {
       hash = next(hash, watched[i]);
     }
-    return contains(present, spread(what.prefix() ? hash ^ PREFIX : hash));
+    return contains(current, spread(what.prefix() ? hash ^ PREFIX : hash));
   }
 
   private static int upToSlash(byte[] prefix) {

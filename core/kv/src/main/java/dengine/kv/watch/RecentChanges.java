@@ -81,8 +81,8 @@ final class RecentChanges implements ChangeRecorder {
 
   private final ConcurrentLinkedQueue<Runnable> betweenBatches = new ConcurrentLinkedQueue<>();
 
-  /// @param capacity most changes
-  /// @param maxBytes most bytes that they hold, if there is more than one
+  /// @param capacity the maximum number of changes
+  /// @param maxBytes the maximum number of bytes that they hold, if there is more than one
   /// @param revision of the store: history begins after it
   RecentChanges(int capacity, long maxBytes, long revision) {
     this.ring = new AtomicReferenceArray<>(capacity);
@@ -104,7 +104,7 @@ final class RecentChanges implements ChangeRecorder {
   @Override
   public void begin(long revision) {
     // `inBatch` first, then the counter. A new watch does it the other way round: it raises the
-    // counter, then looks whether a batch is under way that may have missed it.
+    // counter, then checks whether a batch is in progress that may have missed it.
     inBatch = true;
     boolean wanted = previousWanted.get() > 0;
     if (wanted) {
@@ -320,7 +320,7 @@ final class RecentChanges implements ChangeRecorder {
         to = middle;
       }
     }
-    // Checked last: with a head that is newer than the search, the answer errs on the safe side.
+    // Checked last: with a head that is newer than the search, the result errs on the safe side.
     return has(position) ? from : 0;
   }
 
@@ -347,7 +347,7 @@ final class RecentChanges implements ChangeRecorder {
   }
 
   /// Runs a task such that every batch it meets began after this call: now, or at the end of the
-  /// batch that is under way, on the thread that applies it.
+  /// batch that is in progress, on the thread that applies it.
   void betweenBatches(Runnable task) {
     betweenBatches.add(task);
     // Only this task: a batch may have begun meanwhile that others must wait for.

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class SharedChange {
 
   private final RecordedChange change;
-  private final PastChanges past;
+  private final PastChanges pastChanges;
   private final Bytes key;
 
   private boolean isAfterKnown;
@@ -33,9 +33,9 @@ public final class SharedChange {
   /// Pairs of a format and the event in that format.
   private final List<Object> events = new ArrayList<>(2);
 
-  SharedChange(RecordedChange change, PastChanges past) {
+  SharedChange(RecordedChange change, PastChanges pastChanges) {
     this.change = change;
-    this.past = past;
+    this.pastChanges = pastChanges;
     this.key = change.copyKey();
   }
 
@@ -85,7 +85,7 @@ public final class SharedChange {
   }
 
   private @Nullable Entry readAfter() {
-    Entry found = past.records().find(key, revision());
+    Entry found = pastChanges.records().find(key, revision());
     LoggedChange logged = change.logged();
     if (logged != null && logged.kind() == LoggedChange.Kind.UNKNOWN && change.value() == null) {
       // If the key was created at this revision, a change that found it there has removed it.
@@ -102,7 +102,7 @@ public final class SharedChange {
   ///
   /// @throws CompactedException if the history no longer has it
   public @Nullable Entry before() {
-    LoggedChange logged = change.logged() != null ? change.logged() : past.get(position());
+    LoggedChange logged = change.logged() != null ? change.logged() : pastChanges.get(position());
     return logged.hadKey() ? logged.replaced().entry(key) : null;
   }
 

@@ -16,8 +16,8 @@ final class StoreWatcher extends Watcher implements BufferedWatch.Source {
   /// Is notified of what the application does with the watch. Any thread.
   interface Owner {
 
-    /// The buffer has room again.
-    void hasRoom();
+    /// The buffer has free capacity again.
+    void onCapacityAvailable();
 
     /// The application has closed the watch.
     void closed(StoreWatcher watcher);
@@ -44,8 +44,8 @@ final class StoreWatcher extends Watcher implements BufferedWatch.Source {
   /// Whether [UnreadEvents] knows of it.
   boolean mayHoldEvents;
 
-  /// Whether the watch waits for room in its buffer. Set before an event is offered and reset when
-  /// it was taken, so that room which appears in between is not overlooked.
+  /// Whether the watch waits for capacity in its buffer. Set before an event is offered and reset
+  /// when it was taken, so that capacity which becomes free in between is not overlooked.
   volatile boolean blocked;
 
   private final int bufferSize;
@@ -94,8 +94,8 @@ final class StoreWatcher extends Watcher implements BufferedWatch.Source {
     lastRevision = revision;
   }
 
-  /// Whether the buffer may have no room for an event of this revision because several keys changed
-  /// at once. That says nothing about how fast the watch is read.
+  /// Whether the buffer may have no capacity for an event of this revision because several keys
+  /// changed at once. That says nothing about how fast the watch is read.
   boolean mayBeFullOfOneRevision(long revision) {
     return revision == lastRevision || afterShared > 0;
   }
@@ -120,7 +120,7 @@ final class StoreWatcher extends Watcher implements BufferedWatch.Source {
   @Override
   public void hasRoom() {
     blocked = false;
-    owner.hasRoom();
+    owner.onCapacityAvailable();
   }
 
   @Override

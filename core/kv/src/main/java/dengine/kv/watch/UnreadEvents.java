@@ -37,16 +37,16 @@ final class UnreadEvents {
     }
   }
 
-  private final long mostBytes;
+  private final long maxBytes;
   private final Consumer<StoreWatcher> drop;
   private final List<StoreWatcher> holders = new ArrayList<>();
-  private final Map<Integer, Shared> ofThePast = new HashMap<>();
+  private final Map<Integer, Shared> historicalEvents = new HashMap<>();
   private long made;
-  private int mostHolders = FEW_WATCHES;
+  private int maxHolders = FEW_WATCHES;
 
   /// @param drop ends a watch, and takes its events
-  UnreadEvents(long mostBytes, Consumer<StoreWatcher> drop) {
-    this.mostBytes = mostBytes;
+  UnreadEvents(long maxBytes, Consumer<StoreWatcher> drop) {
+    this.maxBytes = maxBytes;
     this.drop = drop;
   }
 
@@ -60,19 +60,19 @@ final class UnreadEvents {
   /// they get the same one while any of them still has it.
   ///
   /// @param repairedAt the last repair; events from before it may be wrong
-  WatchEvent ofThePast(SharedChange change, boolean withPrevious, long repairedAt) {
+  WatchEvent historicalEvent(SharedChange change, boolean withPrevious, long repairedAt) {
     Position position = change.position();
     int slot =
         2 * Math.floorMod(position.revision() + position.ordinal(), SHARED_EVENTS)
             + (withPrevious ? 1 : 0);
-    Shared known = ofThePast.get(slot);
+    Shared known = historicalEvents.get(slot);
     WatchEvent event =
         known != null && known.position.equals(position) && known.repairedAt == repairedAt
             ? known.event.get()
             : null;
     if (event == null) {
       event = made(change.event(withPrevious));
-      ofThePast.put(slot, new Shared(position, repairedAt, new WeakReference<>(event)));
+      historicalEvents.put(slot, new Shared(position, repairedAt, new WeakReference<>(event)));
     }
     return event;
   }
@@ -87,7 +87,7 @@ final class UnreadEvents {
 
   /// Drops the watches that are furthest behind, if all together hold too much.
   void enforce() {
-    if (made < mostBytes / 4 && holders.size() < mostHolders) {
+    if (made < maxBytes / 4 && holders.size() < maxHolders) {
       return;
     }
     made = 0;
@@ -100,8 +100,8 @@ final class UnreadEvents {
       }
     }
     holders.removeIf(watcher -> !watcher.mayHoldEvents);
-    mostHolders = Math.max(FEW_WATCHES, 2 * holders.size());
-    if (backlogs.stream().mapToLong(Backlog::bytes).sum() > mostBytes) {
+    maxHolders = Math.max(FEW_WATCHES, 2 * holders.size());
+    if (backlogs.stream().mapToLong(Backlog::bytes).sum() > maxBytes) {
       // Ranks are taken once: the buffers are being read meanwhile.
       keepWhatFits(
           backlogs.stream()
@@ -122,7 +122,7 @@ final class UnreadEvents {
       long bytes =
           own.stream().mapToLong(BufferedWatch::bytesOf).sum()
               + (long) Integer.BYTES * waiting.size();
-      if (total > 0 && total + bytes > mostBytes) {
+      if (total > 0 && total + bytes > maxBytes) {
         drop.accept(backlog.watcher);
       } else {
         total += bytes;

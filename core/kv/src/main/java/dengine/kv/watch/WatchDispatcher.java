@@ -18,10 +18,10 @@ import java.util.function.ToLongBiFunction;
 /// Delivers changes to the watches of all protocols.
 ///
 /// As in etcd, a watch is *synced* or *unsynced*. A synced watch has all changes up to the
-/// dispatcher's position. An unsynced one started in the past, or could not take its events in
-/// time. It catches up from [RecentChanges] or from the store's history, and ends only if neither
-/// has the changes that it needs. Unsynced watches share scans, because thousands of them arrive at
-/// once when another node fails.
+/// dispatcher's position. An unsynced one started at a past revision, or could not take its events
+/// in time. It catches up from [RecentChanges] or from the store's history, and ends only if
+/// neither has the changes that it needs. Unsynced watches share scans, because thousands of them
+/// arrive at once when another node fails.
 ///
 /// While the node's state is being repaired, all watches are *suspended*: they stay unsynced, and
 /// later catch up from the new state's history.
@@ -50,7 +50,7 @@ final class WatchDispatcher {
   private final long maxRevisionBytes;
   private final WatcherIndex synced = new WatcherIndex();
   private final WatcherIndex unsynced = new WatcherIndex();
-  private volatile PastChanges past = PastChanges.none();
+  private volatile PastChanges pastChanges = PastChanges.none();
   private volatile ToLongBiFunction<Bytes, Long> unchanged = (unused, from) -> from;
   private volatile BooleanSupplier isRepairing = () -> false;
   private volatile LongSupplier trustedRevision = () -> 0;
@@ -88,7 +88,7 @@ final class WatchDispatcher {
   }
 
   void readPastFrom(PastChanges history) {
-    past = history;
+    pastChanges = history;
     recent.linkTo(history.history());
   }
 
@@ -112,7 +112,7 @@ final class WatchDispatcher {
 
   /// The revision at which a watch can continue, if the history may not reach back to `from`.
   long skipUnchanged(Watched what, long from) {
-    return what.prefix() || past.has(from) ? from : unchanged.applyAsLong(what.bytes(), from);
+    return what.prefix() || pastChanges.has(from) ? from : unchanged.applyAsLong(what.bytes(), from);
   }
 
   /// The number of changes delivered so far, counted once for each watch.
@@ -137,14 +137,14 @@ final class WatchDispatcher {
 
   /// Whether the history is on, so that a watch can always catch up.
   boolean hasHistory() {
-    return past.history().get().isOn();
+    return pastChanges.history().get().isOn();
   }
 
   /// The oldest revision at which a watch may start. Any thread.
   ///
   /// @param previous whether the watch needs previous values
   long oldestRevision(boolean previous) {
-    History history = past.history().get();
+    History history = pastChanges.history().get();
     long oldest = Math.min(recent.oldestRevision(previous), history.oldestChanges());
     // The recent changes differ between nodes, and must not hide a compaction.
     return history.isOn() ? Math.max(oldest, history.compactions().oldestChanges()) : oldest;
@@ -199,7 +199,7 @@ final class WatchDispatcher {
       moveTo(Position.startOf(first.revision() + 1));
       return true;
     }
-    DeliveryBatch batch = new DeliveryBatch(synced, Group.SYNCED, past, null, head.revision());
+    DeliveryBatch batch = new DeliveryBatch(synced, Group.SYNCED, pastChanges, null, head.revision());
     long next = readRecent(batch, position, sequence, head.sequence());
     if (next == sequence) {
       return true; // overwritten just now
@@ -336,7 +336,7 @@ final class WatchDispatcher {
       watcher.caughtUp();
     } else if (watcher.position.revision() <= revision()) {
       Group group = recent.has(watcher.position) ? Group.RECENT : Group.OLD;
-      if (group == Group.OLD && !past.has(watcher.position.revision())) {
+      if (group == Group.OLD && !pastChanges.has(watcher.position.revision())) {
         skipOrEnd(watcher);
       } else if (watcher.isReady()) {
         watcher.group = group;
@@ -354,7 +354,7 @@ final class WatchDispatcher {
       return false;
     }
     Position start = leader.position;
-    DeliveryBatch batch = new DeliveryBatch(unsynced, group, past, leader, revision());
+    DeliveryBatch batch = new DeliveryBatch(unsynced, group, pastChanges, leader, revision());
     try {
       read(batch, group, start);
       isFailing = false;
@@ -374,7 +374,7 @@ final class WatchDispatcher {
           && (start.isBefore(leader.position) || !leader.isReady() || leader.group != group);
     } catch (CompactedException gone) {
       // After a compaction during the scan, the next round decides whether the watch can skip it.
-      if (group != Group.OLD || past.has(start.revision())) {
+      if (group != Group.OLD || pastChanges.has(start.revision())) {
         endCompacted(leader, Math.max(gone.oldestRevision(), start.revision() + 1));
       }
       return true;
@@ -388,7 +388,7 @@ final class WatchDispatcher {
 
   private void read(DeliveryBatch batch, Group group, Position start) {
     if (group == Group.OLD) {
-      History history = past.history().get();
+      History history = pastChanges.history().get();
       if (!history.isInMemory()) {
         batch.limitWholeRevisions(maxRevisionBytes);
       }

@@ -22,7 +22,7 @@ public record WatchLimits(
     int maxWatchers,
     Duration progressInterval) {
 
-  /// Most changes that a history may have.
+  /// The maximum number of changes that a history may have.
   public static final int LARGEST_HISTORY = 1 << 24;
 
   /// A history of 65,536 changes or 32 MiB, buffers of 1024 events or 4 MiB, a million watches,
@@ -53,9 +53,9 @@ public record WatchLimits(
   }
 
   /// The same limits with another number of watches.
-  public WatchLimits withMaxWatchers(int most) {
+  public WatchLimits withMaxWatchers(int max) {
     return new WatchLimits(
-        historySize, historyBytes, bufferSize, bufferBytes, most, progressInterval);
+        historySize, historyBytes, bufferSize, bufferBytes, max, progressInterval);
   }
 
   /// The same limits with another interval of progress events.
@@ -64,10 +64,10 @@ public record WatchLimits(
         historySize, historyBytes, bufferSize, bufferBytes, maxWatchers, interval);
   }
 
-  private static void inRange(String field, long value, long least, long most) {
-    if (value < least || value > most) {
+  private static void inRange(String field, long value, long min, long max) {
+    if (value < min || value > max) {
       throw new IllegalArgumentException(
-          field + " = " + value + ", permitted: " + least + " to " + most);
+          field + " = " + value + ", permitted: " + min + " to " + max);
     }
   }
 }

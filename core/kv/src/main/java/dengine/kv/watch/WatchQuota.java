@@ -20,7 +20,7 @@ final class WatchQuota {
     this.maxBytes = MemoryShare.WATCHES.of(memory);
   }
 
-  /// @throws RateLimitedException if there is no room for the watch
+  /// @throws RateLimitedException if there is no capacity for the watch
   synchronized void acquire(Watcher watcher) {
     if (count >= maxCount) {
       throw exceeded("max_watcher_count = " + maxCount);

@@ -88,7 +88,8 @@ public abstract class Watcher {
     return true;
   }
 
-  /// The most changes that the watch can take at a time. Reading more from the history is wasted.
+  /// The maximum number of changes that the watch can take at a time. Reading more from the history
+  /// is wasted.
   int capacity() {
     return Integer.MAX_VALUE;
   }

@@ -63,7 +63,7 @@ public final class Watches implements AutoCloseable {
   private final AtomicBoolean started = new AtomicBoolean();
   private final ConcurrentLinkedQueue<Registration> registrations = new ConcurrentLinkedQueue<>();
   private final WatchHandles handles = new WatchHandles();
-  private volatile boolean rightsChanged;
+  private volatile boolean permissionsChanged;
   private volatile boolean closed;
 
   /// Creates an instance without watches. Buffers are sized for the whole heap.
@@ -110,8 +110,8 @@ public final class Watches implements AutoCloseable {
   }
 
   /// Lets watches start and catch up from the store's history. Call it before applying anything.
-  public void readPastFrom(PastChanges past) {
-    dispatcher.readPastFrom(past);
+  public void readPastFrom(PastChanges pastChanges) {
+    dispatcher.readPastFrom(pastChanges);
   }
 
   /// Lets the watch of a single key continue although the history does not reach back far enough.
@@ -200,9 +200,9 @@ public final class Watches implements AutoCloseable {
       CompletableFuture<Watch> begun) {
     try {
       begun.complete(begin(what, range, options, permitted));
-    } catch (CompactedException | ClosedException | RateLimitedException refused) {
+    } catch (CompactedException | ClosedException | RateLimitedException rejection) {
       release(options.previousValues());
-      begun.completeExceptionally(refused);
+      begun.completeExceptionally(rejection);
     }
   }
 
@@ -260,7 +260,7 @@ public final class Watches implements AutoCloseable {
 
   /// Rechecks permissions, and ends the watches that are no longer permitted.
   public void checkRights() {
-    rightsChanged = true;
+    permissionsChanged = true;
     worker.wake();
   }
 
@@ -279,8 +279,8 @@ public final class Watches implements AutoCloseable {
         dispatcher.stop("the node stopped");
         return Long.MAX_VALUE;
       }
-      if (rightsChanged) {
-        rightsChanged = false;
+      if (permissionsChanged) {
+        permissionsChanged = false;
         buffers.checkPermissions();
       }
       more = dispatcher.work();
@@ -305,7 +305,7 @@ public final class Watches implements AutoCloseable {
       try {
         tasks.remove().action.run();
       } catch (RuntimeException bug) {
-        LOG.log(System.Logger.Level.ERROR, "event=watch-task-failed", bug); // the others must go on
+        LOG.log(System.Logger.Level.ERROR, "event=watch-task-failed", bug); // the others must continue
       }
     }
     return ran;
@@ -431,7 +431,7 @@ public final class Watches implements AutoCloseable {
   private final class Owner implements StoreWatcher.Owner {
 
     @Override
-    public void hasRoom() {
+    public void onCapacityAvailable() {
       worker.wake();
     }
 

@@ -346,17 +346,17 @@ final class GuardedStoreTest {
     assertThat(RulesCodec.encode(RulesCodec.decode(encoded))).isEqualTo(encoded);
 
     SplittableRandom random = new SplittableRandom(7);
-    int refused = 0;
+    int rejected = 0;
     for (int i = 0; i < 5000; i++) {
-      byte[] damaged = encoded.clone();
-      damaged[random.nextInt(damaged.length)] = (byte) random.nextInt(256);
+      byte[] corrupt = encoded.clone();
+      corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt(256);
       try {
-        RulesCodec.decode(damaged);
+        RulesCodec.decode(corrupt);
       } catch (IllegalArgumentException named) {
-        refused++;
+        rejected++;
       }
     }
-    assertThat(refused).isGreaterThan(1000);
+    assertThat(rejected).isGreaterThan(1000);
   }
 
   private static List<byte[]> commandsOfVersionTwo() {

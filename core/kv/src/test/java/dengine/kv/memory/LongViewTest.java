@@ -136,7 +136,7 @@ class LongViewTest {
 
   private static void large(Slabs slabs) {
     int size = Slabs.LARGE_RECORD_BYTES + 8;
-    Slab slab = slabs.withRoom(size);
+    Slab slab = slabs.withSpace(size);
     slab.take(size);
     slabs.superseded(slab, size);
   }

@@ -17,7 +17,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// What a reader at an old revision finds while the writer goes on; the two take turns on one
+/// What a reader at an old revision finds while the writer continues; the two take turns on one
 /// thread here.
 class PinnedReadersTest {
 

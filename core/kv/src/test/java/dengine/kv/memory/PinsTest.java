@@ -91,7 +91,7 @@ public class PinsTest {
       try (ExecutorService threads = Executors.newCachedThreadPool()) {
         Future<?> writer = threads.submit(this::write);
         for (int i = 0; i < READERS; i++) {
-          readers.add(threads.submit(this::mostFreedWhileReading));
+          readers.add(threads.submit(this::maxFreedWhileReading));
         }
         try {
           for (Future<Long> worst : readers) {
@@ -114,7 +114,7 @@ public class PinsTest {
     }
 
     /// How far the freed revisions reached beyond those that this reader can do without.
-    private long mostFreedWhileReading() throws Exception {
+    private long maxFreedWhileReading() throws Exception {
       long worst = Long.MIN_VALUE;
       for (int round = 0; round < ROUNDS; round++) {
         begin.await();
@@ -150,9 +150,9 @@ public class PinsTest {
     public void write() {
       long now = published + 1;
       published = now;
-      Reader present = readers.peek();
+      Reader current = readers.peek();
       long kept = pins.oldest(now);
-      failed |= present != null && present.equals(readers.peek()) && kept > present.readsAt;
+      failed |= current != null && current.equals(readers.peek()) && kept > current.readsAt;
     }
   }
 

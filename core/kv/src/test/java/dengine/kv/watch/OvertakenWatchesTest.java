@@ -79,7 +79,7 @@ final class OvertakenWatchesTest {
     return Bytes.of("/" + number);
   }
 
-  /// Watches one key. When the watch is ended, it watches again, and goes on from the value that it
+  /// Watches one key. When the watch is ended, it watches again, and resumes from the value that it
   /// reads then.
   private final class Reader {
     private final int key;
