@@ -39,7 +39,7 @@ group_of() {
     core/*) echo storage ;;
     node/cli/*) echo cli ;;
     node/*) echo node ;;
-    testing/testkit/*/PlantedBugTest.java | testing/testkit/*/ClusterSimulationTest.java) echo injected-bugs ;;
+    testing/testkit/*/InjectedBugTest.java | testing/testkit/*/ClusterSimulationTest.java) echo injected-bugs ;;
     testing/testkit/*/simulation/*) echo scenarios ;;
     testing/testkit/*) echo testkit ;;
     *) echo other ;;

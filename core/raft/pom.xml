@@ -47,7 +47,7 @@
             <configuration>
               <!-- It looks for mistakes that it plants itself. -->
               <excludedTestClasses>
-                <param>dengine.raft.simulation.PlantedBugTest</param>
+                <param>dengine.raft.simulation.InjectedBugTest</param>
               </excludedTestClasses>
               <jvmArgs>
                 <jvmArg>-Xmx1g</jvmArg>

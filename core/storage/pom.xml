@@ -84,7 +84,7 @@
               <!-- The sweeps of crash states and damage would take hours; the others wait for threads or processes. -->
               <excludedTestClasses>
                 <param>dengine.storage.CrashTest</param>
-                <param>dengine.storage.DamageSweepTest</param>
+                <param>dengine.storage.CorruptionSweepTest</param>
                 <param>dengine.storage.CorruptionTest</param>
                 <param>dengine.storage.SegmentPreallocationTest</param>
                 <param>dengine.storage.DirectoryTest</param>

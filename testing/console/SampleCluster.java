@@ -59,9 +59,7 @@ final class SampleCluster {
             Transaction.of(
                 IntStream.range(100, 200)
                     .mapToObj(
-                        i ->
-                            Operation.put(
-                                "/fleet/rack-" + (1000 + rack) + "/host-" + i, "hidden"))
+                        i -> Operation.put("/fleet/rack-" + (1000 + rack) + "/host-" + i, "hidden"))
                     .toList()));
   }
 

@@ -28,7 +28,7 @@ final class CounterSimulationTest {
   }
 
   @Test
-  void counterStaysRightUnderEveryFault() {
+  void counterStaysCorrectUnderEveryFault() {
     var report =
         ClusterSimulation.of(Counter::new)
             .commands(random -> Counter.add(random.nextInt(10)))

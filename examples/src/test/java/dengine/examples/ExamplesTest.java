@@ -27,7 +27,7 @@ final class ExamplesTest {
 
   @Test
   @Tag("slow")
-  void theEmbeddedProgramRuns() throws Exception {
+  void embeddedExampleRuns() throws Exception {
     String printed = java(EmbeddedExample.class.getName());
 
     assertThat(printed).matches("hello at revision [1-9]\\d*\\n");
@@ -103,7 +103,7 @@ final class ExamplesTest {
 
   @Test
   @Tag("slow")
-  void theRemoteProgramRunsAgainstAServer() throws Exception {
+  void grpcExampleRunsAgainstAServer() throws Exception {
     ServerConfig config =
         ServerConfig.builder()
             .set("cluster.db_root_dir", directory.resolve("server").toString())
@@ -127,7 +127,7 @@ final class ExamplesTest {
   }
 
   @Test
-  void theReadmeShowsExactlyThesePrograms() throws IOException {
+  void readmeShowsExactlyTheseExamples() throws IOException {
     String readme = Files.readString(Path.of("../README.md"));
     String programs =
         flat(

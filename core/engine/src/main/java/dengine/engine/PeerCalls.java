@@ -48,7 +48,8 @@ record PeerCalls(Node node, EventLoop loop) {
   /// The requesting node may read what this node has committed in its current term. That does not
   /// extend to a later leader's commits: that leader would not know that another node is serving
   /// callers.
-  private void respond(int to, Message.Forward.AskReadIndex asked, @Nullable NodeException failure) {
+  private void respond(
+      int to, Message.Forward.AskReadIndex asked, @Nullable NodeException failure) {
     RoleChange now = loop.leadership().role();
     if (failure != null) {
       reject(to, asked, failure);

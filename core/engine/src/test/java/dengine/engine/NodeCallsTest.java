@@ -37,7 +37,7 @@ final class NodeCallsTest extends NodesFixture {
   }
 
   @Test
-  void readersOfAStateMachineThatHangsAreRefusedBeyondTheBound() throws Exception {
+  void readersOfAStateMachineThatHangsAreRejectedBeyondTheBound() throws Exception {
     NodeOptions few =
         new NodeOptions(
             QUICK.raft(), QUICK.persistence(), 5, QUICK.maxLogBatchBytes(), Duration.ofSeconds(1));
@@ -58,7 +58,8 @@ final class NodeCallsTest extends NodesFixture {
         .isInstanceOfSatisfying(
             NodeException.Refused.class,
             rejected ->
-                assertThat(rejected.refusal()).isEqualTo(new Refusal.Overloaded("maxPendingCalls")));
+                assertThat(rejected.refusal())
+                    .isEqualTo(new Refusal.Overloaded("maxPendingCalls")));
     assertThat(reads.subList(0, 5)).noneMatch(CompletableFuture::isDone);
     journals.get(1).resume.countDown();
     assertThat(hanging.get(20, TimeUnit.SECONDS)).isEqualTo(2L);
@@ -170,7 +171,7 @@ final class NodeCallsTest extends NodesFixture {
   }
 
   @Test
-  void aBlockingCallInACallbackIsRefusedInsteadOfWaitingForItself() throws Exception {
+  void aBlockingCallInACallbackIsRejectedInsteadOfWaitingForItself() throws Exception {
     Node node = alone(QUICK);
     CompletableFuture<Object> nested = new CompletableFuture<>();
 

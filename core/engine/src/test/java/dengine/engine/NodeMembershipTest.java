@@ -28,7 +28,7 @@ final class NodeMembershipTest extends NodesFixture {
               .withTransfer(0, 64, 4));
 
   @Test
-  void foundersAgreeAndStoreTheSameMembers() {
+  void initialMembersAgreeAndStoreTheSameMembership() {
     startThree();
     leader().propose(bytes("x"), LONG);
 
@@ -155,7 +155,7 @@ final class NodeMembershipTest extends NodesFixture {
   }
 
   @Test
-  void aChangeIsRefusedByAFollowerAndIfItWouldRemoveTheLastVoter() {
+  void aChangeIsRejectedByAFollowerAndIfItWouldRemoveTheLastVoter() {
     startThree();
     Node leader = leader();
     leader.propose(bytes("x"), LONG);

@@ -114,7 +114,7 @@ final class NodeTest extends NodesFixture {
 
   @Test
   void aNodeWithoutAThreadForItsTicksStopsWithTheCause() {
-    OneRefusal threads = new OneRefusal();
+    OneRejection threads = new OneRejection();
     execution = threads;
     Node node = alone(QUICK);
     node.propose(bytes("fine"), LONG);
@@ -135,7 +135,7 @@ final class NodeTest extends NodesFixture {
   }
 
   /// Threads of this machine, except that one task gets none.
-  private static final class OneRefusal implements Execution {
+  private static final class OneRejection implements Execution {
     private final OutOfMemoryError rejection = new OutOfMemoryError("no thread");
     private final AtomicBoolean rejectNext = new AtomicBoolean();
 
@@ -180,7 +180,7 @@ final class NodeTest extends NodesFixture {
   }
 
   @Test
-  void aWriteToAFollowerIsRefusedWithTheLeadersName() {
+  void aWriteToAFollowerIsRejectedWithTheLeadersName() {
     startThree();
     Node leader = leader();
     Node follower = nodes.values().stream().filter(n -> n != leader).findFirst().orElseThrow();
@@ -189,7 +189,8 @@ final class NodeTest extends NodesFixture {
     assertThatThrownBy(() -> follower.propose(bytes("x"), LONG))
         .isInstanceOfSatisfying(
             NodeException.Refused.class,
-            rejected -> assertThat(rejected.refusal()).isEqualTo(new Refusal.NotLeader(leader.id())));
+            rejected ->
+                assertThat(rejected.refusal()).isEqualTo(new Refusal.NotLeader(leader.id())));
   }
 
   @Test

@@ -202,7 +202,7 @@ final class RepairTest extends SumsFixture {
 
   @Test
   @Tag("slow")
-  void aSecondDivergenceStopsTheNodeForGood() {
+  void aSecondDivergenceStopsTheNodePermanently() {
     startWith(5);
     int wrong = follower();
 

@@ -35,7 +35,7 @@ final class SnapshotOptionsTest {
   }
 
   @Test
-  void invalidOptionsAreRefusedWithTheirNameAndRange() {
+  void invalidOptionsAreRejectedWithTheirNameAndRange() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> SnapshotOptions.DEFAULT.withRetention(0, 0, 0))
         .withMessageContaining("retainCount = 0");

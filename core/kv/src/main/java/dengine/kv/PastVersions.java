@@ -60,7 +60,11 @@ public final class PastVersions implements RecordVisitor {
   ///     already
   /// @param visitor receives the records of the past revision
   public PastVersions(
-      VersionHistory history, KeyRange keys, long revision, long currentRevision, RecordVisitor visitor) {
+      VersionHistory history,
+      KeyRange keys,
+      long revision,
+      long currentRevision,
+      RecordVisitor visitor) {
     this.history = history.current();
     this.lookup = new VersionLookup(this.history, revision);
     this.revision = revision;

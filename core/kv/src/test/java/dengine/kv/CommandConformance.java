@@ -114,7 +114,7 @@ public abstract class CommandConformance {
   }
 
   @Test
-  void aKeyThatIsCreatedAgainBeginsAnew() {
+  void aRecreatedKeyStartsOver() {
     apply(new Command.Put(A, ONE));
     apply(new Command.Put(A, ONE));
     assertThat(apply(new Command.Delete(A))).isEqualTo(3L);
@@ -173,7 +173,7 @@ public abstract class CommandConformance {
   }
 
   @Test
-  void entriesThatAreNoCommandsAdvanceTheRevision() {
+  void entriesThatAreNotCommandsAdvanceTheRevision() {
     TestBatch batch = new TestBatch(1);
     batch.add(new byte[0]);
     batch.add(new Command.Put(A, ONE).encode());
@@ -215,7 +215,7 @@ public abstract class CommandConformance {
   }
 
   @Test
-  void manyKeysAnswerInTheOrderAskedForDuplicatesIncluded() {
+  void manyKeysAreReturnedInTheRequestedOrderIncludingDuplicates() {
     apply(new Command.Put(A, ONE));
     apply(new Command.Put(B, TWO));
     Optional<KeyValue> a = store.get(A);
@@ -227,7 +227,7 @@ public abstract class CommandConformance {
   }
 
   @Test
-  void manyKeysWhoseValuesAreTooLargeTogetherAreRefused() {
+  void manyKeysWhoseValuesAreTooLargeTogetherAreRejected() {
     Bytes large = Bytes.wrap(new byte[1 << 20]);
     List<Bytes> keys = List.of(A, B, Bytes.of("c"));
     keys.forEach(key -> apply(new Command.Put(key, large)));

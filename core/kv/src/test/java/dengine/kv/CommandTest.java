@@ -57,7 +57,7 @@ class CommandTest {
   }
 
   @Test
-  void aTruncatedOrTooLongCommandIsRefused() {
+  void aTruncatedOrTooLongCommandIsRejected() {
     for (Command command : COMMANDS) {
       byte[] encoded = command.encode();
       int step = Math.max(1, encoded.length / 50);
@@ -96,7 +96,7 @@ class CommandTest {
   }
 
   @Test
-  void aTimeToLiveOutOfRangeIsRefused() {
+  void aTimeToLiveOutOfRangeIsRejected() {
     for (long ttl : new long[] {0, Limits.LONGEST_TTL_MILLIS + 1, Long.MAX_VALUE}) {
       byte[] encoded = new Command.Put(KEY, VALUE, 1).encode();
       ByteBuffer.wrap(encoded).putLong(4 + KEY.length(), ttl);
@@ -112,7 +112,7 @@ class CommandTest {
   }
 
   @Test
-  void claimsBeyondTheBytesAreRefusedBeforeAnythingIsAllocated() {
+  void claimsBeyondTheBytesAreRejectedBeforeAnythingIsAllocated() {
     byte[] claims = {1, 1, 0, 1, 'k', 0x7f, (byte) 0xff, (byte) 0xff, (byte) 0xff, 'v'};
     byte[] negative = {1, 4, 0, 1, 'k', (byte) 0x80, 0, 0, 0, 0, 0, 0, 0};
     byte[] key = {1, 2, (byte) 0xff, (byte) 0xff, 'k'};
@@ -131,7 +131,7 @@ class CommandTest {
 
   @Test
   @Tag("slow")
-  void randomBytesAreDecodedOrRefused() {
+  void randomBytesAreDecodedOrRejected() {
     long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     Random random = new Random(seed);

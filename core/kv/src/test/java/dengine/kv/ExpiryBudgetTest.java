@@ -25,7 +25,7 @@ class ExpiryBudgetTest {
   }
 
   @Test
-  void aBudgetThatLetsExpiredKeysPileUpIsRefused() {
+  void aBudgetThatLetsExpiredKeysPileUpIsRejected() {
     assertThatThrownBy(() -> new ExpiryBudget(0, 1, 1)).hasMessageContaining("perEntry = 0");
     assertThatThrownBy(() -> new ExpiryBudget(1, -1, 1)).hasMessageContaining("perMilli = -1");
     assertThatThrownBy(() -> new ExpiryBudget(2, 1, 1)).hasMessageContaining("most = 1");

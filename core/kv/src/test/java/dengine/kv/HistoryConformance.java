@@ -239,7 +239,7 @@ public abstract class HistoryConformance extends GrowthConformance {
   }
 
   @Test
-  void aPastReadLooksAtFewChangesHoweverManyThereAre() {
+  void aHistoricalReadLooksAtFewChangesHoweverManyThereAre() {
     KeyValueStore source = durable(Bounds.DEFAULT);
     TestBatch.apply(source, new Command.Put(Bytes.of("quiet"), Bytes.of("v1")));
     count(source, 5000);

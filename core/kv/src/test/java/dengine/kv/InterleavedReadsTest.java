@@ -29,12 +29,12 @@ public class InterleavedReadsTest {
   private static final Bytes[] KEYS = {Bytes.of("0"), Bytes.of("1"), Bytes.of("2")};
 
   @Test
-  void readsBesideWritesLookLikeOneAfterTheOther() {
+  void readsConcurrentWithWritesAreLinearizable() {
     check(Written.class, 4, 40);
   }
 
   @Test
-  void readsBesideRestoredSnapshotsLookLikeOneAfterTheOther() {
+  void readsConcurrentWithSnapshotRestoresAreLinearizable() {
     check(Restored.class, 3, 30);
   }
 

@@ -114,7 +114,7 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
   }
 
   @Test
-  void anOlderSnapshotIsRefused() {
+  void anOlderSnapshotIsRejected() {
     fill(store, 10);
     byte[] old = Snapshots.take(store);
     fill(store, 10);
@@ -128,7 +128,7 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
   }
 
   @Test
-  void aSnapshotOfAnotherRevisionOrTimeIsRefused() {
+  void aSnapshotOfAnotherRevisionOrTimeIsRejected() {
     KeyValueStore other = open(Limits.DEFAULT);
     fill(other, 10);
     byte[] snapshot = Snapshots.take(other);
@@ -143,7 +143,7 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
   }
 
   @Test
-  void aSnapshotThatIsCutOffOrDamagedAnywhereChangesNothing() {
+  void aSnapshotThatIsTruncatedOrCorruptAnywhereChangesNothing() {
     KeyValueStore other = open(Limits.DEFAULT);
     fill(other, 4);
     byte[] snapshot = Snapshots.take(other);
@@ -194,7 +194,7 @@ public abstract class KeyValueStoreConformance extends HistoryConformance {
   /// Both keys are always written together; now and then a restored snapshot skips ahead.
   @Test
   @Tag("slow")
-  void readersBesideBatchesAndSnapshotsSeeOneRevisionAndNeverGoBack() throws Exception {
+  void readersConcurrentWithBatchesAndSnapshotsSeeOneRevisionAndNeverGoBack() throws Exception {
     KeyValueStore ahead = open(Limits.DEFAULT);
     CountDownLatch started = new CountDownLatch(3);
     boolean[] done = new boolean[1];

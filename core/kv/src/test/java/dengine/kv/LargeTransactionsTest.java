@@ -56,7 +56,7 @@ final class LargeTransactionsTest {
 
   @Test
   @Tag("slow")
-  void oneThatGoesThroughTooManyKeysIsRefusedAndWritesNothing() {
+  void aTransactionThatVisitsTooManyKeysIsRejectedAndWritesNothing() {
     fill(Limits.MOST_VISITED / 100, 0);
 
     assertThat(apply(writeAndRead(101, ALL.limit(1)))).isInstanceOf(InvalidRequestException.class);
@@ -66,7 +66,7 @@ final class LargeTransactionsTest {
 
   /// Heaps differ, so what it does and that it is done once must not depend on them.
   @Test
-  void oneWhoseAnswerHasNoMemoryTakesPlaceOnceAndSaysSo() {
+  void aTransactionWhoseResultExceedsTheMemoryLimitIsAppliedOnceAndSaysSo() {
     fill(MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap()) / AnswerMemory.ENTRY_BYTES / 100, 0);
     apply(leaseCommand(new LeaseRequest.Grant(7, Duration.ofDays(1))));
     byte[] withWriteId = deduplicated(7, 1, 0, writeAndRead(101, ALL));

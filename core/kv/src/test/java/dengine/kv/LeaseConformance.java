@@ -68,7 +68,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
 
   /// They have the secret that signs tokens.
   @Test
-  void noReadOfThePastFindsTheRulesOfAccess() {
+  void noHistoricalReadFindsTheAccessRules() {
     remember(store);
     Bytes rules = Bytes.wrap(RulesCodec.encode(AccessRules.NONE));
     apply(new Command.Put(A, ONE));
@@ -138,7 +138,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
   }
 
   @Test
-  void thePastHasWhatHasExpiredSince() {
+  void historyContainsKeysThatHaveSinceExpired() {
     KeyValueStore slow = open(new ExpiryBudget(1, 0, 1));
     remember(slow);
     TestBatch.apply(slow, new Command.Put(A, ONE, 3));
@@ -159,7 +159,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
   }
 
   @Test
-  void thePastStaysTheSameWhileTheStoreIsWritten() throws Exception {
+  void historyStaysTheSameWhileTheStoreIsWritten() throws Exception {
     VersionHistory history = new VersionHistory(new VersionHistory.Bounds(400, 1 << 20, 100_000));
     history.switchOn();
     store.keepHistory(history);
@@ -261,7 +261,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
 
   /// A thrown exception would stop every node.
   @Test
-  void aMalformedTransactionIsAnsweredAndNotThrown() {
+  void aMalformedTransactionReturnsAnErrorInsteadOfThrowing() {
     apply(new Command.Put(A, ONE));
     byte[] touch =
         new TransactionCommand(
@@ -307,7 +307,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
   }
 
   @Test
-  void thePastHidesExpiredKeysWhereverBatchesEnded() {
+  void historyHidesExpiredKeysWhereverBatchesEnded() {
     KeyValueStore slow = open(new ExpiryBudget(1, 0, 1));
     var unused = remember(slow);
     TestBatch batch = new TestBatch(1);
@@ -322,7 +322,7 @@ public abstract class LeaseConformance extends TimeToLiveConformance {
   }
 
   @Test
-  void aPageOfThePastCountsWhatWasThereThen() {
+  void aHistoricalPageCountsTheKeysAtItsRevision() {
     var unused = remember(store);
     for (String key : List.of("a", "b", "c", "d", "e", "f", "d", "dd")) {
       TestBatch.apply(store, new Command.Put(Bytes.of(key), ONE));

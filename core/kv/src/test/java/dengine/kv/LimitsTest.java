@@ -29,7 +29,7 @@ class LimitsTest {
   }
 
   @Test
-  void aRequestBeyondALimitIsRefusedWithFieldSizeAndLimit() {
+  void aRequestBeyondALimitIsRejectedWithFieldSizeAndLimit() {
     assertRejected(
         () -> LIMITS.check(new Command.Put(Bytes.EMPTY, KEY)),
         "key bytes = 0",
@@ -56,18 +56,20 @@ class LimitsTest {
     assertRejected(
         () -> new Limits(10, 100, 15, 4).checkKeys(List.of(KEY, KEY)), "request bytes = 20", "15");
     assertRejected(() -> LIMITS.checkScan(Scan.prefix(bytes(11))), "prefix bytes = 11", "0 to 10");
-    assertRejected(() -> LIMITS.checkScan(Scan.prefix(KEY).from(bytes(11))), "from bytes = 11", "0 to 10");
+    assertRejected(
+        () -> LIMITS.checkScan(Scan.prefix(KEY).from(bytes(11))), "from bytes = 11", "0 to 10");
   }
 
   @Test
-  void limitsThatMakeNoSenseAreRefused() {
+  void limitsThatMakeNoSenseAreRejected() {
     assertRejected(() -> new Limits(0, 1, 1, 1), "maxKeyBytes = 0", "1 to 65535");
     assertRejected(() -> new Limits(65_536, 1, 1, 1), "maxKeyBytes = 65536", "1 to 65535");
     assertRejected(() -> new Limits(1, -1, 1, 1), "maxValueBytes = -1", "0 to ");
     assertRejected(() -> new Limits(1, 1, 0, 1), "maxRequestBytes = 0", "1 to ");
     int beyond = StateMachine.MAX_COMMAND_BYTES + 1;
     assertRejected(() -> new Limits(1, beyond, 1, 1), "maxValueBytes = 33554433", "0 to 33554432");
-    assertRejected(() -> new Limits(1, 1, beyond, 1), "maxRequestBytes = 33554433", "1 to 33554432");
+    assertRejected(
+        () -> new Limits(1, 1, beyond, 1), "maxRequestBytes = 33554433", "1 to 33554432");
     assertRejected(() -> new Limits(1, 1, 1, 0), "maxKeysPerRead = 0", "1 to ");
   }
 

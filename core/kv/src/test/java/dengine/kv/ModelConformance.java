@@ -36,14 +36,14 @@ import org.junit.jupiter.api.Test;
 
 /// Random commands, reads and snapshots, compared with [ModelStore]. Rerun one with `-Dseed=...`.
 @SuppressWarnings("missing-explicit-ctor") // extended in the packages of other stores
-public abstract class ModelConformance extends NumberedConformance {
+public abstract class ModelConformance extends DeduplicationConformance {
 
   private static final int ROUNDS = 12;
   private static final List<Comparison> COMPARISONS = List.of(Comparison.values());
 
   @Test
   @Tag("slow")
-  void answersWhatASortedMapWouldAnswer() {
+  void returnsTheSameResultsAsASortedMap() {
     long first = TestSeed.get();
     for (int round = 0; round < ROUNDS; round++) {
       long seed = first + round;

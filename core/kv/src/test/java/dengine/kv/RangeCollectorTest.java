@@ -51,7 +51,7 @@ final class RangeCollectorTest {
   }
 
   @Test
-  void whatTakesTooMuchIsRefusedHoweverSmallItsEntriesAre() {
+  void anOversizedResultIsRejectedHoweverSmallItsEntriesAre() {
     assertThat(keys(collect(new RangeCollector(ALL.keysOnly(), 900 * 70, ANY)))).hasSize(900);
     assertThatThrownBy(() -> collect(new RangeCollector(ALL.keysOnly(), 900 * 60, ANY)))
         .isInstanceOf(InvalidRequestException.class)
@@ -97,7 +97,7 @@ final class RangeCollectorTest {
   }
 
   @Test
-  void largeEntriesThatAreNotInTheAnswerDoNotRefuseIt() {
+  void largeEntriesOutsideTheResultDoNotCauseARejection() {
     RangeCollector last = new RangeCollector(ALL.reversed().limit(2), 300, ANY);
     for (String key : List.of("0", "00", "000")) {
       Entry large = new Entry(new KeyValue(Bytes.of(key), Bytes.of(new byte[200]), 1, 1, 1), 0);
@@ -109,14 +109,14 @@ final class RangeCollectorTest {
   }
 
   @Test
-  void smallEntriesAreRefusedByTheMemoryOfTheirObjects() {
+  void smallEntriesAreRejectedIfTheirObjectsExceedTheMemoryLimit() {
     assertThatThrownBy(() -> collect(new RangeCollector(ALL, ANY, 900 * 300)))
         .isInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("heap");
   }
 
   @Test
-  void aQueryWithALimitEndsWhereItsRoomDoes() {
+  void aQueryWithALimitStopsAtTheMemoryLimit() {
     RangeResult first = collect(new RangeCollector(ALL.limit(500), ANY, 1000));
 
     assertThat(keys(first)).containsExactly("100", "101", "102");

@@ -70,7 +70,7 @@ class StateStreamTest {
   }
 
   @Test
-  void bytesBehindTheEndAreRefused() throws IOException {
+  void trailingBytesAfterTheEndAreRejected() throws IOException {
     three();
     byte[] longer = Arrays.copyOf(bytes.toByteArray(), bytes.size() + 1);
 
@@ -90,7 +90,7 @@ class StateStreamTest {
   }
 
   @Test
-  void lengthsBeyondTheirLimitsAreRefused() throws IOException {
+  void lengthsBeyondTheirLimitsAreRejected() throws IOException {
     byte[] large = one(1, 1, 1);
     BigEndian.INT.set(large, FIRST_RECORD + 4, Limits.LONGEST_VALUE + 1);
     byte[] negative = one(1, 1, 1);
@@ -117,7 +117,7 @@ class StateStreamTest {
   }
 
   @Test
-  void aNegativeDeadlineIsRefused() throws IOException {
+  void aNegativeDeadlineIsRejected() throws IOException {
     out.add("k".getBytes(StandardCharsets.UTF_8), 0, 1, 0, 1, 1, 1, -1);
     out.finish();
 
@@ -125,7 +125,7 @@ class StateStreamTest {
   }
 
   @Test
-  void keysThatDoNotAscendAreRefused() throws IOException {
+  void keysThatDoNotAscendAreRejected() throws IOException {
     out.add("b".getBytes(StandardCharsets.UTF_8), 0, 1, 0, 1, 1, 1, 0);
     out.add("b".getBytes(StandardCharsets.UTF_8), 0, 1, 0, 2, 2, 1, 0);
     out.finish();
@@ -136,7 +136,7 @@ class StateStreamTest {
   }
 
   @Test
-  void impossibleRevisionsAndVersionsAreRefused() throws IOException {
+  void impossibleRevisionsAndVersionsAreRejected() throws IOException {
     assertThatThrownBy(() -> readAll(one(0, 1, 1))).hasMessageContaining("revisions 0 and 1");
     assertThatThrownBy(() -> readAll(one(3, 2, 1))).hasMessageContaining("revisions 3 and 2");
     assertThatThrownBy(() -> readAll(one(1, REVISION + 1, 1))).hasMessageContaining("1001");
@@ -147,7 +147,7 @@ class StateStreamTest {
   }
 
   @Test
-  void anotherFormatIsRefusedByItsNumber() throws IOException {
+  void anotherFormatIsRejectedByItsNumber() throws IOException {
     byte[] other = one(1, 1, 1);
     other[7] = 9;
 

@@ -67,7 +67,7 @@ final class TransactionCommandTest {
   }
 
   @Test
-  void cutOffOrTooLongOnesAreRefused() {
+  void truncatedOrTooLongTransactionsAreRejected() {
     byte[] encoded = new TransactionCommand(FULL).encode();
 
     for (int length = 0; length < encoded.length; length++) {
@@ -86,7 +86,7 @@ final class TransactionCommandTest {
 
   @Test
   @Tag("slow")
-  void randomBytesAreDecodedOrRefused() {
+  void randomBytesAreDecodedOrRejected() {
     long seed = TestSeed.get();
     System.out.println("seed=" + seed);
     Random random = new Random(seed);

@@ -59,7 +59,8 @@ final class Quorum {
     return possible < majority(voters.size());
   }
 
-  private static int count(List<Integer> voters, IntFunction<Response> responseOf, Response wanted) {
+  private static int count(
+      List<Integer> voters, IntFunction<Response> responseOf, Response wanted) {
     int count = 0;
     for (int voter : voters) {
       if (responseOf.apply(voter) == wanted) {

@@ -74,7 +74,9 @@ final class Reconfiguration {
         new Membership.Member(address, message.incarnation(), known.readOnly(), known.replaces());
     MembershipChange change = new MembershipChange.Add(id, fresh);
     JointConsensus.Next next = JointConsensus.after(current, change);
-    if (next.rejection().or(() -> checkChange(leader, current, next.membership(), change)).isEmpty()) {
+    if (next.rejection()
+        .or(() -> checkChange(leader, current, next.membership(), change))
+        .isEmpty()) {
       append(leader, next.membership());
     }
   }
@@ -314,7 +316,10 @@ final class Reconfiguration {
 
   /// Raises the version of a running cluster as soon as that is permitted.
   void raiseVersion(Role.Leader leader) {
-    if (isUpgradePermitted() && !upgradeHeld && checkChangeCanBegin(leader).isEmpty() && !mustStepDown()) {
+    if (isUpgradePermitted()
+        && !upgradeHeld
+        && checkChangeCanBegin(leader).isEmpty()
+        && !mustStepDown()) {
       appendVersion(leader);
     }
   }

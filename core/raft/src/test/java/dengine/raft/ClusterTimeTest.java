@@ -67,7 +67,7 @@ final class ClusterTimeTest {
   }
 
   @Test
-  void aNewLeaderGoesOnFromWhenItGotTheLastEntry() {
+  void aNewLeaderContinuesFromWhenItGotTheLastEntry() {
     Scenario s = Scenario.of(3).elects(1).proposes(1, "a").deliversAll().beats(1);
     long last = lastTime(s, 1);
     passes(s, Duration.ofSeconds(5));

@@ -153,7 +153,7 @@ final class CompactedLogTest {
   }
 
   @Test
-  void aRunOfATermThatIsCutInTheMiddleGoesOn() {
+  void aRunOfATermThatIsCutInTheMiddleContinues() {
     RaftLog.TermIndex termIndex =
         new RaftLog.TermIndex(
             new RecoveredLog(

@@ -49,19 +49,19 @@ final class DifferentBackupsTest {
   }
 
   @Test
-  void foundersWithTheSameBackupGoOn() {
+  void initialMembersWithTheSameBackupContinue() {
     assertThat(introduce(MONDAY, MONDAY)).isNotEmpty().allMatch(Effect.Send.class::isInstance);
   }
 
   @ParameterizedTest
   @CsvSource({"101, 3, 5000", "99, 3, 5000", "100, 4, 5000", "100, 3, 5001"})
-  void aFounderStopsWhenItHearsOfAnotherBackup(long index, long term, long time) {
+  void anInitialMemberStopsWhenItHearsOfAnotherBackup(long index, long term, long time) {
     assertStops(
         introduce(MONDAY, backup(index, term, time)), "node 2 was restored from another backup");
   }
 
   @Test
-  void restoredAndEmptyFoundersDoNotMix() {
+  void restoredAndEmptyInitialMembersDoNotMix() {
     assertStops(introduce(MONDAY, RecoveredLog.EMPTY), "node 2 has an empty directory");
     assertStops(introduce(RecoveredLog.EMPTY, MONDAY), "node 2 was restored from a backup");
   }

@@ -42,7 +42,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void foundersTakePartWhenAllOfThemAreThere() {
+  void initialMembersTakePartWhenAllOfThemAreThere() {
     Scenario s = newDisks().crashes(3).bootstraps().passes(TIMEOUT).bootstraps();
     assertThat(recognised(s.starts(3))).containsOnly(false);
 
@@ -54,7 +54,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void aNodeDoesNotActBeforeTheFoundersAreWrittenDown() {
+  void aNodeDoesNotActBeforeTheInitialMembersArePersisted() {
     Scenario s = newDisks();
 
     s.arrives(2, 1, new Message.AskVote(1, Position.ORIGIN, false, false));
@@ -65,7 +65,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void foundersThatHeardOfDifferentDisksDoNotFound() {
+  void initialMembersThatHeardOfDifferentDisksDoNotBootstrap() {
     Scenario s = newDisks();
     Map<Integer, Long> mine = Map.of(1, 10L, 2, 20L, 3, 30L);
 
@@ -90,7 +90,7 @@ final class DiskBootstrapTest {
 
   /// Found by the simulator (seed 7019890), which took it for two clusters.
   @Test
-  void whatAFounderWroteDownAloneIsLostWithItsDisk() {
+  void aListThatOnlyOneInitialMemberPersistedIsLostWithItsDisk() {
     Scenario s = newDisks();
     Map<Integer, Long> all = Map.of(1, 10L, 2, 20L, 3, 30L);
     s.arrives(1, 3, introduce(10, all)).arrives(2, 3, introduce(20, all));
@@ -106,7 +106,7 @@ final class DiskBootstrapTest {
   /// The others may bootstrap the cluster with the list that it confirms, while it would have
   /// persisted a different one.
   @Test
-  void aFounderConfirmsNoOtherListWhileItWritesOneDown() {
+  void anInitialMemberConfirmsNoOtherListWhileItPersistsOne() {
     Scenario s = newDisks();
     Map<Integer, Long> all = Map.of(1, 10L, 2, 20L, 3, 30L);
     List<Effect> effects = new ArrayList<>();
@@ -124,7 +124,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void aFounderThatMissedTheAgreementLearnsOfIt() {
+  void anInitialMemberThatMissedTheAgreementLearnsOfIt() {
     Scenario s = newDisks();
     Map<Integer, Long> all = Map.of(1, 10L, 2, 20L, 3, 30L);
 
@@ -134,7 +134,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void membersDoNotAnswerWhatFoundersTellEachOther() {
+  void membersDoNotRespondToBootstrapAnnouncements() {
     Scenario s = Scenario.bootstrapped(3).losesAll();
     Map<Integer, Long> all = Map.of(1, 10L, 2, 20L, 3, 30L);
 
@@ -223,7 +223,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void aLateFounderVotesForACandidateThatKnowsItsDisk() {
+  void aLateInitialMemberVotesForACandidateThatKnowsItsDisk() {
     // n3 missed all but its own introduction; the cluster moves on, and n2 is lost.
     Scenario s = newDisks().bootstraps().crashes(3);
     s.node(3).wipe(30);
@@ -254,7 +254,7 @@ final class DiskBootstrapTest {
   }
 
   @Test
-  void anAnswerAboutAnotherDiskIsIgnored() {
+  void aResponseAboutAnotherDiskIsIgnored() {
     Scenario s = ledByNode1().wipes(3).losesAll();
 
     s.arrives(1, 3, new Message.Recognize(1, 30, true));

@@ -98,7 +98,7 @@ final class DurabilityTest {
 
   @Test
   @DisplayName("D7: a heartbeat gets a response while the disk is busy, and acknowledges no data")
-  void aHeartbeatIsAnsweredWhileTheDiskIsBusy() {
+  void aHeartbeatGetsAResponseWhileTheDiskIsBusy() {
     Scenario s = Scenario.of(3).elects(1).beats(1).cuts(1, 3);
     s.holdsDisk(2).proposes(1, "a").delivers(1, 2).beats(1);
 
@@ -149,7 +149,7 @@ final class DurabilityTest {
 
   @Test
   @DisplayName("D13: the commit index is not stored but learnt again")
-  void theCommitIndexIsLearntAnewAfterARestart() {
+  void theCommitIndexIsLearntAgainAfterARestart() {
     Scenario s = Scenario.of(3).elects(1).proposes(1, "a").deliversAll().beats(1);
     s.crashes(2).starts(2);
     assertThat(s.raft(2).commit()).isZero();

@@ -86,7 +86,7 @@ final class ElectionTest {
 
   @Test
   @DisplayName("E5: a pre-vote for an old term gets a response with the new term")
-  void aPreVoteForAnOldTermIsAnsweredWithTheNewOne() {
+  void aPreVoteForAnOldTermGetsAResponseWithTheNewTerm() {
     Scenario s = Scenario.of(3).passes(TIMEOUT).arrives(3, 2, askVote(8, 0, 0)).losesAll();
 
     s.arrives(1, 2, new Message.AskVote(3, new Position(50, 2), true, false));
@@ -129,7 +129,7 @@ final class ElectionTest {
 
   @Test
   @DisplayName("E7: a leader whose messages arrive but which gets no responses steps down")
-  void aLeaderWithoutAnswersStepsDown() {
+  void aLeaderWithoutResponsesStepsDown() {
     Scenario s = Scenario.of(3).elects(1).beats(1).cuts(2, 1).cuts(3, 1);
     for (int i = 0; i < 5; i++) {
       s.beats(1);
@@ -255,7 +255,7 @@ final class ElectionTest {
 
   @Test
   @DisplayName("M9: a new leader is not deposed before a peer could respond")
-  void aNewLeaderIsNotDeposedBeforePeersCouldAnswer() {
+  void aNewLeaderIsNotDeposedBeforePeersCouldRespond() {
     Scenario s = Scenario.of(3).elects(1).losesAll();
 
     s.passes(RaftOptions.DEFAULT.heartbeatInterval()).looksAtClock(1);
@@ -350,7 +350,7 @@ final class ElectionTest {
 
   @Test
   @DisplayName("S7: a leader whose disk does not respond hands over")
-  void aLeaderWhoseDiskDoesNotAnswerHandsOver() {
+  void aLeaderWhoseDiskDoesNotRespondHandsOver() {
     Scenario s = Scenario.of(3).elects(1).holdsDisk(1).proposes(1, "a").deliversAll();
     for (int i = 0; i < 50 && s.raft(1).roleChange().role() == RoleChange.Kind.LEADER; i++) {
       s.beats(1);
@@ -362,7 +362,7 @@ final class ElectionTest {
   }
 
   @Test
-  void aLoneVoterGoesOnLeadingHoweverSlowItsDiskIs() {
+  void aLoneVoterKeepsLeadingHoweverSlowItsDiskIs() {
     Scenario s = Scenario.of(1).elects(1).holdsDisk(1).proposes(1, "a");
 
     s.passes(TIMEOUT.multipliedBy(20)).looksAtClock(1).releasesDisk(1);
@@ -371,7 +371,7 @@ final class ElectionTest {
   }
 
   @Test
-  void clusterTimeGoesOnWhereThePreviousLeaderLeftIt() {
+  void clusterTimeContinuesWhereThePreviousLeaderLeftIt() {
     Scenario s = Scenario.of(3).elects(1);
     for (int beat = 0; beat < 100; beat++) {
       s.beats(1);

@@ -89,7 +89,7 @@ final class JointConsensusTest {
   }
 
   @Test
-  void anAdditionThatMakesNoSenseIsRefused() {
+  void anAdditionThatMakesNoSenseIsRejected() {
     assertRejected(add(0, "", 0, 0), "node id 0, permitted: 1 or more");
     assertRejected(
         add(6, "", 0, 6),

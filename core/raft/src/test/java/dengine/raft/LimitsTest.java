@@ -39,7 +39,7 @@ final class LimitsTest {
   }
 
   @Test
-  void aDiskThatHangsGathersNoAnswersWithoutEnd() {
+  void responsesDoNotAccumulateWhileTheDiskHangs() {
     // given: one acknowledgement waits for n2's disk, and n1 asks again and again
     Scenario s = Scenario.of(3).elects(1).holdsDisk(2).proposes(1, "a").delivers(1, 2);
     for (int round = 0; round < 50; round++) {
@@ -176,7 +176,7 @@ final class LimitsTest {
 
   @Test
   @Tag("slow")
-  void aCommandLargerThanAnEntryMayBeIsRefusedAndTheOthersAreNot() {
+  void aCommandLargerThanAnEntryMayBeIsRejectedAndTheOthersAreNot() {
     Scenario s = Scenario.of(3).elects(1).isolates(1);
     s.effects();
     byte[] tooLarge = new byte[Entry.MAX_PAYLOAD_BYTES + 1];
@@ -247,7 +247,7 @@ final class LimitsTest {
 
   @Test
   @Tag("slow")
-  void aCrashBetweenTwoPartsLeavesALogThatTheLeaderGoesOnWith() {
+  void aCrashBetweenTwoPartsLeavesALogThatTheLeaderCanContinue() {
     Scenario s = Scenario.of(3).elects(1).holdsDisk(2).isolates(3);
     s.on(1, proposed(Collections.nCopies(7, LARGE).toArray(new byte[0][])));
     List<Entry> sent = List.copyOf(s.node(1).disk().written().entries().subList(1, 8));

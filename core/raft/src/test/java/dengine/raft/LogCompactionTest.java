@@ -58,7 +58,8 @@ final class LogCompactionTest {
   @Test
   @DisplayName("C1: a log that conflicts with the snapshot is gone when that is installed")
   void aConflictingLogIsGivenUp() {
-    Scenario s = Scenario.bootstrapped(3).elects(3).isolates(3).proposes(3, "x", "y", "z", "w", "v");
+    Scenario s =
+        Scenario.bootstrapped(3).elects(3).isolates(3).proposes(3, "x", "y", "z", "w", "v");
     s.losesAll().passes(TIMEOUT).elects(1).proposes(1, "a").deliversAll().takesSnapshot(1);
     assertThat(s.raft(3).last().index()).isGreaterThan(s.raft(1).last().index());
 
@@ -169,7 +170,7 @@ final class LogCompactionTest {
 
   @Test
   @DisplayName("C7: what comes after a snapshot stays in the log while it is in flight")
-  void theLogWaitsForASnapshotThatIsUnderWay() {
+  void theLogWaitsForASnapshotThatIsInFlight() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
     s.proposes(1, "c", "d").deliversAll().takesSnapshot(1);
     assertThat(s.raft(1).base().index()).as("n3 is fetching the state of 3").isEqualTo(3);
@@ -227,7 +228,7 @@ final class LogCompactionTest {
 
   @Test
   @DisplayName("C7: nor without end for one that takes a snapshot more slowly than the log grows")
-  void theLogDoesNotWaitForEverForAPeerThatIsSlow() {
+  void theLogDoesNotWaitForeverForAPeerThatIsSlow() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
     s.raft(1).limitLogForTransfers(1000);
     for (int i = 1; i < 20; i++) {
@@ -305,7 +306,8 @@ final class LogCompactionTest {
   @Test
   @DisplayName("L14: a new leader whose connection breaks does not begin with what it has not got")
   void aBrokenConnectionIsNoReasonForASnapshot() {
-    Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+    Scenario s =
+        Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
     s.takesSnapshot(2).crashes(1).elects(2).effects();
 
     s.losesAll().tellsUnreachable(2, 1).starts(1).beats(2).beats(2);
@@ -317,7 +319,8 @@ final class LogCompactionTest {
   @Test
   @DisplayName("L5: a leader that contradicts what a snapshot covers stops the node")
   void aContradictionOfWhatASnapshotCoversStopsTheNode() {
-    Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+    Scenario s =
+        Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
     s.takesSnapshot(2);
     Position base = s.raft(2).base();
     s.node(2).expectToFail();
@@ -344,7 +347,8 @@ final class LogCompactionTest {
   @DisplayName("L5: a snapshot that contradicts a committed entry is not acknowledged")
   void aSnapshotThatContradictsACommittedEntryStopsTheNode() {
     for (boolean compacted : List.of(false, true)) {
-      Scenario s = Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
+      Scenario s =
+          Scenario.bootstrapped(3).elects(1).proposes(1, "a", "b", "c").deliversAll().beats(1);
       if (compacted) {
         s.takesSnapshot(2);
       }
@@ -361,7 +365,7 @@ final class LogCompactionTest {
 
   @Test
   @DisplayName("C8: a snapshot that got lost is retried when the peer is heard from")
-  void aSnapshotThatGotLostIsSentAgain() {
+  void aLostSnapshotTransferIsRetried() {
     Scenario s = untilOffered(withoutNode3().holdsFetching(3));
     assertThat(all(s, Effect.SendSnapshot.class)).hasSize(1);
     s.beats(1).beats(1);

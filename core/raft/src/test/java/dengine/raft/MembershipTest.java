@@ -60,7 +60,7 @@ final class MembershipTest {
 
   @Test
   @Tag("slow")
-  void anythingElseIsRefusedAndNothingWorseHappens() {
+  void anythingElseIsRejectedAndNothingWorseHappens() {
     long seed = TestSeed.get();
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
@@ -88,7 +88,7 @@ final class MembershipTest {
   }
 
   @Test
-  void anInconsistentMembershipIsRefused() {
+  void anInconsistentMembershipIsRejected() {
     assertRejected("at least one voter", List.of(), List.of(1), List.of(), List.of());
     assertRejected("both voter and learner", List.of(1), List.of(), List.of(1), List.of());
     assertRejected("both voter and learner", List.of(1), List.of(2), List.of(2), List.of());

@@ -43,7 +43,7 @@ final class QuorumTest {
 
   @Test
   @DisplayName("L11: won and lost, by trying every way in which missing responses could still come")
-  void wonAndLostAreWhatTheMissingAnswersCannotChange() {
+  void wonAndLostAreWhatTheMissingResponsesCannotChange() {
     long seed = seed();
     Random random = new Random(seed);
     for (int round = 0; round < 3000; round++) {

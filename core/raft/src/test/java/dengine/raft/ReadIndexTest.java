@@ -49,7 +49,7 @@ final class ReadIndexTest {
 
   @Test
   @DisplayName("R2: a response to an earlier round confirms nothing")
-  void anAnswerToAnEarlierRoundConfirmsNothing() {
+  void aResponseToAnEarlierRoundConfirmsNothing() {
     Scenario s = Scenario.of(3).elects(1).beats(1).reads(1, "r1").deliversAll().reads(1, "r2");
     s.losesAll().effects();
 
@@ -94,7 +94,7 @@ final class ReadIndexTest {
 
   @Test
   @DisplayName("R2: a read of a leader that was deposed meanwhile is rejected")
-  void aReadOfADeposedLeaderIsRefused() {
+  void aReadOfADeposedLeaderIsRejected() {
     Scenario s = Scenario.of(3).elects(1).beats(1).isolates(1).reads(1, "r");
     s.passes(TIMEOUT).elects(2).heals().effects();
 
@@ -215,7 +215,7 @@ final class ReadIndexTest {
   }
 
   @Test
-  void aHandoverToWhoCannotLeadIsRefused() {
+  void aHandoverToANodeThatCannotLeadIsRejected() {
     Membership membership =
         new Membership(java.util.List.of(1, 2, 3), java.util.List.of(), java.util.List.of(4));
     Scenario s = new Scenario(membership, RaftOptions.DEFAULT).elects(1).beats(1);

@@ -67,7 +67,7 @@ final class ReconfigurationTest {
 
   @Test
   @DisplayName("M7: a voter that did not elect the new leader does not count as silent at once")
-  void aNewLeaderFirstHearsWhoAnswers() {
+  void aNewLeaderFirstLearnsWhichPeersRespond() {
     Scenario s = Scenario.bootstrapped(3).timesOut(1);
     while (s.raft(1).commit() == 0) {
       s.delivers(1, 2).delivers(2, 1);
@@ -95,7 +95,7 @@ final class ReconfigurationTest {
 
   @Test
   @DisplayName("M1: nor while a joint configuration is not left, or leadership is handed over")
-  void noChangeWhileSomethingElseIsUnderWay() {
+  void noChangeWhileSomethingElseIsInProgress() {
     Scenario s = ledByNode1(3, 4).asksFor(1, new MembershipChange.Demote(3));
     assertThat(s.raft(1).membership().isJoint()).isTrue();
     s.effects();
@@ -108,7 +108,7 @@ final class ReconfigurationTest {
   }
 
   @Test
-  void aRefusedTransferSaysWhyAndListsTheVoters() {
+  void aRejectedTransferSaysWhyAndListsTheVoters() {
     Scenario s = ledByNode1(3, 4).asksFor(1, add(4)).deliversAll();
     s.effects();
 
@@ -392,7 +392,7 @@ final class ReconfigurationTest {
   private static final long ANOTHER_DISK = 99;
 
   @Test
-  void anotherNodeDoesNotGetTheIdOfAMemberThatAnswers() {
+  void anotherNodeDoesNotGetTheIdOfAMemberThatResponds() {
     Scenario s = addressed();
 
     assertThat(rejection(s, add(2, "x:2", ANOTHER_DISK)))

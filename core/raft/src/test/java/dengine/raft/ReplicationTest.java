@@ -50,7 +50,7 @@ final class ReplicationTest {
   }
 
   @Test
-  void aPeerThatIsDownIsProbedOnceAndThenOnlyWhenItAnswers() {
+  void aPeerThatIsDownIsProbedOnceAndThenOnlyWhenItResponds() {
     Scenario s = Scenario.of(3).elects(1).crashes(3);
     s.tellsUnreachable(1, 3).proposes(1, "a").deliversAll().effects();
 
@@ -141,7 +141,7 @@ final class ReplicationTest {
 
   @Test
   @DisplayName("L8: a response to another session or an earlier term acknowledges nothing")
-  void anAnswerToAnotherSessionIsIgnored() {
+  void aResponseToAnotherSessionIsIgnored() {
     Scenario s = Scenario.of(3).elects(1).isolates(2).isolates(3).proposes(1, "a");
     long session = 1; // n2's: sessions count up from 1, in the order of the peers
 
@@ -190,7 +190,7 @@ final class ReplicationTest {
 
   @Test
   @DisplayName("L14: acknowledged heartbeats do not hide that entries get lost")
-  void answeredHeartbeatsDoNotHideThatEntriesGetLost() {
+  void acknowledgedHeartbeatsDoNotHideThatEntriesGetLost() {
     Scenario s = Scenario.of(3).elects(1).beats(1).proposes(1, "a").loses(1, 2).deliversAll();
 
     s.beats(1).beats(1);
@@ -200,7 +200,7 @@ final class ReplicationTest {
 
   @Test
   @DisplayName("L14: a broken connection is probed again, and what was lost is retried")
-  void aBrokenConnectionIsProbedAnew() {
+  void aBrokenConnectionIsProbedAgain() {
     Scenario s = Scenario.of(3).elects(1).beats(1).proposes(1, "a").loses(1, 2).deliversAll();
 
     s.tellsUnreachable(1, 2).beats(1).beats(1);
@@ -211,7 +211,7 @@ final class ReplicationTest {
   @Test
   @DisplayName(
       "A1: a rejected proposal is not in the log, an accepted one is where it was said to be")
-  void aProposalIsAcceptedOrRefused() {
+  void aProposalIsAcceptedOrRejected() {
     Scenario s = new Scenario(Scenario.votersUpTo(3), SmallLimits.unappliedBytes(200));
     s.elects(1).isolates(1).effects();
 
@@ -281,7 +281,7 @@ final class ReplicationTest {
   }
 
   @Test
-  void anAnswerToAReadOfAnEarlierLeadershipIsIgnored() {
+  void aResponseToAReadOfAnEarlierLeadershipIsIgnored() {
     Scenario s = leaderReadingForItsPeer();
     s.arrives(3, 1, new Message.Outdated(7)).losesAll();
     s.passes(RaftOptions.DEFAULT.electionTimeout().multipliedBy(3)).elects(1);

@@ -129,7 +129,9 @@ record Gaps(long since, List<Gap> sorted) {
 
   private static boolean hasManyFragments(List<Gap> gaps, int i) {
     long origin = gaps.get(i).origin;
-    return gaps.subList(Math.max(0, i - MAX_FRAGMENTS), Math.min(gaps.size(), i + MAX_FRAGMENTS)).stream()
+    return gaps
+            .subList(Math.max(0, i - MAX_FRAGMENTS), Math.min(gaps.size(), i + MAX_FRAGMENTS))
+            .stream()
             .filter(gap -> gap.origin == origin)
             .count()
         >= MAX_FRAGMENTS;

@@ -182,7 +182,8 @@ final class Restorer {
       LeaseTable leases = LeaseRecords.read(fresh);
       var unused = DeadlineIndex.first(fresh, Due.FIRST);
       // Until the database is the store's, its failures say nothing about the store.
-      RocksChangeLog changeLog = RocksChangeLog.open(fresh, counted.revision(), (source, failure) -> {});
+      RocksChangeLog changeLog =
+          RocksChangeLog.open(fresh, counted.revision(), (source, failure) -> {});
       if (changeLog == null) {
         changeLog = new RocksChangeLog(fresh, failures);
       }

@@ -140,7 +140,8 @@ public final class RocksStore implements KeyValueStore {
         AppliedPosition.isOutdated(stored) ? Due.NEVER : DeadlineIndex.first(database, Due.FIRST);
     leases = LeaseRecords.read(database);
     leases.continueAfter(applied.term());
-    RocksChangeLog changeLog = RocksChangeLog.open(database, applied.revision(), this::reportIfCorrupt);
+    RocksChangeLog changeLog =
+        RocksChangeLog.open(database, applied.revision(), this::reportIfCorrupt);
     if (changeLog != null) {
       changeLog.history().collectGarbage();
       history.continueWith(changeLog.history());

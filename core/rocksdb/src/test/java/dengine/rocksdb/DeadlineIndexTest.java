@@ -72,7 +72,7 @@ class DeadlineIndexTest {
   }
 
   @Test
-  void aMalformedEntryIsRefused() throws Exception {
+  void aMalformedEntryIsRejected() throws Exception {
     database.db.put(new byte[] {2, 9, 9}, DeadlineIndex.NOTHING);
 
     assertThatThrownBy(() -> DeadlineIndex.first(database, Due.FIRST))

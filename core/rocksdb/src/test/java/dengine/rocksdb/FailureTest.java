@@ -48,7 +48,7 @@ class FailureTest {
   }
 
   @Test
-  void damagedBlocksAreRefusedWhenTheyAreRead() throws Exception {
+  void corruptBlocksAreRejectedWhenTheyAreRead() throws Exception {
     try (RocksStore store = open()) {
       FixedLog.applyUpTo(store, 3000);
     }
@@ -82,7 +82,7 @@ class FailureTest {
   }
 
   @Test
-  void aDirectoryOfAnotherFormatOrWithoutItsDatabaseIsRefused() throws Exception {
+  void aDirectoryOfAnotherFormatOrWithoutItsDatabaseIsRejected() throws Exception {
     open().close();
     Path pointer = directory.resolve("STATE");
 
@@ -100,7 +100,7 @@ class FailureTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeMadeIsRefused() throws Exception {
+  void aDirectoryThatCannotBeMadeIsRejected() throws Exception {
     Path file = Files.createFile(directory.resolve("file"));
 
     assertThatThrownBy(() -> RocksStore.open(RocksOptions.of(file.resolve("store"))))
@@ -109,7 +109,7 @@ class FailureTest {
   }
 
   @Test
-  void aClosedStoreRefusesReadsAndWritesButItsViewsFinish() {
+  void aClosedStoreRejectsReadsAndWritesButItsViewsFinish() {
     RocksStore store = open();
     FixedLog.applyUpTo(store, 100);
     byte[] expected = Snapshots.take(store);
@@ -148,7 +148,7 @@ class FailureTest {
   }
 
   @Test
-  void optionsOutOfRangeAreRefusedByName() {
+  void optionsOutOfRangeAreRejectedByName() {
     RocksOptions options = RocksOptions.of(directory);
 
     assertThatThrownBy(() -> options.withBlockCacheBytes(1))

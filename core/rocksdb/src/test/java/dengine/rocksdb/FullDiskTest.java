@@ -36,7 +36,7 @@ final class FullDiskTest {
 
   @Test
   @Tag("slow")
-  void aWriteThatWaitsForAFileLearnsThatTheDiskIsFullAndWithRoomTheStoreOpensAgain()
+  void aWriteThatWaitsForAFileLearnsThatTheDiskIsFullAndTheStoreReopensWithFreeSpace()
       throws IOException {
     assumeTrue(Files.isWritable(FULL_DEVICE), "needs Linux");
     try (RocksStore store = open()) {

@@ -138,7 +138,7 @@ class OwnershipTest {
   }
 
   @Test
-  void aDiscardedStateIsGoneForGoodAndTheStoreBeginsAgain() throws Exception {
+  void aDiscardedStateIsGonePermanentlyAndTheStoreStartsOver() throws Exception {
     try (RocksStore store = open()) {
       FixedLog.applyUpTo(store, 100);
       View view = store.view().orElseThrow();
@@ -172,7 +172,7 @@ class OwnershipTest {
   }
 
   @Test
-  void aDirectoryInUseIsRefusedByName() {
+  void aDirectoryInUseIsRejectedByName() {
     try (RocksStore store = open()) {
       FixedLog.applyUpTo(store, 10);
 
@@ -186,7 +186,7 @@ class OwnershipTest {
 
   @Test
   @Tag("slow")
-  void refusingASecondStoreKeepsTheLockAgainstOtherProcesses() throws Exception {
+  void rejectingASecondStoreKeepsTheLockAgainstOtherProcesses() throws Exception {
     try (RocksStore store = open()) {
       TestBatch.apply(store, new Command.Put(Bytes.of("key"), Bytes.of("value")));
       assertThatThrownBy(this::open).isInstanceOf(StorageException.Locked.class);

@@ -122,7 +122,7 @@ class RecoveryTest {
     "convert, 3000"
   })
   @Tag("slow")
-  void aStoreThatWasKilledIsAsItWasAfterABatchAndGoesOnFromThere(String work, int batches)
+  void aKilledStoreRecoversToABatchBoundaryAndResumesFromThere(String work, int batches)
       throws Exception {
     long reached = killed(work, batches);
 
@@ -245,7 +245,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aSnapshotThatIsRefusedLeavesNoDatabaseBehind() throws Exception {
+  void aSnapshotThatIsRejectedLeavesNoDatabaseBehind() throws Exception {
     byte[] snapshot = Snapshots.take(FixedLog.upTo(500));
     snapshot[snapshot.length - 1]++;
     try (RocksStore store = open()) {

@@ -134,7 +134,7 @@ class CompactionTest {
   }
 
   @Test
-  void c5ALogThatBeginsLaterThanItMayIsRefused() {
+  void c5ALogThatBeginsLaterThanItMayIsRejected() {
     write(1, 13);
     TestSnapshots.take(engine.snapshots(), at(13));
     List<Path> files = RecoveryOutcome.logs(disk);
@@ -153,7 +153,7 @@ class CompactionTest {
   }
 
   @Test
-  void c5ALogWhoseBeginningNoSnapshotCoversIsRefused() {
+  void c5ALogWhoseBeginningNoSnapshotCoversIsRejected() {
     write(1, 13);
     TestSnapshots.take(engine.snapshots(), at(3));
     log.compact(at(13));
@@ -164,7 +164,7 @@ class CompactionTest {
   }
 
   @Test
-  void c5ASnapshotThatTheLogDoesNotReachIsFoundBesideIt() {
+  void c5ASnapshotThatTheLogDoesNotReachIsStillFound() {
     write(1, 3);
     TestSnapshots.take(engine.snapshots(), at(30));
 
@@ -241,7 +241,7 @@ class CompactionTest {
   }
 
   @Test
-  void aLogThatBeginsAnewHasItsPositionTermAndTimeAlsoWithoutEntries() {
+  void aResetLogKeepsItsPositionTermAndTimeEvenWithoutEntries() {
     write(1, 2);
     Position position = new Position(50, 9);
     TestSnapshots.take(engine.snapshots(), position);
@@ -263,7 +263,7 @@ class CompactionTest {
   }
 
   @Test
-  void truncatingOrAppendingBeyondANewBeginningIsRefused() {
+  void truncatingOrAppendingBeyondANewBeginningIsRejected() {
     TestSnapshots.take(engine.snapshots(), new Position(50, 9));
     log.append(List.of(Changes.reset(1, TestSnapshots.point(new Position(50, 9)))));
 

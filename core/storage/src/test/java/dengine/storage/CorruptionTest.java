@@ -144,7 +144,7 @@ class CorruptionTest {
   }
 
   @Test
-  void afterAKillDamageToTheLastSyncedBatchIsNoticedToo() {
+  void afterAKillCorruptionOfTheLastSyncedBatchIsDetectedToo() {
     SimulatedDisk disk = new SimulatedDisk();
     FileStorageEngine engine = Changes.open(DIRECTORY, Workload.options(disk));
     engine.log().append(FIRST);
@@ -250,7 +250,7 @@ class CorruptionTest {
 
   @Test
   @Tag("slow")
-  void aFileThatGotShorterIsRefused() {
+  void aFileThatGotShorterIsRejected() {
     SimulatedDisk disk = threeFiles();
     for (Path file : RecoveryOutcome.logs(disk)) {
       for (int length = 0; length < 4096; length++) {
@@ -286,7 +286,7 @@ class CorruptionTest {
   }
 
   @Test
-  void aFileUnderAnotherFilesNameIsRefused() {
+  void aFileUnderAnotherFilesNameIsRejected() {
     SimulatedDisk disk = threeFiles();
     List<Path> files = RecoveryOutcome.logs(disk);
     for (Path file : files) {
@@ -328,7 +328,7 @@ class CorruptionTest {
   }
 
   @Test
-  void damageBetweenOpeningAndReadingIsNoticedByTheReader() {
+  void corruptionBetweenOpeningAndReadingIsNoticedByTheReader() {
     SimulatedDisk disk = twoBatches(true);
     Path file = RecoveryOutcome.logs(disk).getFirst();
     try (FileStorageEngine engine =

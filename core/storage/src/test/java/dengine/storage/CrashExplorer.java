@@ -293,7 +293,8 @@ final class CrashExplorer implements SimulatedDisk.Faults {
     if (engine.meta().incarnation() != Changes.INCARNATION
         || (initialMembers.isEmpty() && bootstrapped)
         || !initialMembers.orElse(INITIAL_MEMBERS).equals(INITIAL_MEMBERS)) {
-      return "incarnation %d, initial members %s".formatted(engine.meta().incarnation(), initialMembers);
+      return "incarnation %d, initial members %s"
+          .formatted(engine.meta().incarnation(), initialMembers);
     }
     String problem = snapshots.judge(engine.snapshots(), left);
     if (!problem.isEmpty()) {
@@ -345,7 +346,9 @@ final class CrashExplorer implements SimulatedDisk.Faults {
           expected.compactedTo(open(left.afterKill()).log().recovered().log().base().index());
     }
     Model later = Model.of(open(left.afterPowerCut(unused -> 0)).log());
-    return later.equals(expected) ? "" : "found %s, continued, and found %s".formatted(found, later);
+    return later.equals(expected)
+        ? ""
+        : "found %s, continued, and found %s".formatted(found, later);
   }
 
   /// The first of the permitted models that explains what was found.

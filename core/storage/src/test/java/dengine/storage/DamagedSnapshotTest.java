@@ -62,7 +62,7 @@ class DamagedSnapshotTest {
   }
 
   @Test
-  void aDamagedSnapshotDoesNotPreventInspection() {
+  void aCorruptSnapshotDoesNotPreventInspection() {
     corruptEnd(NEWER);
 
     Inspection found;
@@ -88,7 +88,7 @@ class DamagedSnapshotTest {
   }
 
   @Test
-  void recoveryTakesTheOlderOneWhenTheDamageIsInTheMiddle() {
+  void recoveryTakesTheOlderOneWhenTheCorruptionIsInTheMiddle() {
     corruptMiddle(NEWER);
 
     assertThat(NewDirectory.recover(options, OLD, MADE, FOUNDING)).isEmpty();
@@ -108,7 +108,7 @@ class DamagedSnapshotTest {
   }
 
   @Test
-  void recoveryIsRefusedWhenTheLogDoesNotReachWhatIsDamaged() {
+  void recoveryIsRejectedWhenTheLogDoesNotReachTheCorruptSnapshot() {
     Position later = new Position(40, 2);
     try (FileStorageEngine engine = Changes.open(OLD, options)) {
       TestSnapshots.take(engine.snapshots(), later);
@@ -145,7 +145,7 @@ class DamagedSnapshotTest {
   }
 
   @Test
-  void whatOnlyTheDamagedOneHeldIsNotCalledReplaceable() throws Exception {
+  void dataThatOnlyTheCorruptSnapshotHeldIsNotCalledReplaceable() throws Exception {
     disk.delete(file(OLDER));
     corruptEnd(NEWER);
 

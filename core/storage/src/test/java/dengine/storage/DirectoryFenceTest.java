@@ -126,7 +126,7 @@ class DirectoryFenceTest {
   }
 
   @Test
-  void aTornLogWithoutAnIdentityIsRefusedAndNotRepaired() throws IOException {
+  void aTornLogWithoutAnIdentityIsRejectedAndNotRepaired() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     LogStore log = Changes.open(Workload.DIRECTORY, Workload.options(disk)).log();
     log.append(List.of(entries(1, entry(1, 1, 600))));
@@ -146,7 +146,7 @@ class DirectoryFenceTest {
 
   /// Survivors are often on a file system that became read-only after errors.
   @Test
-  void aSurvivorThatCannotBeFencedIsRefusedBeforeAnythingIsMade() {
+  void aSurvivorThatCannotBeFencedIsRejectedBeforeAnythingIsMade() {
     Path from = Path.of("old");
     SimulatedDisk disk = survivor(from);
     disk.inject(

@@ -88,7 +88,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aSecondEngineInThisProcessIsRefused() {
+  void aSecondEngineInThisProcessIsRejected() {
     FileStorageEngine first = open(directory(), SMALL);
 
     assertThatThrownBy(() -> open(directory(), SMALL))
@@ -103,7 +103,7 @@ class DirectoryTest {
 
   @Test
   @Tag("slow")
-  void aRefusedSecondEngineDoesNotReleaseTheLock() throws Exception {
+  void aRejectedSecondEngineDoesNotReleaseTheLock() throws Exception {
     try (FileStorageEngine first = open(directory(), SMALL)) {
       assertThat(first.meta().identity()).contains(OWNER);
       assertThatThrownBy(() -> open(directory(), SMALL))
@@ -167,7 +167,7 @@ class DirectoryTest {
   }
 
   @Test
-  void anotherNodesOrClustersDirectoryIsRefused() {
+  void anotherNodesOrClustersDirectoryIsRejected() {
     open(directory(), SMALL).close();
 
     assertThatThrownBy(
@@ -181,7 +181,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aLogFileOfAnotherNodeIsRefused() throws IOException {
+  void aLogFileOfAnotherNodeIsRejected() throws IOException {
     Path other = parent.resolve("other");
     Identity stranger = new Identity(OWNER.clusterId(), 4);
     try (FileStorageEngine engine = FileStorageEngine.open(other, stranger, SMALL)) {
@@ -197,7 +197,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aDirectoryOfAnotherFormatIsRefused() throws IOException {
+  void aDirectoryOfAnotherFormatIsRejected() throws IOException {
     open(directory(), SMALL).close();
     Path file = directory().resolve("IDENTITY");
     String text = Files.readString(file).replace("format 2", "format 1");
@@ -228,7 +228,7 @@ class DirectoryTest {
   }
 
   @Test
-  void incarnationAndFoundersAreRemembered() throws IOException {
+  void incarnationAndInitialMembersAreRemembered() throws IOException {
     Membership initialMembers =
         Membership.of(1, 3).withDetails(Map.of(3, new Membership.Member("host:1", -9, false, 0)));
     try (FileStorageEngine engine = FileStorageEngine.open(directory(), OWNER, SMALL)) {
@@ -256,7 +256,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aSnapshotWithoutAnIdentityIsRefused() throws IOException {
+  void aSnapshotWithoutAnIdentityIsRejected() throws IOException {
     Files.createDirectories(directory());
     String name = "snapshot-00000000000000000005-00000000000000000001.snap";
     Files.writeString(directory().resolve(name), "somebody's");
@@ -279,7 +279,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aDirectoryWithALogOfSomethingElseIsRefused() throws IOException {
+  void aDirectoryWithALogOfSomethingElseIsRejected() throws IOException {
     Files.createDirectories(directory());
     Files.writeString(directory().resolve("00000001.wal"), "not ours");
 
@@ -290,7 +290,7 @@ class DirectoryTest {
   }
 
   @Test
-  void etcdsDataDirectoryIsRefusedAndLeftUnchanged() throws IOException {
+  void etcdsDataDirectoryIsRejectedAndLeftUnchanged() throws IOException {
     Path member = directory().resolve("member");
     Path store = Files.createFile(Files.createDirectories(member.resolve("snap")).resolve("db"));
 
@@ -314,7 +314,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aLogWhoseIdentityIsGoneIsRefused() throws IOException {
+  void aLogWhoseIdentityIsGoneIsRejected() throws IOException {
     try (FileStorageEngine engine = open(directory(), SMALL)) {
       engine.log().append(List.of(entries(1, entry(1, 1, 10))));
     }
@@ -326,7 +326,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aPathThatIsNoDirectoryIsRefused() throws IOException {
+  void aPathThatIsNotADirectoryIsRejected() throws IOException {
     Path file = Files.writeString(parent.resolve("file"), "");
 
     assertThatThrownBy(() -> open(file, SMALL))
@@ -335,7 +335,7 @@ class DirectoryTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeWrittenToIsRefusedWithTheReason() {
+  void aDirectoryThatCannotBeWrittenToIsRejectedWithTheReason() {
     for (IOException reason :
         List.of(
             new AccessDeniedException("data/PROBE.tmp"),
@@ -392,7 +392,7 @@ class DirectoryTest {
   }
 
   @Test
-  void optionsOutsideTheirRangeAreRefused() {
+  void optionsOutsideTheirRangeAreRejected() {
     assertThatThrownBy(() -> SMALL.withSegmentBytes(4095))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("segmentBytes is 4095 bytes, permitted: 4096 to 1073741824");

@@ -85,7 +85,7 @@ class LogStoreTest {
   }
 
   @Test
-  void entriesThatAreNotInTheLogAreRefusedByRange() {
+  void entriesThatAreNotInTheLogAreRejectedByRange() {
     try (FileStorageEngine engine = open(directory, SMALL)) {
       LogStore log = engine.log();
       assertThatThrownBy(() -> log.read(1, 1, 1)).isInstanceOf(StorageException.OutOfRange.class);
@@ -140,7 +140,7 @@ class LogStoreTest {
 
   @Test
   @Tag("slow")
-  void theLargestEntryThereMayBeIsStoredAndALargerOneRefused() {
+  void theLargestPermittedEntryIsStoredAndALargerOneRejected() {
     Entry largest = entry(2, 1, Entry.MAX_PAYLOAD_BYTES);
     try (FileStorageEngine engine = open(directory, StorageOptions.DEFAULT)) {
       engine.log().append(List.of(entries(1, entry(1, 1, 9), largest), entries(2, entry(3, 1, 9))));
@@ -157,7 +157,7 @@ class LogStoreTest {
   }
 
   @Test
-  void entriesThatDoNotFollowAreRefused() {
+  void entriesThatDoNotFollowAreRejected() {
     try (FileStorageEngine engine = open(directory, SMALL)) {
       assertThatThrownBy(() -> engine.log().append(List.of(entries(1, entry(2, 1, 1)))))
           .isInstanceOf(IllegalArgumentException.class)

@@ -196,7 +196,7 @@ class OfflineDirectoryTest {
   }
 
   @Test
-  void aRestoredDirectoryIsAnotherDiskAtEachStartUntilItHasFounded() {
+  void aRestoredDirectoryIsAnotherDiskAtEachStartUntilItHasBootstrapped() {
     NewDirectory.restore(OPTIONS, snapshotFile(), made, FOUNDING);
     Membership initialMembers = FOUNDING.members();
 

@@ -81,7 +81,10 @@ final class OlderReleasesTest {
     assertThatThrownBy(
             () ->
                 NewDirectory.recover(
-                    StorageOptions.DEFAULT, directory.resolve("old"), directory.resolve("new"), founding))
+                    StorageOptions.DEFAULT,
+                    directory.resolve("old"),
+                    directory.resolve("new"),
+                    founding))
         .hasMessageContainingAll("its state differs", "QUARANTINE");
     try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), directory.resolve("old"))) {
       assertThatThrownBy(opened::verify).hasMessageContaining("its state differs");

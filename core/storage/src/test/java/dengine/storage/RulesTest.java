@@ -175,7 +175,7 @@ class RulesTest {
   }
 
   @Test
-  void s2ADamagedFrameBeforeIntactOnesOfTheSameUnsyncedBatchIsATornWrite() {
+  void s2AnInvalidFrameBeforeIntactOnesOfTheSameUnsyncedBatchIsATornWrite() {
     LogStore log = open().log();
     log.append(List.of(entries(1, entry(1, 1, 600))));
     log.append(List.of(entries(2, entry(2, 1, 600))));
@@ -192,7 +192,7 @@ class RulesTest {
   }
 
   @Test
-  void s2TheSameDamageIsCorruptionOnceALaterFrameSaysItWasDurable() {
+  void s2TheSameInvalidFrameIsCorruptionOnceALaterFrameSaysItWasDurable() {
     LogStore log = open().log();
     log.append(List.of(entries(1, entry(1, 1, 600))));
     log.append(List.of(entries(2, entry(2, 1, 600))));
@@ -370,7 +370,7 @@ class RulesTest {
   }
 
   @Test
-  void aFileThatStartsWithAnotherTermThanTheOneBeforeEndsWithIsRefused() {
+  void aFileThatStartsWithAnotherTermThanTheOneBeforeEndsWithIsRejected() {
     LogStore log = open().log();
     log.append(List.of(vote(1, 4, 2), entries(2, entry(1, 4, 3000)), entries(3, entry(2, 4, 900))));
     log.force();
@@ -402,7 +402,7 @@ class RulesTest {
   }
 
   @Test
-  void aFrameOfAnotherHistoryIsRefusedAlthoughItVerifiesInItsPlace() {
+  void aFrameOfAnotherHistoryIsRejectedAlthoughItVerifiesInItsPlace() {
     LogStore log = open().log();
     log.append(List.of(entries(1, entry(1, 1, 1000)), entries(2, entry(2, 1, 600))));
     Path file = RecoveryOutcome.logs(disk).getFirst();

@@ -110,7 +110,7 @@ class SegmentReuseTest {
   }
 
   @Test
-  void droppedFilesMakeRoomWhenTheDiskIsFull() throws IOException {
+  void droppedFilesFreeUpSpaceWhenTheDiskIsFull() throws IOException {
     Disk full =
         InterceptedDisk.of(
             (call, arguments, original) -> {

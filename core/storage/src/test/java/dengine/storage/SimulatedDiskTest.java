@@ -15,7 +15,7 @@ final class SimulatedDiskTest {
 
   /// As on a disk that lies about syncs, where nothing of a long file may be durable.
   @Test
-  void damageBehindWhatIsDurableIsInTheWrittenDataOnly() throws IOException {
+  void corruptionBeyondTheDurablePartAffectsOnlyTheWrittenData() throws IOException {
     try (Disk.File file = disk.create(FILE)) {
       file.write(ByteBuffer.allocate(3 * SimulatedDisk.SECTOR), 0);
     }

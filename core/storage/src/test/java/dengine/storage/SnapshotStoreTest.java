@@ -144,7 +144,7 @@ class SnapshotStoreTest {
   }
 
   @Test
-  void aSnapshotLeavesRoomForTheLog() {
+  void aSnapshotLeavesFreeSpaceForTheLog() {
     SnapshotStore store = open(disk).snapshots();
     long used = disk.files().stream().mapToLong(it -> disk.content(it).length).sum();
     long reserved = (long) SnapshotWriter.SYNC_STEP_BYTES + Changes.SMALL.segmentBytes();
@@ -203,7 +203,7 @@ class SnapshotStoreTest {
   }
 
   @Test
-  void anOlderDamagedSnapshotIsNotUsedAndGoesWhenItIsItsTurn() {
+  void anOlderCorruptSnapshotIsNotUsedAndIsDeletedInItsTurn() {
     SnapshotStore store = open(disk).snapshots();
     TestSnapshots.take(store, FIRST);
     TestSnapshots.take(store, SECOND);
@@ -231,7 +231,7 @@ class SnapshotStoreTest {
   }
 
   @Test
-  void aSnapshotUnderAnothersNameOrOfAnotherClusterIsRefused() {
+  void aSnapshotUnderAnothersNameOrOfAnotherClusterIsRejected() {
     TestSnapshots.take(open(disk).snapshots(), FIRST);
     SimulatedDisk renamed = disk.afterKill();
     renamed.put(TestSnapshots.file(SECOND), disk.content(TestSnapshots.file(FIRST)));

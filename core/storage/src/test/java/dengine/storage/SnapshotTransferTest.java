@@ -30,7 +30,7 @@ class SnapshotTransferTest {
 
   @Test
   @Tag("slow")
-  void aTransferGoesOnAfterAKillAndAfterAPowerCut() {
+  void aTransferResumesAfterAKillAndAfterAPowerCut() {
     byte[] content = TestSnapshots.random(PartialSnapshot.SYNC_STEP_BYTES + 1_000_000);
     Offered offered = TestSnapshots.offered(FIRST, content);
     Receiving receiving = open(disk).snapshots().receive(offered.snapshot());
@@ -107,7 +107,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void aPieceThatDoesNotFollowIsRefused() {
+  void aChunkThatDoesNotFollowIsRejected() {
     Offered offered = TestSnapshots.offered(FIRST, TestSnapshots.random(1000));
     try (Receiving receiving = open(disk).snapshots().receive(offered.snapshot())) {
       assertThatThrownBy(() -> receiving.write(1, new byte[1]))
@@ -140,7 +140,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void withoutRoomNothingIsWritten() {
+  void withoutFreeSpaceNothingIsWritten() {
     SnapshotStore store = open(disk).snapshots();
     Offered offered = TestSnapshots.offered(FIRST, TestSnapshots.random(100_000));
     long used = disk.files().stream().mapToLong(it -> disk.content(it).length).sum();

@@ -25,7 +25,7 @@ final class HttpExample {
   public static void main(String[] arguments) throws Exception {
     int id = Integer.parseInt(arguments[0]);
     HttpNode.Follower follower =
-        arguments.length > 1 ? HttpNode.Follower.REDIRECTS : HttpNode.Follower.REFUSES;
+        arguments.length > 1 ? HttpNode.Follower.REDIRECTS : HttpNode.Follower.REJECTS;
     List<MemberAddress> members = new ArrayList<>();
     Map<Integer, URI> http = new TreeMap<>();
     for (int node = 1; node <= NODES; node++) {

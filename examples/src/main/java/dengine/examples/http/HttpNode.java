@@ -38,7 +38,7 @@ final class HttpNode implements AutoCloseable {
   /// How a follower responds to a write.
   enum Follower {
     /// 503 with the leader's ID. The load balancer or the caller tries another node.
-    REFUSES,
+    REJECTS,
     /// 307 with the leader's address, which the caller follows.
     REDIRECTS
   }

@@ -35,7 +35,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
   private final Identity expected;
   private final DirectoryLock lock;
   private final Journal journal;
-  private final FolderSnapshots snapshots;
+  private final DirectorySnapshots snapshots;
   private final Recovered recovered;
 
   /// Entries by index; the log's thread changes it while another one reads.
@@ -64,7 +64,7 @@ public final class JournalStorage implements StorageEngine, LogStore, MetaStore 
         if (identity.isPresent() && !identity.get().equals(expected)) {
           throw new StorageException.ForeignIdentity(directory, identity.get(), expected);
         }
-        snapshots = new FolderSnapshots(directory);
+        snapshots = new DirectorySnapshots(directory);
         Journal.syncDirectory(directory.resolve("journal"));
       } catch (IOException | RuntimeException e) {
         lock.close();

@@ -58,7 +58,7 @@ final class BankTest {
 
   @Test
   @Tag("slow")
-  void theBankStaysRightUnderEveryFault() {
+  void bankStaysCorrectUnderEveryFault() {
     var report =
         ClusterSimulation.of(Bank::new)
             .commands(BankCommands::random)

@@ -25,7 +25,7 @@ final class DiscoveryTest {
 
   @Test
   @Tag("slow")
-  void theProgramRunsWithAnEngineOfItsOwn() throws Exception {
+  void exampleRunsWithAnEmbeddedEngine() throws Exception {
     String printed = Programs.run(directory, DiscoveryExample.class.getName(), List.of());
 
     assertThat(printed.lines().filter(line -> line.startsWith("shop"))).containsExactly(TOLD);
@@ -33,7 +33,7 @@ final class DiscoveryTest {
 
   @Test
   @Tag("slow")
-  void theProgramRunsAgainstAServer() throws Exception {
+  void exampleRunsAgainstAServer() throws Exception {
     ServerConfig config =
         ServerConfig.builder()
             .set("cluster.db_root_dir", directory.resolve("server").toString())

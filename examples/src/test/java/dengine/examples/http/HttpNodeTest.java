@@ -99,7 +99,7 @@ final class HttpNodeTest {
   @Test
   @Tag("slow")
   void loadBalancerFindsTheLeaderAfterFailover() throws Exception {
-    serve(HttpNode.Follower.REFUSES);
+    serve(HttpNode.Follower.REJECTS);
     int first = primary();
     assertThat(get(first, "/replica")).isEqualTo(503);
     int other = first % 3 + 1;
@@ -118,7 +118,7 @@ final class HttpNodeTest {
 
   @Test
   void followerIdentifiesTheLeader() throws Exception {
-    serve(HttpNode.Follower.REFUSES);
+    serve(HttpNode.Follower.REJECTS);
     int leader = primary();
     awaitKnownEverywhere(leader);
     HttpResponse<String> rejected = put(http, leader % 3 + 1, "1");
@@ -146,7 +146,7 @@ final class HttpNodeTest {
 
   @Test
   void oversizedAndInvalidRequestsAreRejected() throws Exception {
-    serve(HttpNode.Follower.REFUSES);
+    serve(HttpNode.Follower.REJECTS);
     int leader = primary();
 
     assertThat(put(http, leader, "x".repeat(70_000)).statusCode()).isEqualTo(413);

@@ -23,7 +23,8 @@ final class InventoryExampleTest {
 
   @Test
   void threeProcessesShareOneStock() throws IOException {
-    Path program = Files.createDirectory(directory.resolve("source")).resolve("InventoryExample.java");
+    Path program =
+        Files.createDirectory(directory.resolve("source")).resolve("InventoryExample.java");
     Files.writeString(
         program,
         Files.readString(SOURCE)

@@ -27,7 +27,7 @@ final class StockSimulationTest {
   }
 
   @Test
-  void theStockStaysRightUnderEveryFault() {
+  void stockStaysCorrectUnderEveryFault() {
     var report =
         ClusterSimulation.of(Stock::new, random -> new Stock.Change("tea", random.nextInt(-9, 10)))
             .reads(stock -> stock.count("tea"))

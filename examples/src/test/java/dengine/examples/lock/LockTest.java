@@ -19,7 +19,7 @@ final class LockTest {
 
   @Test
   @Tag("slow")
-  void theProgramLetsOneWorkerWorkAtATime() throws Exception {
+  void exampleLetsOneWorkerWorkAtATime() throws Exception {
     List<String> lines =
         Programs.run(directory, LockExample.class.getName(), List.of())
             .lines()

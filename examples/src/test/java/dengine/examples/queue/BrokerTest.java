@@ -155,7 +155,7 @@ final class BrokerTest {
 
   @Test
   @Tag("slow")
-  void theProgramConsumesWhatItPublished() throws Exception {
+  void exampleConsumesWhatItPublished() throws Exception {
     String printed = Programs.run(directory, QueueExample.class.getName(), List.of());
 
     assertThat(printed.lines().filter(line -> line.startsWith("done")))

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class ThreeCoresTest {
 
   @Test
-  void theProgramRuns() {
+  void threeCoresExampleRuns() {
     ThreeCores.main(new String[0]);
   }
 

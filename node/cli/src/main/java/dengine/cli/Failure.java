@@ -37,7 +37,8 @@ record Failure(int exitCode, String message) {
       case IOException e -> new Failure(ExitCode.NODE_STOPPED, PathCheck.text(e));
       default ->
           new Failure(
-              ExitCode.DEFECT, "internal error, please report it with the output of -v: " + thrown);
+              ExitCode.INTERNAL_ERROR,
+              "internal error, please report it with the output of -v: " + thrown);
     };
   }
 

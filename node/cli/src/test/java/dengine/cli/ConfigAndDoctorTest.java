@@ -116,7 +116,7 @@ final class ConfigAndDoctorTest {
   }
 
   @Test
-  void serverRefusesAWrongConfigurationBeforeItTouchesTheDisk() {
+  void serverRejectsAnInvalidConfigurationBeforeItTouchesTheDisk() {
     Path data = directory.resolve("data");
 
     assertThat(shell.run("server", "--dir", data.toString(), "--node-id", "x")).isEqualTo(78);
@@ -125,7 +125,7 @@ final class ConfigAndDoctorTest {
   }
 
   @Test
-  void devRefusesAWrongSettingBeforeItMakesOrStartsAnything() {
+  void devRejectsAnInvalidSettingBeforeItCreatesOrStartsAnything() {
     Path cluster = directory.resolve("cluster");
     String[] dev = {"dev", "--dir", cluster.toString(), "--set"};
 
@@ -227,14 +227,15 @@ final class ConfigAndDoctorTest {
 
     assertThat(shell.run("config", "-c", file.toString())).isZero();
     assertThat(shell.err).contains(expected);
-    shell.run("doctor", "-c", file.toString(), "-d", directory.toString(), "--listen", "127.0.0.1:0");
+    shell.run(
+        "doctor", "-c", file.toString(), "-d", directory.toString(), "--listen", "127.0.0.1:0");
     assertThat(shell.out).contains(expected);
     shell.run("config", "-c", file.toString(), "--set", "storage.state_machine=rocksdb");
     assertThat(shell.err).doesNotContain("heap");
   }
 
   @Test
-  void doctorFailsWhereTheFolderCannotBeWritten() {
+  void doctorFailsIfTheDirectoryIsNotWritable() {
     assertThat(shell.run("doctor", "--dir", "/proc/nowhere", "-o", "json")).isEqualTo(1);
 
     assertThat(shell.out).contains("\"verdict\":\"failure\"");

@@ -88,7 +88,7 @@ final class DevTest {
 
   @Test
   @Tag("slow")
-  void aKeptFolderContinuesWithItsDataAndNodesDieWithTheirParent() throws Exception {
+  void aKeptDirectoryContinuesWithItsDataAndNodesDieWithTheirParent() throws Exception {
     Path kept = scratch.resolve("kept");
     String[] command = {"dev", "--nodes", "1", "--dir", kept.toString()};
     Map<String, Long> first;
@@ -120,7 +120,7 @@ final class DevTest {
 
   @Test
   @Tag("slow")
-  void keptFolderWithUsersStartsAgain() throws Exception {
+  void keptDirectoryWithUsersStartsAgain() throws Exception {
     Path secret = Files.writeString(scratch.resolve("secret"), "correct horse");
     String[] command = {"dev", "--nodes", "1", "--dir", scratch.resolve("kept").toString()};
     try (ChildProcess dev = CommandProcess.start(scratch, command)) {

@@ -25,7 +25,7 @@ final class DocumentedCommandsTest {
           "(?m)^ *\\$ (?:docker .* exec \\S+ |kubectl exec \\S+ -- |bin/)?dengine ([^#|>\\n]*)");
 
   @Test
-  void theManualShowsNoCommandThatIsRefused() throws IOException {
+  void theManualShowsNoCommandThatIsRejected() throws IOException {
     CommandContext context =
         new CommandContext(
             InputStream.nullInputStream(), System.out, System.err, Map.of(), new Shell());

@@ -22,7 +22,7 @@ final class FailuresTest {
   private final Shell shell = new Shell();
 
   @Test
-  void aRefusedRequestIsExitCodeThree() {
+  void aRejectedRequestIsExitCodeThree() {
     shell.store.failure = new InvalidRequestException("key bytes", 0, "1 to 4096");
     assertThat(shell.run("put", "", "v")).isEqualTo(3);
     assertThat(shell.err).isEqualTo("dengine: rejected: key bytes = 0, permitted: 1 to 4096\n");
@@ -43,7 +43,7 @@ final class FailuresTest {
   }
 
   @Test
-  void aClusterThatDoesNotAnswerIsExitCodeFiveAndNamesItsAddresses() {
+  void aClusterThatDoesNotRespondIsExitCodeFiveAndNamesItsAddresses() {
     shell.store.failure = new ClusterUnavailableException("no node answered");
     assertThat(shell.run("get", "k", "-e", "a:1,b:2")).isEqualTo(5);
     assertThat(shell.err)
@@ -59,7 +59,7 @@ final class FailuresTest {
   }
 
   @Test
-  void aDefectIsExitCodeSeventyAndShowsItsStackTraceOnlyIfAsked() {
+  void aBugIsExitCodeSeventyAndShowsItsStackTraceOnlyIfAsked() {
     shell.store.failure = new IllegalStateException("boom");
 
     assertThat(shell.run("get", "k")).isEqualTo(70);

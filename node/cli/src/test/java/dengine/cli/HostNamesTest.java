@@ -115,7 +115,7 @@ final class HostNamesTest {
   /// With one count of attempts for all servers, each of two would always get the same address.
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void besideADeadServerEveryKindOfCallFindsTheAddressOfTheOtherThatWorks(int working) {
+  void withOneServerDeadEveryKindOfCallFindsTheWorkingAddressOfTheOther(int working) {
     try (GrpcClient client =
         GrpcClient.builder(named + ",dead.test:" + port)
             .deadline(LONG)
@@ -147,7 +147,8 @@ final class HostNamesTest {
   }
 
   private ChildProcess withHosts(String line, String... arguments) throws IOException {
-    return CommandProcess.start(directory, List.of("-Djdk.net.hosts.file=" + hosts(line)), arguments);
+    return CommandProcess.start(
+        directory, List.of("-Djdk.net.hosts.file=" + hosts(line)), arguments);
   }
 
   private Path hosts(String line) throws IOException {

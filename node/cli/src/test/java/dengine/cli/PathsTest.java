@@ -40,7 +40,8 @@ final class PathsTest {
 
   @Test
   void aFileThatIsNotThereIsNamed() {
-    assertRejected("backup " + none + " does not exist: check the path", "snapshot", "verify", none);
+    assertRejected(
+        "backup " + none + " does not exist: check the path", "snapshot", "verify", none);
     assertRejected(
         "backup " + none + " does not exist: check the path",
         with(MEMBERS, "snapshot", "restore", none, "--dir", directory.resolve("new").toString()));
@@ -58,7 +59,8 @@ final class PathsTest {
     assertRejected(missing, "log", "verify", none);
     assertRejected(missing, "log", "inspect", none);
     assertRejected(missing, "recover", "--dir", none, "--to", file, "--address", "a:1");
-    assertRejected("data directory " + file + " is a file: specify the directory", "log", "inspect", file);
+    assertRejected(
+        "data directory " + file + " is a file: specify the directory", "log", "inspect", file);
   }
 
   @Test

@@ -223,7 +223,7 @@ final class RealServerTest {
   }
 
   @Test
-  void aValueOverTheServersLimitIsRefusedWithTheLimit() {
+  void aValueOverTheServersLimitIsRejectedWithTheLimit() {
     // one that a request holds, and one that no request of this server does
     for (int size : new int[] {1025, 5 << 20}) {
       shell.input = new byte[size];
@@ -260,7 +260,7 @@ final class RealServerTest {
   }
 
   @Test
-  void aWatchOfThePastWithPreviousValuesIsRefusedForTheValuesAndNotForTheHistory() {
+  void aHistoricalWatchWithPreviousValuesIsRejectedForTheValuesAndNotForTheHistory() {
     // Not by the command, which ends its session at a revision of its own.
     String revision = String.valueOf(server.engine().client().put("k", "v"));
 
@@ -277,7 +277,7 @@ final class RealServerTest {
   }
 
   @Test
-  void thePastCannotBeReadWithoutAHistory() {
+  void pastRevisionsCannotBeReadWithoutAHistory() {
     assertThat(shell.run("put", "k", "old", "-o", "value")).isZero();
     String revision = shell.out.strip();
     shell.run("put", "k", "new");

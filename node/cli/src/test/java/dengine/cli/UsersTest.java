@@ -113,7 +113,8 @@ final class UsersTest {
       assertDenied(() -> ada.get("/other"), "user ada may not read /other");
       assertDenied(
           () -> ada.get(Bytes.of("/other"), ReadPolicy.EVENTUAL), "user ada may not read /other");
-      assertDenied(() -> ada.scan(Scan.prefix("/")), "user ada may not read all keys that start with");
+      assertDenied(
+          () -> ada.scan(Scan.prefix("/")), "user ada may not read all keys that start with");
       assertDenied(() -> ada.watch("/other"), "user ada may not read /other");
       assertDenied(
           () -> ada.admin().createSnapshot(),
@@ -128,7 +129,7 @@ final class UsersTest {
   }
 
   @Test
-  void watchEndsWithTheRight() {
+  void watchEndsWhenItsPermissionIsRevoked() {
     Auth auth = root.admin().auth();
     auth.putRole(new Role("reader", List.of(Permission.prefix(Access.READ, "/app/"))));
     auth.addUser("ada", SECRET);
@@ -148,7 +149,7 @@ final class UsersTest {
   }
 
   @Test
-  void watchGoesOnWhenItsUserSignsInLater() {
+  void watchContinuesWhenItsUserAuthenticatesLater() {
     Auth auth = server.engine().admin().auth();
     auth.disable();
     try (GrpcClient early = client("root", SECRET);
@@ -163,7 +164,7 @@ final class UsersTest {
   }
 
   @Test
-  void administratorGoesOnAfterEnablingUsersAndChangingTheOwnPassword() {
+  void administratorKeepsAccessAfterEnablingUsersAndChangingTheirOwnPassword() {
     Auth auth = server.engine().admin().auth();
     auth.disable();
     try (GrpcClient operator = client("root", SECRET)) {
@@ -190,7 +191,7 @@ final class UsersTest {
 
   @Test
   @Tag("slow")
-  void clientGoesOnWhenItsUserIsLetIn() {
+  void clientRecoversWhenItsUserIsGrantedAccess() {
     try (GrpcClient ada = client("ada", SECRET)) {
       assertDenied(() -> ada.get("k"), "wrong user or password");
       root.admin().auth().addUser("ada", SECRET);
@@ -282,7 +283,7 @@ final class UsersTest {
   }
 
   @Test
-  void clientsThatWereConnectedBeforeGoOnAsTheirUsers() {
+  void clientsThatWereConnectedBeforeContinueAsTheirUsers() {
     Auth auth = server.engine().admin().auth();
     auth.disable();
     try (GrpcClient early = client("root", SECRET)) {

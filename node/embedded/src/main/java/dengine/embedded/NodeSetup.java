@@ -220,7 +220,7 @@ final class NodeSetup {
     TransportOptions options =
         TransportOptions.of(address, identity.clusterId(), identity.nodeId())
             .withMachine(new MachineKind(machine, MachineName.tag(machine)))
-            .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
+            .withCapacityFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
     try {
       return GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
     } catch (IOException failure) {

@@ -40,7 +40,7 @@ final class CachedStatusTest {
 
   /// Otherwise each of forty meters would wait for a second.
   @Test
-  void aNodeThatDoesNotAnswerIsAskedOnceForAllMetersOfAReading() {
+  void unresponsiveNodeIsAskedOnceForAllMetersOfAReading() {
     Supplier<NodeStatus> silent =
         counting(
             () -> {

@@ -38,7 +38,7 @@ final class EngineConfigTest {
   }
 
   @Test
-  void valuesThatDoNotFitTogetherAreRefused() {
+  void inconsistentValuesAreRejected() {
     assertThatThrownBy(
             () ->
                 EngineConfig.builder(DIRECTORY)

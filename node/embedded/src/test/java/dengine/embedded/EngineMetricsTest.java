@@ -332,7 +332,7 @@ final class EngineMetricsTest {
   }
 
   @Test
-  void theMetersGoOnWhenTheApplicationDropsEngineMetrics() throws Exception {
+  void metersKeepWorkingWhenTheApplicationDropsEngineMetrics() throws Exception {
     ReferenceQueue<EngineMetrics> collected = new ReferenceQueue<>();
     try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);

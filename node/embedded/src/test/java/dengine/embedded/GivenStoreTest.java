@@ -38,7 +38,7 @@ class GivenStoreTest {
   }
 
   @Test
-  void aStoreWithOtherLimitsThanConfiguredIsRefused() {
+  void storeWhoseLimitsDifferFromTheConfigurationIsRejected() {
     Limits small = new Limits(10, 100, 1000, 10);
 
     assertThatThrownBy(

@@ -49,7 +49,7 @@ final class HistoryTest {
   }
 
   @Test
-  void thePastCanBeReadOnceSomethingSwitchesTheHistoryOn() {
+  void pastRevisionsCanBeReadOnceHistoryIsEnabled() {
     try (EmbeddedEngine engine = started(EngineConfig.of(directory))) {
       Client client = engine.client();
       long first = client.put("a", "1");

@@ -51,7 +51,8 @@ final class HostIsolationTest {
 
   @Test
   void blockedCallbacksDelayNoOtherCall() throws Exception {
-    try (EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.of(directory).withDeadline(LONG))) {
+    try (EmbeddedEngine engine =
+        EmbeddedEngine.start(EngineConfig.of(directory).withDeadline(LONG))) {
       engine.waitReady(LONG);
       Client client = engine.client();
       Thread test = Thread.currentThread();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class InetAddressesTest {
 
   @Test
-  void anAddressForEveryInterfaceIsNoneThatOthersReach() throws Exception {
+  void wildcardAddressIsNotUsedAsTheMachineAddress() throws Exception {
     assertThat(InetAddresses.isWildcard("0.0.0.0")).isTrue();
     assertThat(InetAddresses.isWildcard("::")).isTrue();
     assertThat(InetAddresses.isWildcard("127.0.0.1")).isFalse();

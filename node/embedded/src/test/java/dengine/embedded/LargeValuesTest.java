@@ -62,7 +62,7 @@ final class LargeValuesTest {
   }
 
   @Test
-  void aCommandThatNoLogHoldsIsRefusedAndTheNodeGoesOn() {
+  void commandTooLargeForTheLogIsRejectedAndTheNodeKeepsRunning() {
     EmbeddedEngine engine = start(EngineConfig.of(directory.resolve("alone")));
     engine.waitReady(LONG);
     byte[] tooLarge = new byte[StateMachine.MAX_COMMAND_BYTES + 1];
@@ -79,7 +79,7 @@ final class LargeValuesTest {
   }
 
   @Test
-  void limitsBeyondWhatALogHoldsAreRefusedByName() {
+  void limitsTooLargeForTheLogAreRejectedByName() {
     assertThatThrownBy(() -> new Limits(1, 1, Limits.LARGEST_REQUEST + 1, 1))
         .isInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("maxRequestBytes = 33554433")

@@ -25,7 +25,7 @@ final class NewClientTest {
   @TempDir Path directory;
 
   @Test
-  void aNewClientIsClosedWithItsWatchesAndTheEngineGoesOn() {
+  void closingANewClientClosesItsWatchesButNotTheEngine() {
     try (EmbeddedEngine engine = EmbeddedEngine.start(directory)) {
       engine.waitReady(LONG);
       Client client = engine.newClient();

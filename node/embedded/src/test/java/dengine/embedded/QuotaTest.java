@@ -42,7 +42,7 @@ final class QuotaTest {
   }
 
   @Test
-  void aFullStoreRefusesOnlyWhatNeedsMoreRoom() {
+  void fullStoreRejectsOnlyWritesThatNeedMoreSpace() {
     EmbeddedEngine engine =
         EmbeddedEngine.start(EngineConfig.builder(directory).limits(SMALL).build());
     engines.add(engine);
@@ -62,7 +62,8 @@ final class QuotaTest {
   @Test
   void aFullStoreBeginsNoLease() {
     Limits tiny = Limits.DEFAULT.withMaxDataBytes(1 << 18);
-    EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.builder(directory).limits(tiny).build());
+    EmbeddedEngine engine =
+        EmbeddedEngine.start(EngineConfig.builder(directory).limits(tiny).build());
     engines.add(engine);
     engine.waitReady(LONG);
     Leases leases = engine.client().leases();
@@ -81,7 +82,7 @@ final class QuotaTest {
   }
 
   @Test
-  void aFollowerWithLessRoomThanTheLeaderCounts() throws Exception {
+  void followerWithASmallerQuotaThanTheLeaderCounts() throws Exception {
     StableCluster.start(
         directory, engines, config -> config.self().id() == 3 ? config.withLimits(SMALL) : config);
     EmbeddedEngine leader = engines.getFirst();

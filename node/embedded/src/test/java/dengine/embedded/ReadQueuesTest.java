@@ -95,7 +95,7 @@ final class ReadQueuesTest {
   }
 
   @Test
-  void thoseBeyondTheBoundAreRefusedAndThoseThatAreLateDoNotLook() {
+  void readsBeyondTheLimitAreRejectedAndLateReadsDoNotRun() {
     Queue<Runnable> held = new ArrayDeque<>();
     List<CompletableFuture<String>> large = startLarge(ReadQueues.MAX_WAITING + 2, held);
     assertThat(large.getLast().exceptionNow()).isInstanceOf(RateLimitedException.class);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReplayMemoryTest {
 
   @Test
-  void smallEntriesThatTogetherReadMoreThanTheHeapAreAnsweredAndReplayed(@TempDir Path directory) {
+  void smallEntriesThatTogetherReadMoreThanTheHeapCompleteAndAreReplayed(@TempDir Path directory) {
     int valueBytes = 400_000;
     long calls = Runtime.getRuntime().maxMemory() / (2L * valueBytes) + 1;
     Transaction read =

@@ -112,7 +112,7 @@ final class ReplicaTest {
   }
 
   @Test
-  void aBlockingCallInsideAQueryIsRefusedButOneInACallbackWorks() {
+  void blockingCallIsRejectedInAQueryButWorksInACallback() {
     try (var replica = start()) {
       assertThatThrownBy(() -> replica.read(unused -> replica.submit("inside")))
           .hasMessageContaining("would deadlock");
@@ -179,7 +179,7 @@ final class ReplicaTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anotherKindOfMachineIsRefusedAndTheDataStays(boolean snapshot) {
+  void anotherKindOfMachineIsRejectedAndTheDataIsKept(boolean snapshot) {
     try (var replica = start()) {
       replica.submit("kept");
       if (snapshot) {
@@ -201,7 +201,7 @@ final class ReplicaTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theDataOfTheKeyValueStoreIsRefused(boolean snapshot) {
+  void dataOfTheKeyValueStoreIsRejected(boolean snapshot) {
     try (EmbeddedEngine engine = EmbeddedEngine.start(config())) {
       engine.waitReady(Duration.ofMinutes(1));
       engine.client().put("key", "value");
@@ -215,7 +215,7 @@ final class ReplicaTest {
 
   @ParameterizedTest
   @EnumSource(ReadPolicy.class)
-  void aClosedReplicaRefusesCalls(ReadPolicy policy) {
+  void closedReplicaRejectsCalls(ReadPolicy policy) {
     var replica = start();
     replica.submit("one");
 
@@ -361,7 +361,7 @@ final class ReplicaTest {
   }
 
   @Test
-  void anInstanceThatAlreadyHoldsTheStateIsRefused() {
+  void instanceThatAlreadyHoldsTheStateIsRejected() {
     WordList instance = new WordList();
     try (var replica = Replica.start(config(), () -> instance)) {
       assertThatThrownBy(() -> Replica.builder(config(), () -> instance))

@@ -30,7 +30,7 @@ final class SingleNodeTest {
   @TempDir Path dir;
 
   @Test
-  void aConfigurationFileIsNoDataDirectory() throws Exception {
+  void configurationFileIsNotADataDirectory() throws Exception {
     Path file = Files.writeString(dir.resolve("dengine.toml"), "");
 
     assertThatThrownBy(() -> EmbeddedEngine.start(file))
@@ -110,7 +110,7 @@ final class SingleNodeTest {
   }
 
   @Test
-  void dataOfAnotherNodeIsRefusedAndNamed() {
+  void dataOfAnotherNodeIsRejectedAndNamed() {
     EmbeddedEngine.start(EngineConfig.of(dir)).close();
     EngineConfig other = EngineConfig.of(2, List.of(MemberAddress.voter(2, "")), dir);
 
@@ -172,7 +172,7 @@ final class SingleNodeTest {
   }
 
   @Test
-  void badInputIsRefusedBeforeItReachesTheLog() {
+  void badInputIsRejectedBeforeItReachesTheLog() {
     try (EmbeddedEngine engine = EmbeddedEngine.start(dir)) {
       engine.waitReady(SOON);
       long before = engine.status().lastIndex();
@@ -190,7 +190,7 @@ final class SingleNodeTest {
   }
 
   @Test
-  void aSecondEngineOnTheSameDirectoryIsRefused() {
+  void secondEngineOnTheSameDirectoryIsRejected() {
     try (EmbeddedEngine engine = EmbeddedEngine.start(dir)) {
       engine.waitReady(SOON);
       assertThatThrownBy(() -> EmbeddedEngine.start(dir))

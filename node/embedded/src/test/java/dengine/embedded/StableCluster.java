@@ -23,7 +23,8 @@ final class StableCluster {
   private StableCluster() {}
 
   /// Starts three voters and adds them to `engines`, which the caller passes to [#stop].
-  static void start(Path directory, List<EmbeddedEngine> engines, UnaryOperator<EngineConfig> adjust) {
+  static void start(
+      Path directory, List<EmbeddedEngine> engines, UnaryOperator<EngineConfig> adjust) {
     String seed = TestPorts.address();
     for (int id = 1; id <= 3; id++) {
       Path data = directory.resolve("node-" + id);

@@ -86,7 +86,7 @@ final class TimeToLiveTest {
   }
 
   @Test
-  void anInvalidTimeToLiveIsRefusedAndNothingIsWritten() {
+  void invalidTimeToLiveIsRejectedAndNothingIsWritten() {
     try (EmbeddedEngine engine = EmbeddedEngine.start(dir)) {
       engine.waitReady(SOON);
       for (Duration wrong :

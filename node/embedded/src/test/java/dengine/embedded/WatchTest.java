@@ -112,7 +112,7 @@ final class WatchTest {
   }
 
   @Test
-  void whatCannotBeWatchedIsRefused() {
+  void invalidWatchRequestsAreRejected() {
     try (EmbeddedEngine engine = start()) {
       assertThatThrownBy(() -> engine.client().watch(Bytes.EMPTY))
           .isInstanceOf(InvalidRequestException.class)
@@ -124,7 +124,7 @@ final class WatchTest {
   }
 
   @Test
-  void whatChangesNothingIsNoEvent() {
+  void writeThatChangesNothingProducesNoEvent() {
     try (EmbeddedEngine engine = start()) {
       Watch watch = engine.client().watchPrefix("/");
       engine.client().delete(A);
@@ -206,7 +206,7 @@ final class WatchTest {
   }
 
   @Test
-  void aWatchStartsInThePastThatIsStillKnown() {
+  void watchCanStartAtARevisionThatIsStillInHistory() {
     try (EmbeddedEngine engine = start(WatchLimits.DEFAULT.withHistory(3, 1 << 20))) {
       long first = engine.client().put(A, ONE);
       long second = engine.client().put(A, TWO);
@@ -299,7 +299,7 @@ final class WatchTest {
   }
 
   @Test
-  void noMoreWatchesThanConfiguredAndAClosedOneMakesRoom() {
+  void watchLimitIsEnforcedAndClosingAWatchFreesCapacity() {
     try (EmbeddedEngine engine = start(WatchLimits.DEFAULT.withMaxWatchers(2))) {
       Watch first = engine.client().watch(A);
       Watch second = engine.client().watchPrefix("/b/");
@@ -317,7 +317,7 @@ final class WatchTest {
   }
 
   @Test
-  void aWatchThatTheApplicationLostMakesRoomAndIsLoggedUnlessItHasAListener() throws Exception {
+  void leakedWatchFreesCapacityAndIsLoggedUnlessItHasAListener() throws Exception {
     Logger log = Logger.getLogger(WatchHandles.class.getName());
     BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     BlockingQueue<WatchEvent> heard = new LinkedBlockingQueue<>();

@@ -46,7 +46,7 @@ public final class EtcdServer implements AutoCloseable {
       TransportOptions options =
           TransportOptions.of(
                   address, engine.node().identity().clusterId(), engine.node().identity().nodeId())
-              .withRoomFor(
+              .withCapacityFor(
                   engine.config().raft().maxMessageBytes(),
                   engine.config().limits().maxRequestBytes());
       GrpcTransport transport =

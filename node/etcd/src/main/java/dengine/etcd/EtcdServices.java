@@ -101,7 +101,8 @@ public final class EtcdServices implements AutoCloseable {
       return Level.ANYBODY;
     }
     if (name.equals("Watch")) {
-      return Level.ANYBODY; // the service rejects each watch of an unauthenticated caller, as etcd does
+      return Level
+          .ANYBODY; // the service rejects each watch of an unauthenticated caller, as etcd does
     }
     if (name.equals("UserGet") || name.equals("RoleGet")) {
       return Level.USER; // their own, which the service checks
@@ -151,7 +152,7 @@ public final class EtcdServices implements AutoCloseable {
             lasting);
     List<ServerServiceDefinition> guarded =
         Stream.concat(
-                Stream.of(watches.withRefusals().bindService()),
+                Stream.of(watches.withRejections().bindService()),
                 services(context, client, engine.config(), transport, ownPort))
             .map(service -> intercept(service, new RemoteAddressInterceptor()))
             .map(new CallerInterceptor(client, transport.trust())::guard)

@@ -357,7 +357,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
-  void watchesBeginInThePast() throws Exception {
+  void watchesCanStartAtAHistoricalRevision() throws Exception {
     Watches watches = new Watches();
     long first = watches.create(watchPrefix("none/"));
     long revision = put("w/a", "1").getHeader().getRevision();
@@ -394,7 +394,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
-  void aWatchThatLostItsPlaceGoesOnWhereItIsTold() throws Exception {
+  void aWatchThatLostItsPlaceResumesWhereItIsTold() throws Exception {
     Watches watches = new Watches();
     long first = put("w/a", "1").getHeader().getRevision();
     long second = put("w/a", "2").getHeader().getRevision();
@@ -410,7 +410,7 @@ final class EtcdProtocolTest {
 
   @Test
   @Tag("slow")
-  void aWatchGoesOnWhenItsNodeHasRestarted() throws Exception {
+  void aWatchResumesWhenItsNodeHasRestarted() throws Exception {
     long revision = put("w/a", "1").getHeader().getRevision();
     put("w/a", "2");
     stop();
@@ -438,7 +438,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
-  void aWatchOfNothingIsRefusedAndTakesNoNumber() throws Exception {
+  void aWatchOfAnEmptyRangeIsRejectedAndUsesNoId() throws Exception {
     Watches watches = new Watches();
     watches.requests.onNext(
         WatchRequest.newBuilder()
@@ -531,7 +531,7 @@ final class EtcdProtocolTest {
   }
 
   @Test
-  void aValueThatIsTooLargeIsRefusedInEtcdsWords() {
+  void aValueThatIsTooLargeIsRejectedWithEtcdsMessage() {
     assertThatThrownBy(() -> put("k", "v".repeat(1_600_000)))
         .hasMessage("INVALID_ARGUMENT: etcdserver: request is too large");
   }

@@ -5,9 +5,9 @@ import dengine.api.NodeState;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.NodeException;
 import dengine.etcd.json.HealthChecks;
-import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
 import dengine.server.http.HttpQuery;
+import dengine.server.http.HttpReply;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -24,8 +24,8 @@ record HealthProbes(EmbeddedEngine engine) {
   /// Serves the probes while the node starts, which takes long when it joins a cluster: alive, not
   /// ready.
   static void serveWhileStarting(HttpEndpoints http) {
-    HttpAnswer starting = HttpAnswer.no("phase=starting");
-    http.serve("/livez", _ -> HttpAnswer.yes("phase=starting"));
+    HttpReply starting = HttpReply.no("phase=starting");
+    http.serve("/livez", _ -> HttpReply.yes("phase=starting"));
     for (String path : List.of("/", "/health", "/readyz", "/primary", "/replica", "/metrics")) {
       http.serve(path, _ -> starting);
     }
@@ -41,11 +41,11 @@ record HealthProbes(EmbeddedEngine engine) {
   }
 
   /// etcd also serves this on its metrics port, so probes that were written for it ask here.
-  private HttpAnswer health(HttpQuery query) {
+  private HttpReply health(HttpQuery query) {
     Map<String, List<String>> parameters = new HashMap<>();
     query.parameters().forEach((name, value) -> parameters.put(name, List.of(value)));
     HealthChecks.Result result = new HealthChecks(engine).run("/health", parameters).join();
-    return new HttpAnswer(result.status(), result.type(), result.body());
+    return new HttpReply(result.status(), result.type(), result.body());
   }
 
   private NodeState now() {
@@ -55,43 +55,43 @@ record HealthProbes(EmbeddedEngine engine) {
   /// Liveness: fails only when the node has stopped because of an error, so that restarting the
   /// process helps. A node that is shutting down counts as alive: killing it would only cost the
   /// cluster an election.
-  private HttpAnswer live() {
+  private HttpReply live() {
     NodeState now = now();
     return now.cause()
-        .map(why -> HttpAnswer.no("stopped: " + why))
-        .orElseGet(() -> HttpAnswer.yes(text(now)));
+        .map(why -> HttpReply.no("stopped: " + why))
+        .orElseGet(() -> HttpReply.yes(text(now)));
   }
 
   /// Readiness: whether the node takes calls.
-  private HttpAnswer ready(NodeState now) {
+  private HttpReply ready(NodeState now) {
     if (engine.admin().isDraining()) {
-      return HttpAnswer.no("draining " + text(now));
+      return HttpReply.no("draining " + text(now));
     }
-    return now.isServing() ? unlessBehind(now) : HttpAnswer.no(text(now));
+    return now.isServing() ? unlessBehind(now) : HttpReply.no(text(now));
   }
 
-  private HttpAnswer unlessBehind(NodeState now) {
+  private HttpReply unlessBehind(NodeState now) {
     return engine
         .lifecycle()
         .notReadyReason()
-        .map(reason -> HttpAnswer.no(reason + ": " + text(now)))
-        .orElseGet(() -> HttpAnswer.yes(text(now)));
+        .map(reason -> HttpReply.no(reason + ": " + text(now)))
+        .orElseGet(() -> HttpReply.yes(text(now)));
   }
 
   /// Whether this node is the leader and no other node can be at this moment. A leader that was cut
   /// off from the cluster may not have noticed yet that another one was elected, so it must hold
   /// its lease or get a confirmation from a majority (ReadIndex).
-  private HttpAnswer primary() {
+  private HttpReply primary() {
     NodeState now = now();
     if (!now.isLeader()) {
-      return HttpAnswer.no(text(now));
+      return HttpReply.no(text(now));
     }
     long term = engine.node().leaseTerm();
     if (term == 0 || !engine.node().stillHasLease(term)) {
       try {
         engine.node().awaitReadable(CONFIRMATION);
       } catch (NodeException unconfirmed) {
-        return HttpAnswer.no(
+        return HttpReply.no(
             "a majority has not confirmed that this node is the leader: "
                 + unconfirmed.getMessage());
       }
@@ -100,13 +100,13 @@ record HealthProbes(EmbeddedEngine engine) {
   }
 
   /// Whether the node is ready, as a follower or learner.
-  private HttpAnswer replica() {
+  private HttpReply replica() {
     NodeState now = now();
     boolean replica =
         now.role()
             .filter(role -> role == Member.Role.FOLLOWER || role == Member.Role.LEARNER)
             .isPresent();
-    return replica ? ready(now) : HttpAnswer.no(text(now));
+    return replica ? ready(now) : HttpReply.no(text(now));
   }
 
   private static String text(NodeState now) {

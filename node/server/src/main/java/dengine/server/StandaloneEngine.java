@@ -20,8 +20,8 @@ import dengine.raft.Membership;
 import dengine.server.backup.ScheduledBackups;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.StateMachineKind;
-import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
+import dengine.server.http.HttpReply;
 import dengine.server.page.ClusterPage;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -214,9 +214,9 @@ public final class StandaloneEngine implements AutoCloseable {
           "/metrics",
           query ->
               callers
-                  .metricsRefusal(query.authorization(), query.client().getHostAddress())
-                  .map(why -> HttpAnswer.text(401, why + "\n"))
-                  .orElseGet(() -> HttpAnswer.text(200, scrape(counted, scraped))));
+                  .metricsRejection(query.authorization(), query.client().getHostAddress())
+                  .map(why -> HttpReply.text(401, why + "\n"))
+                  .orElseGet(() -> HttpReply.text(200, scrape(counted, scraped))));
       new ClusterPage(
               engine, callers, statuses, services::activity, config.tls().clientCertificates())
           .register(http);
@@ -325,7 +325,7 @@ public final class StandaloneEngine implements AutoCloseable {
     long cluster = EmbeddedEngine.located(EngineConfig.from(config)).effectiveClusterId();
     TransportOptions options =
         TransportOptions.of(config.listenAddress().toString(), cluster, config.nodeId())
-            .withRoomFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
+            .withCapacityFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
     try {
       return GrpcTransport.listen(options, security);
     } catch (IOException e) {

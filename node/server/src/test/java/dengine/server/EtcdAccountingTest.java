@@ -315,7 +315,8 @@ final class EtcdAccountingTest {
   }
 
   private static TxnRequest readingAt(long revision) {
-    var historical = RequestOp.newBuilder().setRequestRange(RANGE.toBuilder().setRevision(revision));
+    var historical =
+        RequestOp.newBuilder().setRequestRange(RANGE.toBuilder().setRevision(revision));
     return TxnRequest.newBuilder()
         .addSuccess(historical)
         .addSuccess(historical)

@@ -253,7 +253,7 @@ final class HttpEndpointsTest {
   }
 
   @Test
-  void anUnknownPathIsAnsweredWithTheAvailableOnes() throws Exception {
+  void theResponseToAnUnknownPathListsTheAvailableOnes() throws Exception {
     StandaloneEngine server = start(1, config(1));
 
     HttpResponse<String> none = get(server, "/readyz/more");
@@ -263,7 +263,7 @@ final class HttpEndpointsTest {
   }
 
   @Test
-  void onlyGetAndHeadAreAnswered() throws Exception {
+  void onlyGetAndHeadAreServed() throws Exception {
     StandaloneEngine server = start(1, config(1));
     HttpRequest.Builder request = HttpRequest.newBuilder(uri(server, "/livez"));
 
@@ -280,7 +280,7 @@ final class HttpEndpointsTest {
 
   /// Clients may send the next request before they have read the response to the last one.
   @Test
-  void requestsThatComeTogetherAreAnsweredInTheirOrder() throws Exception {
+  void pipelinedRequestsGetTheirResponsesInOrder() throws Exception {
     StandaloneEngine server = start(1, config(1));
     URI uri = uri(server, "/");
     try (Socket client = new Socket(uri.getHost(), uri.getPort())) {
@@ -302,7 +302,7 @@ final class HttpEndpointsTest {
 
   /// Octet by octet, so that no part of it is a request.
   @Test
-  void requestThatComesInPartsIsAnswered() throws Exception {
+  void requestThatArrivesInPartsIsServed() throws Exception {
     StandaloneEngine server = start(1, config(1));
     URI uri = uri(server, "/");
     try (Socket client = new Socket(uri.getHost(), uri.getPort())) {
@@ -313,7 +313,7 @@ final class HttpEndpointsTest {
   /// In TLS 1.2 the server's word ends the handshake, so the request always comes apart from it.
   @Test
   @Tag("slow")
-  void requestThatComesAfterItsHandshakeIsAnswered() throws Exception {
+  void requestThatArrivesAfterItsHandshakeIsServed() throws Exception {
     CertificateAuthority authority = CertificateAuthority.create("ca", Duration.ofDays(1));
     Path ca = directory.resolve("ca.crt");
     authority.own().write(ca, directory.resolve("ca.key"));
@@ -387,7 +387,7 @@ final class HttpEndpointsTest {
   }
 
   @Test
-  void theAddressOfTheNodeItselfIsRefused() {
+  void theAddressOfTheNodeItselfIsRejected() {
     assertThatThrownBy(
             () ->
                 config(1)

@@ -100,7 +100,8 @@ final class MeteredCluster implements AutoCloseable {
     try {
       leader.engine().waitReady(Duration.ofSeconds(30));
       StandaloneEngine peer =
-          StandaloneEngine.start(config(directory, 2).set("cluster.join", leader.address()).build());
+          StandaloneEngine.start(
+              config(directory, 2).set("cluster.join", leader.address()).build());
       return new MeteredCluster(leader, peer, directory);
     } catch (RuntimeException | Error failure) {
       leader.close();

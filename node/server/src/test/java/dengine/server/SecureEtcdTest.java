@@ -193,7 +193,7 @@ final class SecureEtcdTest {
   }
 
   @Test
-  void usersSeeTheirOwnRightsAndNoHashes() throws Exception {
+  void usersSeeTheirOwnPermissionsAndNoHashes() throws Exception {
     assertThat(post("ada", "auth/user/get", "{'name':'ada'}")).contains("'roles':['app']");
     assertThat(post("ada", "auth/role/get", "{'role':'app'}")).contains("READWRITE");
     assertThat(post("bob", "auth/user/get", "{'name':'ada'}")).contains("permission denied");

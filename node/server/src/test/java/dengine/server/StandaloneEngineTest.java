@@ -225,7 +225,7 @@ final class StandaloneEngineTest {
   }
 
   @Test
-  void aDataFolderInUseIsRefusedAndThePortReleased() {
+  void aDataDirectoryInUseIsRejectedAndThePortReleased() {
     try (StandaloneEngine server = StandaloneEngine.start(config("127.0.0.1:0"))) {
       assertThat(server.engine().nodeId()).isEqualTo(1);
 
@@ -235,7 +235,7 @@ final class StandaloneEngineTest {
   }
 
   @Test
-  void closingTwiceIsNoErrorAndEndsTheWaiting() {
+  void closingTwiceIsNotAnErrorAndEndsTheWaiting() {
     StandaloneEngine server = StandaloneEngine.start(config("127.0.0.1:0"));
 
     server.close();

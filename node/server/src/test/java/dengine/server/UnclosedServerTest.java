@@ -69,7 +69,7 @@ final class UnclosedServerTest {
   }
 
   @Test
-  void aLostServerIsReportedOnceWithThePlaceWhereItWasStartedAndGoesOn() throws Exception {
+  void aLostServerIsReportedOnceWithThePlaceWhereItWasStartedAndKeepsRunning() throws Exception {
     Left left = startAndLose();
 
     LogRecord warning = afterCollection();
@@ -88,14 +88,16 @@ final class UnclosedServerTest {
   private record Left(Node node, String http) {}
 
   private Left startAndLose() {
-    StandaloneEngine server = StandaloneEngine.start(config(directory, "127.0.0.1:0", "127.0.0.1:0"));
+    StandaloneEngine server =
+        StandaloneEngine.start(config(directory, "127.0.0.1:0", "127.0.0.1:0"));
     server.engine().waitReady(LONG);
     return new Left(server.engine().node(), server.httpAddress().orElseThrow());
   }
 
   @Test
   void aServerThatWasClosedOrStoppedOrIsInUseIsNotReported() throws Exception {
-    StandaloneEngine.start(config(directory.resolve("closed"), "127.0.0.1:0", "127.0.0.1:0")).close();
+    StandaloneEngine.start(config(directory.resolve("closed"), "127.0.0.1:0", "127.0.0.1:0"))
+        .close();
     startAndStopInside(config(directory.resolve("stopped"), "127.0.0.1:0", "")).join();
     try (StandaloneEngine used =
         StandaloneEngine.start(config(directory.resolve("used"), "127.0.0.1:0", "127.0.0.1:0"))) {
@@ -105,7 +107,7 @@ final class UnclosedServerTest {
   }
 
   @Test
-  void aServerWhoseNodeStoppedAndThatStillAnswersWhyIsReported() throws Exception {
+  void aServerThatStillServesWhyItsNodeStoppedIsReported() throws Exception {
     startAndStopInside(config(directory, "127.0.0.1:0", "127.0.0.1:0")).join();
 
     assertThat(text(afterCollection())).contains("UnclosedServerTest.startAndStopInside");

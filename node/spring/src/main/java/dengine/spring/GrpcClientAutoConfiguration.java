@@ -65,7 +65,8 @@ final class GrpcClientAutoConfiguration {
     }
   }
 
-  private static void configureCredentials(GrpcClient.Builder builder, DEngineProperties properties) {
+  private static void configureCredentials(
+      GrpcClient.Builder builder, DEngineProperties properties) {
     String user = properties.user();
     String password = properties.password();
     String file = properties.passwordFile();

@@ -144,7 +144,7 @@ class DEngineLockProviderTest {
   }
 
   @Test
-  void aLockWhoseAnswerWasLostIsHeldAndReleased() {
+  void lockWhoseResponseWasLostIsHeldAndReleased() {
     AtomicBoolean lost = new AtomicBoolean();
     Client client =
         client(

@@ -184,7 +184,7 @@ class EmbeddedEngineTest {
   }
 
   @Test
-  void serversAndAnEngineAtOnceAreRefused() {
+  void configuringBothServersAndAnEngineIsRejected() {
     application()
         .withPropertyValues("dengine.endpoints=127.0.0.1:9081")
         .run(

@@ -87,12 +87,12 @@ class LeaderOnlyTest {
   }
 
   @Test
-  void aMethodThatReturnsSomethingIsRefused() {
+  void methodThatReturnsAValueIsRejected() {
     assertRejected(ReturnsValue.class);
   }
 
   @Test
-  void aMethodThatCannotBeCheckedIsRefused() {
+  void methodThatCannotBeCheckedIsRejected() {
     assertRejected(Unchecked.class);
   }
 

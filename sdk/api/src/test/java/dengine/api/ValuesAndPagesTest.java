@@ -45,7 +45,7 @@ class ValuesAndPagesTest {
   }
 
   @Test
-  void aScanWithoutASensibleLimitIsRefused() {
+  void scanWithAnInvalidLimitIsRejected() {
     assertEquals(1, Scan.prefix("").limit(1).limit());
     assertEquals(10_000, Scan.prefix("").limit(10_000).limit());
     for (int limit : new int[] {0, -1, 10_001}) {

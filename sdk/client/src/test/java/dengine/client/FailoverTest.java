@@ -51,7 +51,7 @@ final class FailoverTest {
   }
 
   @Test
-  void aWriteInFlightWhenItsServerDiesIsUnknownAndNeverSentAgain() throws Exception {
+  void writeInFlightWhenItsServerDiesHasUnknownOutcomeAndIsNotRetried() throws Exception {
     ScriptedServer leader = cluster.node(1);
     leader.behaviour = command -> Reply.newBuilder();
     CompletableFuture<Long> write = client.async().put("k", "w");
@@ -77,7 +77,7 @@ final class FailoverTest {
   }
 
   @Test
-  void aReadInFlightWhenItsServerDiesIsAnsweredByAnother() throws Exception {
+  void readInFlightWhenItsServerDiesIsServedByAnother() throws Exception {
     ScriptedServer leader = cluster.node(1);
     leader.behaviour = command -> Reply.newBuilder();
     CompletableFuture<Optional<KeyValue>> read = client.async().get(Bytes.of("k"));
@@ -128,7 +128,7 @@ final class FailoverTest {
   }
 
   @Test
-  void ofCallsThatWaitTheLastOneIsSentAgainToo() throws Exception {
+  void lastOfSeveralWaitingCallsIsRetriedToo() throws Exception {
     Queue<Long> pauses = new ConcurrentLinkedQueue<>(List.of(300L, 400L));
     cluster.node(1).behaviour =
         command -> {

@@ -262,7 +262,7 @@ final class GrpcClientTest {
   }
 
   @Test
-  void callsBeyondTheLimitAreRefusedAtOnce() {
+  void callsBeyondTheLimitAreRejectedImmediately() {
     cluster.node(1).behaviour = command -> Reply.newBuilder();
     try (GrpcClient small = clientOf(cluster.endpoints()).maxInFlight(10, 1 << 20).connect()) {
       List<CompletableFuture<Long>> writes = new ArrayList<>();
@@ -340,7 +340,7 @@ final class GrpcClientTest {
   }
 
   @Test
-  void invalidSettingsAreRefused() {
+  void invalidSettingsAreRejected() {
     assertThatThrownBy(() -> GrpcClient.connect("")).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> GrpcClient.connect("host"))
         .hasMessageContaining("endpoint = host: the port is missing, write host:port");

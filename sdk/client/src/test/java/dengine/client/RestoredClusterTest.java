@@ -26,7 +26,7 @@ final class RestoredClusterTest {
   }
 
   @Test
-  void aClientGoesOnWithTheClusterThatReplacedItsOwn() throws Exception {
+  void clientContinuesWithTheClusterThatReplacedItsOwn() throws Exception {
     try (GrpcClient client =
         GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(30)).connect()) {
       client.put("a", "1");

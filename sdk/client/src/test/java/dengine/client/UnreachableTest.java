@@ -87,7 +87,7 @@ final class UnreachableTest {
 
   /// Repeated, because whether Netty's loop closes what is left depends on a race.
   @RepeatedTest(20)
-  void aClientThatIsClosedWhileItSignsInLeavesNoConnection() throws IOException {
+  void clientClosedWhileAuthenticatingLeavesNoConnection() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       GrpcClient client =
           GrpcClient.builder("127.0.0.1:" + silent.getLocalPort())

@@ -22,8 +22,7 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
   }
 
   /// @param caFile the CA file that the other end probably trusts
-  static Identity read(
-      Path certificate, Path key, Optional<Path> password, Optional<Path> caFile) {
+  static Identity read(Path certificate, Path key, Optional<Path> password, Optional<Path> caFile) {
     PrivateKey secret = PrivateKeys.read(key, password);
     List<X509Certificate> bundle = PemFile.read(certificate).certificates();
     Optional<X509Certificate> leaf = Chains.best(bundle.stream().filter(one -> fits(secret, one)));

@@ -150,7 +150,8 @@ public final class NodeCertificates implements AutoCloseable {
     return rejectionReason(contexts.get().trust(), session);
   }
 
-  private static Optional<String> rejectionReason(X509ExtendedTrustManager trust, SSLSession session) {
+  private static Optional<String> rejectionReason(
+      X509ExtendedTrustManager trust, SSLSession session) {
     try {
       Certificate[] shown = session.getPeerCertificates();
       X509Certificate[] chain = Arrays.copyOf(shown, shown.length, X509Certificate[].class);

@@ -42,8 +42,7 @@ public record TlsFiles(
 
   /// Trusts the CAs in a file, and presents no certificate.
   public static TlsFiles trusting(Path caFile) {
-    return new TlsFiles(
-        Optional.of(caFile), Optional.empty(), Optional.empty(), Optional.empty());
+    return new TlsFiles(Optional.of(caFile), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /// Returns a copy that presents this certificate.

@@ -60,8 +60,7 @@ final class NodeCertificatesTest {
   }
 
   private TlsFiles node(String name, String peerName) throws IOException {
-    ca
-        .node(name, List.of("localhost", "127.0.0.1", "::1"), peerName, YEAR)
+    ca.node(name, List.of("localhost", "127.0.0.1", "::1"), peerName, YEAR)
         .write(file(name + ".crt"), file(name + ".key"));
     return TlsFiles.trusting(file("ca.crt")).withIdentity(file(name + ".crt"), file(name + ".key"));
   }
@@ -82,7 +81,7 @@ final class NodeCertificatesTest {
   }
 
   @Test
-  void certificateOfThePeersAuthorityIsNoClients() throws IOException {
+  void certificateFromThePeerCaIsNotAcceptedForClients() throws IOException {
     CertificateAuthority company = CertificateAuthority.create("company", YEAR);
     company.own().write(file("company.crt"), file("company.key"));
     company.client("root", YEAR).write(file("stranger.crt"), file("stranger.key"));
@@ -103,7 +102,7 @@ final class NodeCertificatesTest {
   }
 
   @Test
-  void authorityMayHaveAnEdwardsKeyButMustNotHaveExpired() throws Exception {
+  void caMayHaveAnEdwardsKeyButMustNotHaveExpired() throws Exception {
     CertificateAuthority old = CertificateAuthority.create("old", Duration.ofMinutes(-30));
     old.own().write(file("old.crt"), file("old.key"));
     assertThatExceptionOfType(TlsFileException.class)
@@ -120,7 +119,7 @@ final class NodeCertificatesTest {
   }
 
   @Test
-  void certificateOfTheSameAuthorityIsNoPeerWithoutTheName() throws IOException {
+  void certificateFromTheSameCaIsNotAPeerWithoutThePeerName() throws IOException {
     try (NodeCertificates stranger = open(node("stranger", "web.example.com"));
         NodeCertificates node = open(node("node", NodeTls.PEER_NAME))) {
       SSLSession session = handshake(stranger.forPeers(), node.forServices());
@@ -147,7 +146,7 @@ final class NodeCertificatesTest {
   }
 
   @Test
-  void clientMayComeWithoutACertificateButIsNoPeerThen() throws IOException {
+  void clientMayConnectWithoutACertificateButIsNotAPeer() throws IOException {
     try (NodeCertificates node = open(node("node", NodeTls.PEER_NAME));
         ClientTls client = new ClientTls(TlsFiles.trusting(file("ca.crt")))) {
       SSLSession session = handshake(client.context(), node.forServices());
@@ -157,7 +156,7 @@ final class NodeCertificatesTest {
   }
 
   @Test
-  void peersHaveAnAuthorityOfTheirOwn() throws IOException {
+  void peersCanHaveASeparateCa() throws IOException {
     CertificateAuthority peers = CertificateAuthority.create("peers", YEAR);
     peers.own().write(file("peers.crt"), file("peers.key"));
     peers
@@ -182,8 +181,7 @@ final class NodeCertificatesTest {
   @Test
   void newCertificateIsTakenUpAndAWrongOneIsNot() throws IOException {
     TlsFiles files = node("node", NodeTls.PEER_NAME);
-    ca
-        .node("next", List.of("localhost"), NodeTls.PEER_NAME, Duration.ofDays(30))
+    ca.node("next", List.of("localhost"), NodeTls.PEER_NAME, Duration.ofDays(30))
         .write(file("next.crt"), file("next.key"));
     Reloaded<Instant> expires =
         new Reloaded<>(

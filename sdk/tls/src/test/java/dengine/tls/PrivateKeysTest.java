@@ -111,7 +111,7 @@ final class PrivateKeysTest {
   }
 
   @Test
-  void oldEncryptionIsRefusedWithTheCommandThatConvertsIt() throws Exception {
+  void oldEncryptionIsRejectedWithTheCommandThatConvertsIt() throws Exception {
     StringWriter text = new StringWriter();
     try (JcaPEMWriter writer = new JcaPEMWriter(text)) {
       writer.writeObject(
@@ -142,7 +142,7 @@ final class PrivateKeysTest {
   /// Any corruption is either harmless or reported with the file name. It never causes another kind
   /// of exception.
   @Test
-  void damagedKeysAreRefusedWithTheirFile() throws Exception {
+  void corruptKeysAreRejectedWithTheirFileName() throws Exception {
     String text = older(curve("secp256r1"));
     SplittableRandom random = new SplittableRandom(1);
 

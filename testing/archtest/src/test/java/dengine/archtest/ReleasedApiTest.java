@@ -46,7 +46,7 @@ class ReleasedApiTest {
 
   @ParameterizedTest
   @FieldSource("RELEASES")
-  void everythingThatProgramsUseIsStillThere(String commit) {
+  void everythingThatApplicationsUseIsStillThere(String commit) {
     Release release = Release.of(commit);
 
     assertThat(release.lines()).hasSizeGreaterThan(1000);

@@ -191,9 +191,7 @@ final class ChaosOptions {
   /// The data quota that the greedy client fills: small, but large enough for what the others keep
   /// until the end. 0 without that client.
   long quotaBytes() {
-    return minRefusals == 0
-        ? 0
-        : Math.min(MIN_QUOTA + maxSeconds() * QUOTA_PER_SECOND, MAX_QUOTA);
+    return minRefusals == 0 ? 0 : Math.min(MIN_QUOTA + maxSeconds() * QUOTA_PER_SECOND, MAX_QUOTA);
   }
 
   /// Engines of this JVM for this run.

@@ -121,7 +121,8 @@ final class ChaosRun {
   private List<String> missingRejections(RegisterWorkload workload) {
     long rejected = workload.quotaRejections();
     return rejected < options.minRefusals
-        ? List.of("only " + rejected + " writes rejected by the quota, wanted " + options.minRefusals)
+        ? List.of(
+            "only " + rejected + " writes rejected by the quota, wanted " + options.minRefusals)
         : List.of();
   }
 

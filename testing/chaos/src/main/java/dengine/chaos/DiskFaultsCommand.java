@@ -226,7 +226,8 @@ final class DiskFaultsCommand implements Callable<Integer> {
     private int chooseNode(boolean leader) {
       writes.awaitAcknowledged(WRITES, PATIENCE);
       int currentLeader = cluster.awaitLeader(PATIENCE);
-      List<Integer> others = cluster.nodes().stream().filter(node -> node != currentLeader).toList();
+      List<Integer> others =
+          cluster.nodes().stream().filter(node -> node != currentLeader).toList();
       writes.takeLongestGap();
       return leader ? currentLeader : others.get(random.nextInt(others.size()));
     }

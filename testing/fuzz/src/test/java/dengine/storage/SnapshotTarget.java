@@ -109,7 +109,9 @@ public final class SnapshotTarget implements Target {
     long content = 0;
     while (at + SnapshotInputStream.OVERHEAD_BYTES < footerStart) {
       int most =
-          Math.min(SnapshotInputStream.BLOCK_BYTES, footerStart - at - SnapshotInputStream.OVERHEAD_BYTES);
+          Math.min(
+              SnapshotInputStream.BLOCK_BYTES,
+              footerStart - at - SnapshotInputStream.OVERHEAD_BYTES);
       int length = bytes.getInt(at + 4);
       length = length < 1 || length > most ? most : length;
       bytes.putInt(at + 4, length);

@@ -244,7 +244,8 @@ public final class Applier {
     if (applied >= index) {
       release(readers);
     } else if (waitingReaders.get() >= maxWaitingReaders) {
-      NodeException rejection = new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls"));
+      NodeException rejection =
+          new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls"));
       readers.forEach(reader -> ((PendingCall.Read) reader).fail(rejection));
       if (expiring.compareAndSet(false, true)) {
         executor.submit(this::freeReaderSlots, false);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface LoopEvent
     permits PendingCall,
         LoopEvent.CoreEvent,
-        LoopEvent.LeaderAnswer,
+        LoopEvent.ForwardResponse,
         LoopEvent.StatusRequest,
         LoopEvent.PhaseChange,
         LoopEvent.Deferral,
@@ -23,7 +23,7 @@ public sealed interface LoopEvent
   record CoreEvent(Event event) implements LoopEvent {}
 
   /// The leader's response to a request that this node forwarded.
-  record LeaderAnswer(int from, Message.Forward response) implements LoopEvent {}
+  record ForwardResponse(int from, Message.Forward response) implements LoopEvent {}
 
   /// A renewal that the leader may keep in memory.
   record Deferral(Renewal renewal, CompletableFuture<Boolean> accepted) implements LoopEvent {}

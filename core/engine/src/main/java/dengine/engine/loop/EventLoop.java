@@ -180,7 +180,7 @@ public final class EventLoop implements EventQueue {
 
   /// Takes the leader's response to a request that this node forwarded.
   public void onResponse(int from, Message.Forward response) {
-    executor.submit(new LoopEvent.LeaderAnswer(from, response), crowd <= FEW_CALLS);
+    executor.submit(new LoopEvent.ForwardResponse(from, response), crowd <= FEW_CALLS);
   }
 
   /// See [Raft#defer].
@@ -290,7 +290,7 @@ public final class EventLoop implements EventQueue {
               Event.MembershipAsked(PendingMembershipChange change, var unusedChange)) ->
           change.fail(new NodeException.OutcomeUnknown("the node is broken"));
       case LoopEvent.CoreEvent unused -> {}
-      case LoopEvent.LeaderAnswer unused -> {}
+      case LoopEvent.ForwardResponse unused -> {}
       case LoopEvent.Deferral deferral -> deferral.accepted().complete(false);
       case LoopEvent.Task unused -> {}
       case LoopEvent.PhaseChange phaseChange -> publish(phaseChange);
@@ -321,7 +321,7 @@ public final class EventLoop implements EventQueue {
           }
           step(now, news);
         }
-        case LoopEvent.LeaderAnswer(int from, Message.Forward response) -> hear(from, response);
+        case LoopEvent.ForwardResponse(int from, Message.Forward response) -> hear(from, response);
         case LoopEvent.Task(Runnable action) when stopped == null -> action.run();
         case LoopEvent.Task unused -> {}
         case LoopEvent.Deferral(Renewal renewal, CompletableFuture<Boolean> accepted) ->

@@ -269,7 +269,8 @@ final class Repair {
       Quarantine quarantine = new Quarantine(raft.last().index(), true, reason);
       store(Optional.of(quarantine));
       if (own.health().isSound()) {
-        corruption = outOfServiceError(reason); // a lost log says nothing against the node's snapshots
+        corruption =
+            outOfServiceError(reason); // a lost log says nothing against the node's snapshots
       }
       announceStop(reason);
       stop(reason);

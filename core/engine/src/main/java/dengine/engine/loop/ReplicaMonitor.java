@@ -57,7 +57,8 @@ public final class ReplicaMonitor {
     /// Fails the startup of a node whose data is wrong and will not be repaired.
     public void requireRepairable(int node, Quarantine stored) {
       if (stored.permanent() || !autoRepair) {
-        throw Repair.outOfServiceError("node " + node + " is out of service because " + stored.reason());
+        throw Repair.outOfServiceError(
+            "node " + node + " is out of service because " + stored.reason());
       }
     }
   }

@@ -113,7 +113,8 @@ final class SnapshotReceiver {
     transfer.heardAt = node.clock().nanoTime();
     transfer.requestedAt = transfer.heardAt;
     transfer.patience =
-        Math.max(node.options().pieceTimeout().toNanos(), transfer.patience - transfer.patience / 8);
+        Math.max(
+            node.options().pieceTimeout().toNanos(), transfer.patience - transfer.patience / 8);
     node.counters().bytesReceived.add(chunk.bytes().length);
     try {
       writeInOrder(transfer);
@@ -256,7 +257,7 @@ final class SnapshotReceiver {
 
   private void requestChunks(Incoming transfer) {
     Message.OfferSnapshot offer = transfer.offer;
-    for (TransferWindow.PieceRequest chunkRequest : transfer.window.nextRequests()) {
+    for (TransferWindow.ChunkRequest chunkRequest : transfer.window.nextRequests()) {
       Message.Transfer.Ask ask =
           new Message.Transfer.Ask(
               offer.term(),

@@ -58,7 +58,8 @@ public final class SnapshotTaker implements Applier.Progress {
       new ConcurrentLinkedQueue<>();
   private final AtomicInteger waitingRequests = new AtomicInteger();
   private final AtomicInteger urgentRequests = new AtomicInteger();
-  private final ConcurrentLinkedQueue<Applier.ViewResult> viewResults = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Applier.ViewResult> viewResults =
+      new ConcurrentLinkedQueue<>();
 
   /// The applier wakes the worker when it reaches this index or this number of bytes.
   private volatile long wakeAtIndex = Long.MAX_VALUE;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class TransferWindow {
 
   /// A chunk to request.
-  record PieceRequest(long offset, int length) {}
+  record ChunkRequest(long offset, int length) {}
 
   private record Requested(int length, long number) {}
 
@@ -22,7 +22,7 @@ final class TransferWindow {
   private final int maxChunks;
   private final TreeMap<Long, Requested> requested = new TreeMap<>();
   private final TreeMap<Long, byte[]> outOfOrder = new TreeMap<>();
-  private final List<PieceRequest> repeated = new ArrayList<>();
+  private final List<ChunkRequest> repeated = new ArrayList<>();
   private long next;
   private long number;
 
@@ -36,12 +36,12 @@ final class TransferWindow {
   }
 
   /// The chunks to request now, lost ones first.
-  List<PieceRequest> nextRequests() {
-    List<PieceRequest> requests = new ArrayList<>(repeated);
+  List<ChunkRequest> nextRequests() {
+    List<ChunkRequest> requests = new ArrayList<>(repeated);
     repeated.clear();
     while (next < end && requested.size() + outOfOrder.size() + requests.size() < maxChunks) {
       int length = (int) Math.min(chunkBytes, end - next);
-      requests.add(new PieceRequest(next, length));
+      requests.add(new ChunkRequest(next, length));
       next += length;
     }
     requests.forEach(
@@ -61,7 +61,7 @@ final class TransferWindow {
     requested.remove(offset);
     outOfOrder.put(offset, bytes);
     if (bytes.length < request.length) { // the sender sends smaller chunks than requested
-      repeated.add(new PieceRequest(offset + bytes.length, request.length - bytes.length));
+      repeated.add(new ChunkRequest(offset + bytes.length, request.length - bytes.length));
     }
     requestAgain(request.number);
     return true;
@@ -94,7 +94,7 @@ final class TransferWindow {
     }
     for (long offset : lost) {
       repeated.add(
-          new PieceRequest(offset, Objects.requireNonNull(requested.remove(offset)).length));
+          new ChunkRequest(offset, Objects.requireNonNull(requested.remove(offset)).length));
     }
   }
 }

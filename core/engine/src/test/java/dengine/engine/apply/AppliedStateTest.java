@@ -90,7 +90,7 @@ final class AppliedStateTest {
   }
 
   @Test
-  void oneHugeEntryLeavesNoRoomForOthers() {
+  void oneHugeEntryLeavesNoSpaceForOthers() {
     AppliedState state = fresh(1_000_000, 64L * ENTRY);
     state.advance(commands(1, 50, 0));
 

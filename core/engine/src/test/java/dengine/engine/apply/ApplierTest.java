@@ -253,7 +253,7 @@ final class ApplierTest {
   }
 
   @Test
-  void aSnapshotContainsTheFoundingMembers() {
+  void aSnapshotContainsTheInitialMembers() {
     applier.bootstrap(Membership.of(1, 2, 3));
     applier.apply(entries(1, 1), List.of());
     applier.requestView(views::add);

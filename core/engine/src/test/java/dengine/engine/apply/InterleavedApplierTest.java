@@ -24,7 +24,7 @@ public class InterleavedApplierTest {
   private static final int INVOCATIONS = ModelThreads.invocations(150);
 
   @Test
-  void everyCallAndReaderIsAnsweredOnceItsIndexIsApplied() {
+  void everyCallAndReaderIsCompletedOnceItsIndexIsApplied() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {
@@ -50,7 +50,7 @@ public class InterleavedApplierTest {
   }
 
   @Test
-  void aReaderIsRefusedOnlyWhileOthersWaitAndTheirPlacesBecomeFreeAgain() {
+  void aReaderIsRejectedOnlyWhileOthersWaitAndTheirPlacesBecomeFreeAgain() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {

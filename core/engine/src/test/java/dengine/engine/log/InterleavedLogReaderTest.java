@@ -24,7 +24,7 @@ public class InterleavedLogReaderTest {
   private static final int INVOCATIONS = ModelThreads.invocations(200);
 
   @Test
-  void eachReadIsAnsweredOnceInOrderWithoutAnotherCall() {
+  void eachReadIsCompletedOnceInOrderWithoutAnotherCall() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {
@@ -37,7 +37,7 @@ public class InterleavedLogReaderTest {
   }
 
   @Test
-  void readsRequestedBeforeCloseAreAnswered() {
+  void readsRequestedBeforeCloseAreCompleted() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {

@@ -93,7 +93,7 @@ public class InterleavedLogWriterTest {
   }
 
   @Test
-  void compactionAndFoundingRunAfterEarlierChanges() {
+  void compactionAndBootstrapRunAfterEarlierChanges() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {

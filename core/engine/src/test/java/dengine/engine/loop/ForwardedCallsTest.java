@@ -110,7 +110,7 @@ final class ForwardedCallsTest {
   }
 
   @Test
-  void whatOneNodeRefusesIsForTheNext() {
+  void aCallThatOneLeaderRejectsIsForwardedToTheNext() {
     PendingCall.Write write = write(3);
     calls.add(write);
     ask(0, FOLLOWS_2);
@@ -217,7 +217,7 @@ final class ForwardedCallsTest {
   }
 
   @Test
-  void whatHasNoRoomIsRefusedWhenThisNodeLeads() {
+  void aWaitingWriteOverTheQuotaIsRejectedWhenThisNodeLeads() {
     PendingCall.Write write = write(10);
     PendingCall.Read read = new PendingCall.Read(DEADLINE, null);
     calls.add(write);

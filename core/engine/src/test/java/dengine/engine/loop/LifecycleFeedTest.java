@@ -29,7 +29,7 @@ final class LifecycleFeedTest {
   private final LifecycleFeed lifecycle = new LifecycleFeed(WAITS, threads::execute);
 
   @Test
-  void aSubscriberGetsThePresentConditionAndThenEveryOneInOrder() {
+  void aSubscriberGetsTheCurrentConditionAndThenEveryOneInOrder() {
     turn(CAMPAIGNS, false, 0);
 
     Watching watching = lifecycle.watch(seen::add);
@@ -49,7 +49,7 @@ final class LifecycleFeedTest {
   }
 
   @Test
-  void aNodeThatWasElectedIsNoLeaderBeforeItMayAct() {
+  void aNodeThatWasElectedIsNotALeaderBeforeItMayAct() {
     turn(CAMPAIGNS, false, 0);
 
     turn(ELECTED, false, 0);

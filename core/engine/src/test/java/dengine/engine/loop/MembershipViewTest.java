@@ -38,7 +38,7 @@ final class MembershipViewTest {
   }
 
   @Test
-  void aSubscriberGetsThePresentConfigurationAndThenEveryCommittedOne() throws Exception {
+  void aSubscriberGetsTheCurrentConfigurationAndThenEveryCommittedOne() throws Exception {
     MembershipView membership = view(TWO);
 
     AutoCloseable watch = membership.watch(seen::add);
@@ -132,7 +132,7 @@ final class MembershipViewTest {
   }
 
   @Test
-  void foundersAreCommittedOnceTheyAreStored() {
+  void initialMembersAreCommittedOnceTheyAreStored() {
     MembershipView membership =
         new MembershipView(
             1,
@@ -155,7 +155,7 @@ final class MembershipViewTest {
   }
 
   @Test
-  void aFounderThatLostItsDiskStillKnowsTheAddressesOfTheOthers() {
+  void anInitialMemberThatLostItsDiskStillKnowsTheAddressesOfTheOthers() {
     MembershipView membership =
         new MembershipView(
             1,
@@ -179,7 +179,7 @@ final class MembershipViewTest {
   }
 
   @Test
-  void aRemovedPeerIsAnsweredAtItsLastAddress() {
+  void responsesToARemovedPeerGoToItsLastAddress() {
     MembershipView membership = view(TWO);
     membership.connectInitialPeers();
     membership.configured(new Effect.Configured(6, THIRD, false));

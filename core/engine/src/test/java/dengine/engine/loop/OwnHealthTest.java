@@ -95,7 +95,7 @@ final class OwnHealthTest {
   }
 
   @Test
-  void aCopyAndItsSenderAreNoMajority() {
+  void aCopyAndItsSenderAreNotAMajority() {
     own.origin().copied(2, 10);
     checkpoint(10, 666);
     hear(2, Health.AGREES, 0, new Checkpoint(10, 666));

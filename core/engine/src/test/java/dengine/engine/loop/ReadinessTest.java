@@ -75,7 +75,7 @@ final class ReadinessTest {
   }
 
   @Test
-  void aWriteAfterALongIdleTimeIsNoDelay() {
+  void aWriteAfterALongIdleTimeIsNotADelay() {
     follows(0, 10, 10);
     follows(0, 11, 10);
     follows(1, 11, 11);

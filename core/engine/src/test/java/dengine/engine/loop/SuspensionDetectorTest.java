@@ -65,7 +65,7 @@ class SuspensionDetectorTest {
   }
 
   @Test
-  void aWallClockThatIsSetBackOrDriftsIsNoSuspension() {
+  void aWallClockThatIsSetBackOrDriftsIsNotASuspension() {
     SuspensionDetector detector = new SuspensionDetector(clock);
     long sent = clock.nanos;
 

@@ -48,7 +48,7 @@ final class DataQuotaTest {
   }
 
   @Test
-  void aVoterWithoutRoomForALargeWriteCountsAsFullOnEveryNode() {
+  void aVoterWithoutCapacityForALargeWriteCountsAsFullOnEveryNode() {
     machine.capacity = new Capacity(950, 10_000);
     quota.reported(2, new Capacity(950, 1000));
     quota.reported(3, new Capacity(950, 2000));
@@ -84,7 +84,7 @@ final class DataQuotaTest {
   }
 
   @Test
-  void aWriteThatNeedsNoMoreRoomPassesWhenAllIsFull() {
+  void aWriteThatNeedsNoMoreCapacityPassesWhenAllIsFull() {
     machine.capacity = new Capacity(100, 100);
     machine.growth = 0;
 

@@ -36,7 +36,7 @@ final class NodeRecoveryTest {
   private final RecoveryFixture.Machine machine = found.machine;
 
   @Test
-  void aLoneNodeFoundsItsClusterWithItsOwnIncarnationAndAddress() {
+  void aLoneNodeBootstrapsItsClusterWithItsOwnIncarnationAndAddress() {
     Raft.Start start = begin(Membership.of(1)).start();
 
     assertThat(start.bootstrap()).isEqualTo(Raft.Bootstrap.DONE);
@@ -47,7 +47,7 @@ final class NodeRecoveryTest {
   }
 
   @Test
-  void aFounderWaitsForTheOtherFounders() {
+  void anInitialMemberWaitsForTheOtherInitialMembers() {
     NodeRecovery recovery = begin(THREE);
 
     assertThat(recovery.start().bootstrap()).isEqualTo(Raft.Bootstrap.FOUND);
@@ -179,7 +179,7 @@ final class NodeRecoveryTest {
   }
 
   @Test
-  void aNodeRestoredFromABackupWaitsForTheOtherFounders() {
+  void aNodeRestoredFromABackupWaitsForTheOtherInitialMembers() {
     restored(THREE);
 
     NodeRecovery recovery = begin(Membership.of(1));
@@ -194,7 +194,7 @@ final class NodeRecoveryTest {
   }
 
   @Test
-  void theFoundersAgreementTakesPrecedenceOverTheBackup() {
+  void theInitialMembersAgreementTakesPrecedenceOverTheBackup() {
     restored(THREE);
     Membership agreed =
         THREE.withDetails(
@@ -232,7 +232,7 @@ final class NodeRecoveryTest {
   }
 
   @Test
-  void aSingleNodeRestoredFromABackupFoundsItsClusterWithItsDisk() {
+  void aSingleNodeRestoredFromABackupBootstrapsItsClusterWithItsDisk() {
     Membership alone =
         Membership.of(1).withDetails(Map.of(1, new Membership.Member("told:1", 0, false, 0)));
     restored(alone);
@@ -247,7 +247,7 @@ final class NodeRecoveryTest {
   }
 
   @Test
-  void aRestoredDirectoryGetsANewIncarnationAtEachStartUntilItHasFounded() {
+  void aRestoredDirectoryGetsANewIncarnationAtEachStartUntilItHasBootstrapped() {
     restored(THREE);
     disk.establish(RecoveryFixture.SELF, 42);
 
@@ -292,7 +292,7 @@ final class NodeRecoveryTest {
   }
 
   @Test
-  void aLogThatBeginsAfterTheNewestSnapshotIsRefused() {
+  void aLogThatBeginsAfterTheNewestSnapshotIsRejected() {
     disk.found(THREE);
     disk.append(
         List.of(

@@ -29,7 +29,7 @@ final class StateMachineRecoveryTest {
   }
 
   @Test
-  void aStateAheadOfItsLogThatCannotBeDiscardedIsRefusedWithAdvice() {
+  void aStateAheadOfItsLogThatCannotBeDiscardedIsRejectedWithAdvice() {
     disk.found(THREE);
     machine.applied = 5;
     machine.discards = false;
@@ -196,7 +196,7 @@ final class StateMachineRecoveryTest {
 
   /// No crash does that: the log has lost synced entries, and the state is the only evidence.
   @Test
-  void withDiskFirstAStateAheadOfItsLogIsRefusedAndKept() {
+  void withDiskFirstAStateAheadOfItsLogIsRejectedAndKept() {
     found.persistence = new Persistence.DiskFirst();
     disk.found(THREE);
     disk.append(List.of(persist(1, command(2))));
@@ -212,7 +212,7 @@ final class StateMachineRecoveryTest {
   }
 
   @Test
-  void withDiskFirstAStateOfAnotherHistoryIsRefusedAndKept() {
+  void withDiskFirstAStateOfAnotherHistoryIsRejectedAndKept() {
     found.persistence = new Persistence.DiskFirst();
     disk.found(THREE);
     disk.append(List.of(persist(1, command(2), command(3))));

@@ -58,7 +58,7 @@ public class InterleavedSnapshotTakerTest {
   }
 
   @Test
-  void everyRequestIsAnsweredOnceEvenWhenTheNodeStops() {
+  void everyRequestIsCompletedOnceEvenWhenTheNodeStops() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {

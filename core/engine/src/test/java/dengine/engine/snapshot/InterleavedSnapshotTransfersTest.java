@@ -35,7 +35,7 @@ public class InterleavedSnapshotTransfersTest {
   }
 
   @Test
-  void piecesFromTheNetworkAreWrittenWithoutAnotherCall() {
+  void chunksFromTheNetworkAreWrittenWithoutAnotherCall() {
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {

@@ -39,7 +39,7 @@ final class InterruptedTransferTest extends TransferHosts {
   }
 
   @Test
-  void aRestartedPeerIsOfferedTheRestWithinThePieceTimeout() {
+  void aRestartedPeerIsOfferedTheRestWithinTheChunkTimeout() {
     host(1).has(50, 200);
     host(2);
     loses =

@@ -42,7 +42,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void noMorePiecesAreRequestedThanMayBeInFlight() {
+  void noMoreChunksAreRequestedThanMayBeInFlight() {
     host(1).has(50, 1000);
     host(2);
     loses = (unused, message) -> message instanceof Message.Transfer.Piece;
@@ -57,7 +57,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void lostPiecesAreRequestedAgain() {
+  void lostChunksAreRequestedAgain() {
     host(1).has(50, 300);
     host(2);
     Random random = new Random(1);
@@ -71,7 +71,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void anOfferIsRepeatedUntilThePeerRequestsAPiece() {
+  void anOfferIsRepeatedUntilThePeerRequestsAChunk() {
     host(1).has(50, 30);
     host(2);
     loses =
@@ -85,7 +85,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void aPeerThatNeverAnswersIsReported() {
+  void aPeerThatNeverRespondsIsReported() {
     host(1).has(50, 30);
 
     host(1).sendTo(2, 7);
@@ -118,7 +118,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void aReceiverWithoutRoomRefusesAndIsRetriedWithBackoff() {
+  void aReceiverWithoutFreeSpaceRejectsTheOfferAndIsRetriedWithBackoff() {
     host(1).has(50, 30);
     host(2).store.freeBytes = 20;
 
@@ -163,7 +163,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void aSnapshotThatArrivesDamagedIsTransferredAgain() {
+  void aSnapshotThatArrivesCorruptIsTransferredAgain() {
     host(1).has(50, 100);
     host(2);
     changes = message -> message instanceof Message.Transfer.Piece chunk ? zeros(chunk) : message;
@@ -194,7 +194,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void aSenderVerifiesItsOwnFileWhenASnapshotArrivesDamaged() {
+  void aSenderVerifiesItsOwnFileWhenASnapshotArrivesCorrupt() {
     host(1).has(50, 100);
     host(2);
     changes = message -> message instanceof Message.Transfer.Piece chunk ? zeros(chunk) : message;
@@ -286,7 +286,7 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
-  void aRequestForASnapshotThatIsNotBeingSentIsRefused() {
+  void aRequestForASnapshotThatIsNotBeingSentIsRejected() {
     host(1).has(50, 100);
     host(2);
 

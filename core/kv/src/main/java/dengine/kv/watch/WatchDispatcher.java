@@ -112,7 +112,9 @@ final class WatchDispatcher {
 
   /// The revision at which a watch can continue, if the history may not reach back to `from`.
   long skipUnchanged(Watched what, long from) {
-    return what.prefix() || pastChanges.has(from) ? from : unchanged.applyAsLong(what.bytes(), from);
+    return what.prefix() || pastChanges.has(from)
+        ? from
+        : unchanged.applyAsLong(what.bytes(), from);
   }
 
   /// The number of changes delivered so far, counted once for each watch.
@@ -199,7 +201,8 @@ final class WatchDispatcher {
       moveTo(Position.startOf(first.revision() + 1));
       return true;
     }
-    DeliveryBatch batch = new DeliveryBatch(synced, Group.SYNCED, pastChanges, null, head.revision());
+    DeliveryBatch batch =
+        new DeliveryBatch(synced, Group.SYNCED, pastChanges, null, head.revision());
     long next = readRecent(batch, position, sequence, head.sequence());
     if (next == sequence) {
       return true; // overwritten just now

@@ -305,7 +305,8 @@ public final class Watches implements AutoCloseable {
       try {
         tasks.remove().action.run();
       } catch (RuntimeException bug) {
-        LOG.log(System.Logger.Level.ERROR, "event=watch-task-failed", bug); // the others must continue
+        LOG.log(
+            System.Logger.Level.ERROR, "event=watch-task-failed", bug); // the others must continue
       }
     }
     return ran;

@@ -144,7 +144,7 @@ final class GuardedStoreTest {
   }
 
   @Test
-  void swapNeedsBothRightsBecauseItsResultRevealsTheValue() {
+  void swapNeedsBothPermissionsBecauseItsResultRevealsTheValue() {
     apply(change(rules()), new Command.Put(Bytes.of("a/1"), VALUE).encode());
 
     TestBatch done =
@@ -277,7 +277,7 @@ final class GuardedStoreTest {
   }
 
   @Test
-  void malformedRulesAreRefusedAndStopNoNode() {
+  void malformedRulesAreRejectedAndStopNoNode() {
     Command garbage = new Command.Put(AccessRules.KEY, Bytes.of("garbage"));
 
     assertThat(apply(garbage.encode()).result(0))
@@ -333,7 +333,7 @@ final class GuardedStoreTest {
   }
 
   @Test
-  void damagedRulesAreNamedAndNeverAnotherException() {
+  void corruptRulesAreReportedAsSuchAndCauseNoOtherException() {
     byte[] encoded =
         RulesCodec.encode(
             rules()

@@ -67,7 +67,7 @@ final class LeaseTableTest {
   }
 
   @Test
-  void answersCountAsMemoryUntilTheSessionEnds() {
+  void cachedResultsCountAsMemoryUntilTheSessionEnds() {
     grant(1, 10, 0);
     long before = leases.bytes();
     for (long number = 1; number <= 4096; number++) {

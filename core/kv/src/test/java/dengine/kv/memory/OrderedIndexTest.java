@@ -1,11 +1,10 @@
 package dengine.kv.memory;
 
-import dengine.api.expiry.Expiry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
+import dengine.api.expiry.Expiry;
 import dengine.fixtures.TestSeed;
-import dengine.kv.Command;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.ArrayList;
 import java.util.List;

@@ -117,7 +117,7 @@ final class RecentChangesTest {
   }
 
   @Test
-  void aTaskBetweenBatchesWaitsForTheOneUnderWay() {
+  void aTaskBetweenBatchesWaitsForTheBatchInProgress() {
     RecentChanges history = new RecentChanges(10, MUCH, 0);
     List<String> ran = new ArrayList<>();
     history.betweenBatches(() -> ran.add("at once"));

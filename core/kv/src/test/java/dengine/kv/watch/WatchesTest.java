@@ -91,7 +91,7 @@ final class WatchesTest {
   }
 
   @Test
-  void aSlowWatchThatStartsInThePastIsNotEnded() {
+  void aSlowWatchThatStartsAtAPastRevisionIsNotEnded() {
     open(WatchLimits.DEFAULT);
     for (int i = 0; i < 100; i++) {
       put(Integer.toString(i));
@@ -221,7 +221,7 @@ final class WatchesTest {
   }
 
   @Test
-  void aWatchGoesOnIfTheOverwrittenEventsDoNotConcernIt() {
+  void aWatchContinuesIfTheOverwrittenEventsDoNotConcernIt() {
     open(WatchLimits.DEFAULT.withHistory(10, 1 << 20));
     Watch concerned = watch(WatchOptions.DEFAULT);
     Watch concernedToo = watches.watch(Watched.prefix(SLASH), WatchOptions.DEFAULT).join();

@@ -81,7 +81,8 @@ public final class Scenario {
 
   /// Nodes with new disks: the initial members bootstrap their cluster, and the spare nodes wait
   /// until a leader adds them. The first disk of node 3 has the incarnation 30.
-  public static Scenario ofNewDisks(Membership initialMembers, RaftOptions options, Integer... spares) {
+  public static Scenario ofNewDisks(
+      Membership initialMembers, RaftOptions options, Integer... spares) {
     return new Scenario(initialMembers, options, List.of(spares), true);
   }
 

@@ -30,7 +30,7 @@ final class SimulatedHost {
   private final SimulatedNode node;
   private final SimulatedNetwork network;
   private final SimulatedClients clients;
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final Coverage coverage;
   private final SnapshotTraffic snapshots;
   private final Map<Long, Position> accepted = new TreeMap<>();
@@ -59,7 +59,7 @@ final class SimulatedHost {
       SimulatedNode node,
       SimulatedNetwork network,
       SimulatedClients clients,
-      PlantedBug bug,
+      InjectedBug bug,
       Coverage coverage,
       Knobs knobs) {
     this.schedule = schedule;
@@ -246,7 +246,8 @@ final class SimulatedHost {
       case Effect.Persist write -> persist(write);
       case Effect.Send(int to, Message message) -> {
         network.send(node.id(), to, bug.sent(this, to, message));
-        bug.immediateResponse(message).ifPresent(m -> later(0, () -> on(new Event.Received(to, m))));
+        bug.immediateResponse(message)
+            .ifPresent(m -> later(0, () -> on(new Event.Received(to, m))));
       }
       case Effect.Apply(List<Entry> entries) -> apply(entries);
       case Effect.ReadEntries read ->
@@ -417,11 +418,11 @@ final class SimulatedHost {
     private final SimulatedHost host;
     private final RandomGenerator random;
     private final SimulatedNetwork network;
-    private final PlantedBug bug;
+    private final InjectedBug bug;
     private int fetches;
 
     SnapshotTraffic(
-        SimulatedHost host, RandomGenerator random, SimulatedNetwork network, PlantedBug bug) {
+        SimulatedHost host, RandomGenerator random, SimulatedNetwork network, InjectedBug bug) {
       this.host = host;
       this.random = random;
       this.network = network;

@@ -190,7 +190,8 @@ public final class SimulatedNode {
 
   private Raft.Bootstrap bootstrap() {
     boolean restored = disk.restored().isPresent();
-    boolean used = (disk.durable().lastIndex() > 0 && !restored) || disk.initialMembers().isPresent();
+    boolean used =
+        (disk.durable().lastIndex() > 0 && !restored) || disk.initialMembers().isPresent();
     if (used || incarnation == 0 || configured().members().equals(List.of(id))) {
       return Raft.Bootstrap.DONE;
     }

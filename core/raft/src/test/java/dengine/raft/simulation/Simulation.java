@@ -30,7 +30,7 @@ final class Simulation {
   private final EventSchedule schedule = new EventSchedule();
   private final RandomGenerator random;
   private final Knobs knobs;
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final SafetyChecker checker;
   private final Coverage coverage = new Coverage();
   private final SimulatedClients clients;
@@ -43,7 +43,7 @@ final class Simulation {
 
   private boolean trouble = true;
 
-  Simulation(long seed, PlantedBug bug) {
+  Simulation(long seed, InjectedBug bug) {
     this.random = new Random(seed);
     this.bug = bug;
     this.knobs = Knobs.random(random);
@@ -53,10 +53,10 @@ final class Simulation {
     // A node with a lease must see every write as soon as it is acknowledged. So the simulation
     // reads by lease after every acknowledgement, and after every event of the node.
     clients.afterAcknowledgement(() -> hosts.values().forEach(SimulatedHost::readByLease));
-    if (bug == PlantedBug.NONE) {
+    if (bug == InjectedBug.NONE) {
       checker.compareTime(new SafetyChecker.ClusterTimeChecker(schedule::now, knobs.drift()));
     }
-    if (bug != PlantedBug.NONE && !bug.isFoundByPromises()) {
+    if (bug != InjectedBug.NONE && !bug.isFoundByPromises()) {
       checker.ignorePromises();
     }
     List<Integer> ids = new ArrayList<>(knobs.membership().members());
@@ -355,7 +355,8 @@ final class Simulation {
 
   /// A learner that fails just when it is promoted could cost the cluster its quorum.
   private boolean isNoLearner(int id) {
-    return hosts.values().stream().noneMatch(host -> host.node().currentMembership().learners().contains(id));
+    return hosts.values().stream()
+        .noneMatch(host -> host.node().currentMembership().learners().contains(id));
   }
 
   private void breakForGood(SimulatedHost host) {

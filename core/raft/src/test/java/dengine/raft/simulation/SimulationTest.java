@@ -97,7 +97,7 @@ final class SimulationTest {
   }
 
   private static Simulation run(long seed) {
-    Simulation simulation = new Simulation(seed, PlantedBug.NONE);
+    Simulation simulation = new Simulation(seed, InjectedBug.NONE);
     try {
       simulation.run();
       return simulation;

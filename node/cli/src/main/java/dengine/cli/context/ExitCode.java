@@ -22,7 +22,7 @@ public final class ExitCode {
   public static final int UNAVAILABLE = 5;
 
   /// A bug in d-engine.
-  public static final int DEFECT = 70;
+  public static final int INTERNAL_ERROR = 70;
 
   /// A node could not start, or stopped because it could no longer keep its guarantees.
   public static final int NODE_STOPPED = 74;

@@ -23,7 +23,8 @@ public record FsyncTimes(Duration median, Duration p99, double perSecond) {
   ///
   /// @param writes the number of writes, at least 1
   /// @param longest the measurement ends after this time, with at least one write
-  public static FsyncTimes measure(Path directory, int writes, Duration longest) throws IOException {
+  public static FsyncTimes measure(Path directory, int writes, Duration longest)
+      throws IOException {
     Path file = Files.createTempFile(directory, "dengine-fsync", ".tmp");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.allocate(BLOCK_BYTES * writes), 0);

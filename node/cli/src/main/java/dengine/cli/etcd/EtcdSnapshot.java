@@ -64,7 +64,7 @@ final class EtcdSnapshot {
   /// Opens a snapshot, and finds the newest version of each key.
   ///
   /// @param wanted the keys that matter
-  /// @throws BoltFile.DamagedException if the file is not a snapshot, or is corrupt
+  /// @throws BoltFile.CorruptFileException if the file is not a snapshot, or is corrupt
   static EtcdSnapshot open(Path path, Predicate<ByteString> wanted) throws IOException {
     EtcdSnapshot snapshot = new EtcdSnapshot(BoltFile.open(path));
     verify(path);
@@ -90,7 +90,7 @@ final class EtcdSnapshot {
         digest.update(in.readNBytes((int) Math.min(CHUNK, end - at)));
       }
       if (!Arrays.equals(digest.digest(), in.readNBytes(CHECKSUM_BYTES))) {
-        throw new BoltFile.DamagedException("its checksum is wrong");
+        throw new BoltFile.CorruptFileException("its checksum is wrong");
       }
     }
   }
@@ -135,7 +135,7 @@ final class EtcdSnapshot {
     try {
       return KeyValue.parseFrom(value.duplicate());
     } catch (InvalidProtocolBufferException corrupt) {
-      throw new BoltFile.DamagedException("a key is unreadable");
+      throw new BoltFile.CorruptFileException("a key is unreadable");
     }
   }
 
@@ -197,7 +197,7 @@ final class EtcdSnapshot {
           try {
             lease = UnknownFieldSet.parseFrom(ByteString.copyFrom(value));
           } catch (InvalidProtocolBufferException corrupt) {
-            throw new BoltFile.DamagedException("a lease is unreadable");
+            throw new BoltFile.CorruptFileException("a lease is unreadable");
           }
           long id = number(lease, LEASE_ID);
           long seconds = number(lease, LEASE_SECONDS);

@@ -144,7 +144,7 @@ public final class ImportCommand extends ClusterCommand {
                 + " Create them and run 'dengine auth enable' before clients connect");
       }
       return ExitCode.OK;
-    } catch (BoltFile.DamagedException corrupt) {
+    } catch (BoltFile.CorruptFileException corrupt) {
       throw new CommandException(
           ExitCode.NODE_STOPPED,
           name

@@ -105,7 +105,7 @@ final class ImportedState {
     long create = found.getCreateRevision();
     long mod = found.getModRevision();
     if (keyBytes == 0 || create < 1 || create > mod || mod > snapshot.revision()) {
-      throw new BoltFile.DamagedException("a key is empty or has impossible revisions");
+      throw new BoltFile.CorruptFileException("a key is empty or has impossible revisions");
     }
     if (keyBytes > Limits.LONGEST_KEY || valueBytes > Limits.LONGEST_VALUE) {
       throw new CommandException(

@@ -92,7 +92,7 @@ final class LifecycleCommandTest {
   }
 
   @Test
-  void whatIsNotKnownIsNoNumber() {
+  void anUnknownValueIsNotShownAsANumber() {
     shell.lifecycle.replays(UNKNOWN);
 
     shell.run("lifecycle", "-n", "1");
@@ -158,7 +158,7 @@ final class LifecycleCommandTest {
   }
 
   @Test
-  void aNodeThatIsNoMemberIsRefused() {
+  void aNodeThatIsNotAMemberIsRejected() {
     assertThat(shell.run("lifecycle", "9")).isEqualTo(ExitCode.USAGE);
 
     assertThat(shell.err).contains("node 9 is not a member").contains("dengine member list");

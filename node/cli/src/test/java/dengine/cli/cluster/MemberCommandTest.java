@@ -131,7 +131,7 @@ final class MemberCommandTest {
   }
 
   @Test
-  void aTransferToTheLeaderIsDoneAlreadyAndOneToAStrangerIsRefused() {
+  void aTransferToTheLeaderIsANoOpAndOneToANonMemberIsRejected() {
     shell.reports.add(
         new NodeReport.Reachable(
             "h:1",
@@ -183,7 +183,7 @@ final class MemberCommandTest {
   }
 
   @Test
-  void refusalsAndFailuresHaveTheirExitCodes() {
+  void rejectionsAndFailuresHaveTheirExitCodes() {
     shell.admin.failure =
         new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "1 of 3 is left");
     assertThat(shell.run("member", "remove", "2")).isEqualTo(3);

@@ -217,7 +217,7 @@ final class TopCommandTest {
   }
 
   @Test
-  void invalidOptionsAreRefusedBeforeAnyNodeIsAsked() {
+  void invalidOptionsAreRejectedBeforeAnyNodeIsContacted() {
     assertThat(shell.run("top", "--interval", "1ms")).isEqualTo(2);
     assertThat(shell.err).startsWith("dengine: --interval 1ms: out of range; permitted: 100ms to");
     assertThat(shell.run("top", "--interval", "soon")).isEqualTo(2);

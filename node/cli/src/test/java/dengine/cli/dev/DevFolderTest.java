@@ -23,7 +23,7 @@ final class DevFolderTest {
   @TempDir Path scratch;
 
   @Test
-  void foldersOfNodesThatEndedAreDeleted() throws IOException {
+  void directoriesOfStoppedNodesAreDeleted() throws IOException {
     DevFolder directory = new DevFolder(scratch.resolve("cluster"));
     for (DevNode node : directory.prepare(3)) {
       Files.createDirectories(node.data());
@@ -36,7 +36,7 @@ final class DevFolderTest {
   }
 
   @Test
-  void theDataOfOneNodeIsRefusedAndLeftAsItWas() throws IOException {
+  void aSingleNodeDataDirectoryIsRejectedAndLeftUnchanged() throws IOException {
     try (EmbeddedEngine engine = EmbeddedEngine.start(scratch.resolve("data"))) {
       assertThat(engine.nodeId()).isEqualTo(1);
     }
@@ -91,7 +91,7 @@ final class DevFolderTest {
   }
 
   @Test
-  void nodesOfAnOlderFolderWithoutAnHttpPortGetOneEach() throws IOException {
+  void nodesOfAnOlderDirectoryWithoutAnHttpPortGetOneEach() throws IOException {
     DevFolder directory = new DevFolder(scratch.resolve("cluster"));
     List<DevNode> before = directory.prepare(3);
     for (DevNode node : before) {
@@ -126,7 +126,7 @@ final class DevFolderTest {
   }
 
   @Test
-  void aClusterWhoseNodeRunsIsRefused() throws IOException {
+  void aClusterWithARunningNodeIsRejected() throws IOException {
     DevFolder directory = new DevFolder(scratch.resolve("cluster"));
     DevNode node = directory.prepare(3).get(1);
     Files.createDirectories(node.data());
@@ -169,7 +169,7 @@ final class DevFolderTest {
   }
 
   @Test
-  void refusedStartLeavesNoCertificatesBehind() throws IOException {
+  void rejectedStartLeavesNoCertificatesBehind() throws IOException {
     DevFolder directory = new DevFolder(scratch.resolve("cluster"));
     DevNode node = directory.prepare(3).get(0);
     Files.createDirectories(node.data());
@@ -182,7 +182,7 @@ final class DevFolderTest {
   }
 
   @Test
-  void certificatesAreMadeAnewAfterAStartThatWasInterrupted() throws IOException {
+  void certificatesAreRecreatedAfterAnInterruptedStart() throws IOException {
     Path cluster = scratch.resolve("cluster");
     var _ = new DevFolder(cluster).prepare(1, true);
     Files.delete(cluster.resolve("tls").resolve("client.crt"));

@@ -269,7 +269,7 @@ final class ImportCommandTest {
 
   @Test
   @Tag("slow")
-  void anImportThatMeetsALimitSaysHowFarItCameAndCanGoOn() {
+  void anImportThatHitsALimitReportsItsProgressAndCanResume() {
     restartWithSmallValues();
 
     assertThat(runImport(snapshot)).as(shell.err).isOne();
@@ -296,7 +296,7 @@ final class ImportCommandTest {
 
   @Test
   @Tag("slow")
-  void aBatchWhoseAnswerIsLostIsReportedAsUnknownAndTheImportCanGoOn() {
+  void aBatchWhoseResponseIsLostIsReportedAsUnknownAndTheImportCanResume() {
     AtomicInteger commits = new AtomicInteger();
     Client client =
         watched(
@@ -403,7 +403,7 @@ final class ImportCommandTest {
 
   @Test
   @Tag("slow")
-  void anotherOrDamagedFileIsRefusedWhole() throws IOException {
+  void anUnrelatedOrCorruptFileIsRejectedEntirely() throws IOException {
     content[50_000] ^= 1;
     Files.write(snapshot, content);
     assertThat(runImport(snapshot)).isEqualTo(74);
@@ -419,7 +419,7 @@ final class ImportCommandTest {
   }
 
   @Test
-  void noDamageLeadsInCirclesOrOutsideTheFile() throws IOException {
+  void corruptionNeverCausesALoopOrAReadOutsideTheFile() throws IOException {
     Random random = new Random(7);
     int rejected = 0;
     for (int i = 0; i < 300; i++) {
@@ -434,7 +434,7 @@ final class ImportCommandTest {
         EtcdSnapshot read = EtcdSnapshot.open(snapshot, key -> true);
         read.forEach(key -> assertThat(key.getKey().size()).isLessThan(corrupt.length));
         assertThat(read.leases()).hasSizeLessThan(1000);
-      } catch (BoltFile.DamagedException expected) {
+      } catch (BoltFile.CorruptFileException expected) {
         rejected++;
       }
     }

@@ -52,7 +52,7 @@ final class UnusualSnapshotsTest {
   }
 
   @Test
-  void theEmptyRecordOfABumpedRevisionCountsButIsNoKey() throws IOException {
+  void theEmptyRecordOfABumpedRevisionCountsButIsNotAKey() throws IOException {
     try (StandaloneEngine server = importAndStart(List.of(record("a", 1, 0), new byte[0]))) {
       assertThat(shell.out).contains("\"keys\":1,").doesNotContain("limits.");
       assertThat(server.engine().client().put("b", "1")).isGreaterThan(1_000_000_002_000L);

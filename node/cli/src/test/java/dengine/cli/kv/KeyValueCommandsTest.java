@@ -85,7 +85,7 @@ final class KeyValueCommandsTest {
   }
 
   @Test
-  void bytesThatAreNoTextAreNeverPrintedAsText() {
+  void bytesThatAreNotTextAreNeverPrintedAsText() {
     shell.store.blockingClient().put(Bytes.of("k"), Bytes.of((byte) 0xff, (byte) 0x00));
 
     shell.run("get", "k", "-o", "table");

@@ -82,7 +82,7 @@ final class RangeCommandsTest {
   }
 
   @Test
-  void thePastCanBeRead() {
+  void pastRevisionsCanBeRead() {
     shell.run("put", "past/1", "old");
     shell.run("put", "past/2", "old too", "-o", "value");
     String revision = shell.out.strip();

@@ -119,7 +119,7 @@ final class WatchCommandTest {
   }
 
   @Test
-  void aWatchFromThePresentOrTheNextRevisionPrintsNoHint() {
+  void aWatchFromTheCurrentOrTheNextRevisionPrintsNoHint() {
     shell.store.blockingClient().put(KEY, Bytes.of("v"));
 
     shell.run("watch", "/k", "--from", "1");
@@ -131,7 +131,7 @@ final class WatchCommandTest {
   }
 
   @Test
-  void aStartThatIsNoLongerInTheHistoryIsRefused() {
+  void aStartThatIsNoLongerInTheHistoryIsRejected() {
     shell.store.failure = new CompactedException(3, 20);
 
     assertThat(shell.run("watch", "/k", "--from", "3")).isEqualTo(ExitCode.REJECTED);

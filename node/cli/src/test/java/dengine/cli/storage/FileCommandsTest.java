@@ -66,7 +66,7 @@ final class FileCommandsTest {
   }
 
   @Test
-  void aSnapshotThatArrivesDamagedIsNotSaved() throws IOException {
+  void aSnapshotThatArrivesCorruptIsNotSaved() throws IOException {
     Path file = tempDir.resolve("saved");
     byte[] corrupt = Files.readAllBytes(backup);
     corrupt[corrupt.length / 2] ^= 1;
@@ -84,7 +84,7 @@ final class FileCommandsTest {
   }
 
   @Test
-  void aFileIsVerifiedAndDamageIsNamed() throws IOException {
+  void aFileIsVerifiedAndCorruptionIsReported() throws IOException {
     assertThat(shell.run("snapshot", "verify", backup.toString())).isZero();
     assertThat(shell.out)
         .contains("cluster_id", "index", "members")
@@ -103,7 +103,7 @@ final class FileCommandsTest {
   }
 
   @Test
-  void aRestoreOfADamagedBackupLeavesNothingBehind() throws IOException {
+  void aRestoreOfACorruptBackupLeavesNothingBehind() throws IOException {
     byte[] corrupt = Files.readAllBytes(backup);
     corrupt[corrupt.length / 2] ^= 1;
     Files.write(backup, corrupt);
@@ -129,7 +129,7 @@ final class FileCommandsTest {
   }
 
   @Test
-  void aDamagedSnapshotInADataDirectoryIsReportedAsSuch() throws IOException {
+  void aCorruptSnapshotInADataDirectoryIsReportedAsSuch() throws IOException {
     Path own;
     try (var files = Files.list(data)) {
       own = files.filter(file -> file.toString().endsWith(".snap")).findFirst().orElseThrow();
@@ -370,7 +370,7 @@ final class FileCommandsTest {
   }
 
   @Test
-  void anIncompleteEndIsReportedAndIsNoDamage() throws IOException {
+  void anIncompleteTailIsReportedButIsNotCorruption() throws IOException {
     Path log;
     try (var files = Files.list(data)) {
       log =

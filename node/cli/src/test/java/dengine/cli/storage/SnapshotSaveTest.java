@@ -119,7 +119,7 @@ final class SnapshotSaveTest {
   }
 
   @Test
-  void aSnapshotOfANodeThatDoesNotLeadIsRefused() throws IOException {
+  void aSnapshotFromANonLeaderIsRejected() throws IOException {
     shell.admin.snapshotNode = 3;
 
     assertThat(shell.run("snapshot", "create")).isEqualTo(5);
@@ -133,7 +133,7 @@ final class SnapshotSaveTest {
   }
 
   @Test
-  void aSnapshotOlderThanTheStateOfTheMajorityIsRefused() throws IOException {
+  void aSnapshotOlderThanTheStateOfTheMajorityIsRejected() throws IOException {
     for (int revision = 1; revision <= 9; revision++) {
       var _ = shell.store.put(Bytes.of("k"), Bytes.of("v"));
     }

@@ -37,7 +37,7 @@ final class ConfigProblemsTest {
   }
 
   @Test
-  void aKeyInTheWrongSectionNamesTheRightOne() {
+  void keyInTheWrongSectionNamesTheCorrectOne() {
     assertThat(problems("[cluster]\nelection_timeout_min = 400"))
         .containsExactly(
             "dengine.toml:2:1: cluster.election_timeout_min: unknown key, did you mean"
@@ -76,7 +76,7 @@ final class ConfigProblemsTest {
   }
 
   @Test
-  void aSectionInThePlaceOfAValueIsRefused() {
+  void sectionInPlaceOfAValueIsRejected() {
     assertThat(problems("[cluster.node_id]\nx = 1"))
         .containsExactly(
             "dengine.toml:1:1: cluster.node_id: takes one value, but a section was given");
@@ -87,7 +87,7 @@ final class ConfigProblemsTest {
 
   /// Found by the fuzzer: with assertions on, as here, the parser doubts itself at such input.
   @Test
-  void bytesThatAreNoTextAreRefusedWhereASectionsNameBreaksOff() {
+  void nonTextBytesInATruncatedSectionNameAreRejected() {
     assertThat(problems("[cluraft.persistence.max_buz#\0\0ff" + "\0".repeat(100) + "ered.0"))
         .allSatisfy(problem -> assertThat(problem).startsWith("dengine.toml:"))
         .isNotEmpty();
@@ -191,7 +191,7 @@ final class ConfigProblemsTest {
           [{ id = 1, address = "a:1", role = 4 }] | at least one member must be a voter
           "1:a:1" | "1:a:1" is not id=host:port
           """)
-  void invalidMembersAreRefused(String toml, String reason) {
+  void invalidMembersAreRejected(String toml, String reason) {
     assertThat(problems("cluster.initial_cluster = " + toml))
         .singleElement()
         .asString()

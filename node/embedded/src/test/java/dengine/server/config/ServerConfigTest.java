@@ -131,7 +131,7 @@ final class ServerConfigTest {
   }
 
   @Test
-  void theProgramWinsOverTheEnvironmentAndThatOverTheFile() throws IOException {
+  void applicationOverridesEnvironmentWhichOverridesFile() throws IOException {
     Path file = write("cluster.listen_address = \"127.0.0.1:1\"\ncluster.db_root_dir = \"a\"");
 
     ServerConfig config =
@@ -287,7 +287,7 @@ final class ServerConfigTest {
   }
 
   @Test
-  void limitsBeyondWhatALogHoldsAreRefused() {
+  void limitsTooLargeForTheLogAreRejected() {
     assertThatThrownBy(() -> ServerConfig.builder().set("limits.max_value_size", "33MiB").build())
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("limits.max_value_size")

@@ -67,7 +67,10 @@ import java.util.stream.Stream;
 /// Implements etcd's Auth service on the node's own users and roles. etcd's role `root` is our
 /// [Role#ADMIN].
 public record EtcdAuthService(
-    EtcdContext context, OperatorCalls calls, CallerAware engine, PasswordAuthenticator authenticator)
+    EtcdContext context,
+    OperatorCalls calls,
+    CallerAware engine,
+    PasswordAuthenticator authenticator)
     implements AuthGrpc.AsyncService {
 
   private <R> void change(StreamObserver<R> caller, Consumer<Auth> change, R response) {

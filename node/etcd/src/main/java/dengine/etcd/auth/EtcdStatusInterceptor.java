@@ -19,7 +19,7 @@ public final class EtcdStatusInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    SignInRefusal rejection = SignInRefusal.of(headers);
+    AuthenticationFailure rejection = AuthenticationFailure.of(headers);
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
@@ -34,7 +34,7 @@ public final class EtcdStatusInterceptor implements ServerInterceptor {
         headers);
   }
 
-  private static Status etcds(Status status, SignInRefusal rejection) {
+  private static Status etcds(Status status, AuthenticationFailure rejection) {
     String text = status.getDescription();
     if (status.isOk() || text == null || text.startsWith(PREFIX)) {
       return status;

@@ -13,11 +13,11 @@ import java.util.Objects;
 public final class BoltFile {
 
   /// The file is not a bbolt file, or is corrupt.
-  public static final class DamagedException extends RuntimeException {
+  public static final class CorruptFileException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /// @param what is wrong, as a part of a sentence
-    public DamagedException(String what) {
+    public CorruptFileException(String what) {
       super(what);
     }
   }
@@ -52,7 +52,7 @@ public final class BoltFile {
 
   /// Opens a file.
   ///
-  /// @throws DamagedException if it is not a bbolt file
+  /// @throws CorruptFileException if it is not a bbolt file
   public static BoltFile open(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
       long size = channel.size();
@@ -85,7 +85,7 @@ public final class BoltFile {
       }
     }
     if (newest == null) {
-      throw new DamagedException("it does not start with the header of an etcd database");
+      throw new CorruptFileException("it does not start with the header of an etcd database");
     }
     return newest;
   }
@@ -104,7 +104,7 @@ public final class BoltFile {
 
   /// Visits the keys of a bucket; none if there is no such bucket.
   ///
-  /// @throws DamagedException if the file is corrupt
+  /// @throws CorruptFileException if the file is corrupt
   public void forEach(String bucket, Visitor visitor) {
     ByteBuffer name = StandardCharsets.UTF_8.encode(bucket);
     visited = 0;
@@ -121,7 +121,7 @@ public final class BoltFile {
             }
           });
     } catch (IndexOutOfBoundsException outside) {
-      throw new DamagedException("a page points outside the file");
+      throw new CorruptFileException("a page points outside the file");
     }
   }
 
@@ -131,7 +131,7 @@ public final class BoltFile {
 
   private ByteBuffer page(long number) {
     if (number < 2 || number >= pages) {
-      throw new DamagedException("there is no page " + number);
+      throw new CorruptFileException("there is no page " + number);
     }
     long start = number * pageSize;
     ByteBuffer window = windows[Objects.checkIndex((int) (start / WINDOW_STRIDE), windows.length)];
@@ -142,12 +142,12 @@ public final class BoltFile {
 
   private void walk(ByteBuffer page, Elements elements) {
     if (++visited > pages) {
-      throw new DamagedException("its pages form a cycle");
+      throw new CorruptFileException("its pages form a cycle");
     }
     int flags = page.getShort(Long.BYTES);
     int count = Short.toUnsignedInt(page.getShort(Long.BYTES + Short.BYTES));
     if (flags != PageFormat.BRANCH && flags != PageFormat.LEAF) {
-      throw new DamagedException("a page has an unknown type (" + flags + ")");
+      throw new CorruptFileException("a page has an unknown type (" + flags + ")");
     }
     for (int i = 0; i < count; i++) {
       ByteBuffer element = PageFormat.slice(page, PageFormat.PAGE_HEADER + i * PageFormat.ELEMENT);

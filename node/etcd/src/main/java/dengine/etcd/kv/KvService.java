@@ -134,7 +134,8 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   /// A transaction that has taken place. Its response is built only if there is enough memory for
   /// it.
-  private record Done(TransactionResult result, HistoricalReads historical) implements ResultSize.Known {
+  private record Done(TransactionResult result, HistoricalReads historical)
+      implements ResultSize.Known {
     @Override
     public long bytes() {
       return ResultSize.of(result) + historical.bytes();

@@ -8,7 +8,7 @@ import dengine.etcd.call.EtcdErrors;
 import dengine.grpc.call.Calls;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestMemory;
-import dengine.grpc.call.UnreadAnswers;
+import dengine.grpc.call.UnreadResponses;
 import dengine.proto.etcd.RangeRequest;
 import dengine.proto.etcd.RangeResponse;
 import dengine.proto.etcd.RangeStreamResponse;
@@ -71,8 +71,8 @@ final class RangeStream {
     RequestMemory memory = context.memory();
     long own = memory.unread(connection);
     long expected = all.count() == 0 ? 0 : RangePages.PAGE_BYTES;
-    if (expected > 0 && !memory.hasRoomBeside(own, expected)) {
-      throw UnreadAnswers.outOfMemory(true, expected, own, memory);
+    if (expected > 0 && !memory.hasCapacityFor(own, expected)) {
+      throw UnreadResponses.outOfMemory(true, expected, own, memory);
     }
     charge(expected);
     RangeQuery query = KvMessages.query(request);

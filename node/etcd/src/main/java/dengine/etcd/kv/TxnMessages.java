@@ -183,7 +183,10 @@ record TxnMessages(int maxOperations) {
 
   /// The response to a transaction, whose results are in the order of the requests.
   TxnResponse response(
-      ResponseHeader header, TxnRequest request, TransactionResult result, HistoricalReads historical) {
+      ResponseHeader header,
+      TxnRequest request,
+      TransactionResult result,
+      HistoricalReads historical) {
     return new Results(header, result, historical).response(request);
   }
 

@@ -267,7 +267,7 @@ final class EtcdWatchStream implements StreamObserver<WatchRequest>, EtcdWatch.R
 
   @Override
   public boolean isReady() {
-    return caller.isReady() && context.memory().hasRoomBeside(0, postponed);
+    return caller.isReady() && context.memory().hasCapacityFor(0, postponed);
   }
 
   @Override

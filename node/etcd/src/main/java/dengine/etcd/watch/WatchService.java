@@ -2,7 +2,7 @@ package dengine.etcd.watch;
 
 import dengine.embedded.EmbeddedClient;
 import dengine.engine.Node;
-import dengine.etcd.auth.SignInRefusal;
+import dengine.etcd.auth.AuthenticationFailure;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.watch.WatchStreamLimit.Place;
 import dengine.grpc.auth.AuditLog;
@@ -31,8 +31,8 @@ import java.util.function.Supplier;
 public final class WatchService extends WatchGrpc.WatchImplBase {
 
   /// The error that the caller gets if it is not a user.
-  private static final Context.Key<SignInRefusal> REJECTION =
-      Context.keyWithDefault("refusal", SignInRefusal.NO_TOKEN);
+  private static final Context.Key<AuthenticationFailure> REJECTION =
+      Context.keyWithDefault("refusal", AuthenticationFailure.NO_TOKEN);
 
   /// How long a watch that would be denied waits for the node to catch up.
   private static final Duration CATCH_UP = Duration.ofSeconds(5);
@@ -57,8 +57,9 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
   }
 
   /// The service, which tells callers with an invalid token from those without one.
-  public BindableService withRefusals() {
-    var rejections = Calls.withValue(REJECTION, (unused, headers) -> SignInRefusal.of(headers));
+  public BindableService withRejections() {
+    var rejections =
+        Calls.withValue(REJECTION, (unused, headers) -> AuthenticationFailure.of(headers));
     return () -> ServerInterceptors.intercept(this, rejections);
   }
 
@@ -68,11 +69,11 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       throw new IllegalArgumentException("not a server call: " + caller);
     }
     Caller who = CallerInterceptor.ofThisCall();
-    SignInRefusal rejection = REJECTION.get();
+    AuthenticationFailure rejection = REJECTION.get();
     SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     Place place = limit.take(origin).orElse(null);
     if (place == null) {
-      RefusedWatchStream none = new RefusedWatchStream(call, rejection, () -> true);
+      RejectedWatchStream none = new RejectedWatchStream(call, rejection, () -> true);
       none.fail(limit.rejection());
       return none;
     }
@@ -101,13 +102,13 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     return now.isEnabled() && !now.knows(who);
   }
 
-  private RefusedWatchStream reject(
+  private RejectedWatchStream reject(
       ServerCallStreamObserver<WatchResponse> call,
       Caller who,
-      SignInRefusal rejection,
+      AuthenticationFailure rejection,
       Place place) {
-    RefusedWatchStream stream =
-        new RefusedWatchStream(call, rejection, () -> isStranger(who, rules.get()));
+    RejectedWatchStream stream =
+        new RejectedWatchStream(call, rejection, () -> isStranger(who, rules.get()));
     call.setOnCancelHandler(place::release);
     call.setOnCloseHandler(place::release);
     place.spend(stream::end);

@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.grpc.call.RequestMemory;
-import dengine.grpc.call.UnreadAnswers;
+import dengine.grpc.call.UnreadResponses;
 import io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
 final class EtcdErrorsTest {
 
   private static Status withoutMemory(boolean read) {
-    return EtcdErrors.of(UnreadAnswers.outOfMemory(read, 1 << 20, 0, new RequestMemory())).getStatus();
+    return EtcdErrors.of(UnreadResponses.outOfMemory(read, 1 << 20, 0, new RequestMemory()))
+        .getStatus();
   }
 
   @Test
@@ -25,7 +26,7 @@ final class EtcdErrorsTest {
   }
 
   @Test
-  void aWriteWhoseAnswerHasNoRoomIsNotCalledRefused() {
+  void aWriteWhoseResponseDoesNotFitInMemoryIsNotReportedAsRejected() {
     assertThat(withoutMemory(true).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(withoutMemory(false).getCode()).isEqualTo(Status.Code.UNKNOWN);
     assertThat(withoutMemory(false).getDescription()).contains("was executed");

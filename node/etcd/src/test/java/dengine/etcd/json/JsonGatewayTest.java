@@ -216,7 +216,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void requestsSentTogetherAreAnsweredInTheirOrder() throws Exception {
+  void requestsSentTogetherGetTheirResponsesInOrder() throws Exception {
     int number = 20;
     StringBuilder requests = new StringBuilder();
     for (int i = 0; i < number; i++) {
@@ -263,7 +263,7 @@ final class JsonGatewayTest {
   }
 
   @Test
-  void everyRequestOfAStreamIsAnswered() throws Exception {
+  void everyRequestOfAStreamGetsAResponse() throws Exception {
     assertThat(post("/v3/lease/keepalive", "{\"ID\":1}\n{\"ID\":2}\n").body().lines()).hasSize(2);
   }
 

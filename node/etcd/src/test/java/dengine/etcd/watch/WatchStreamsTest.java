@@ -158,7 +158,7 @@ final class WatchStreamsTest {
   /// Its pages are read without checking the rules, so everything depends on the check at its
   /// start.
   @Test
-  void aStreamOfARangeTakesTheRightToAllOfIt() {
+  void aRangeStreamRequiresPermissionForTheWholeRange() {
     engine.client().put("b", "secret");
     Auth auth = engine.admin().auth();
     auth.addUser("ada", Optional.empty());
@@ -189,7 +189,7 @@ final class WatchStreamsTest {
   }
 
   @Test
-  void aStrangerHearsWhyEachWatchIsRefusedAndNothingElse() throws Exception {
+  void anUnauthenticatedCallerLearnsOnlyWhyEachWatchIsRejected() throws Exception {
     requireUsers();
     Stream expired = open("old.1");
     WatchResponse invalid =
@@ -217,7 +217,7 @@ final class WatchStreamsTest {
   }
 
   @Test
-  void aStreamFollowsWhetherUsersHaveToSignIn() throws Exception {
+  void aStreamFollowsWhetherAuthenticationIsEnabled() throws Exception {
     Stream early = open();
     assertThat(early.create(of("a")).getCanceled()).isFalse();
     requireUsers();
@@ -317,7 +317,7 @@ final class WatchStreamsTest {
   }
 
   @Test
-  void watchesLeaveAConnectionRoomForOtherCalls() throws Exception {
+  void watchesLeaveAConnectionCapacityForOtherCalls() throws Exception {
     Stream first = open();
     first.create(of("a"));
     first.call.halfClose();
@@ -344,7 +344,7 @@ final class WatchStreamsTest {
 
   /// jetcd leaves one behind with each watch that is rejected.
   @Test
-  void streamsThatCanHaveNoWatchMakeRoomForNewOnes() throws Exception {
+  void streamsThatCanHaveNoWatchAreEvictedForNewOnes() throws Exception {
     Stream abandoned = open();
     assertThat(abandoned.create(of("a").setStartRevision(-1)).getCanceled()).isTrue();
     abandoned.call.halfClose();

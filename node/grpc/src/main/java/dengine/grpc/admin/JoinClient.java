@@ -167,7 +167,9 @@ public final class JoinClient {
       throw new InvalidRequestException(response.getError());
     }
     return new Cluster(
-        response.getClusterId(), response.getLeaderId(), addresses(response.getConfig().getNodesList()));
+        response.getClusterId(),
+        response.getLeaderId(),
+        addresses(response.getConfig().getNodesList()));
   }
 
   private static Map<Integer, String> addresses(List<NodeMeta> nodes) {

@@ -166,7 +166,9 @@ public record JoinRequests(
           .withDeadlineAfter(admin.deadline().toNanos(), TimeUnit.NANOSECONDS)
           .joinCluster(request.toBuilder().setForwarded(true).build());
     } catch (StatusRuntimeException rejection) {
-      throw rejection.getStatus().asRuntimeException(WireError.ownTrailers(rejection.getTrailers()));
+      throw rejection
+          .getStatus()
+          .asRuntimeException(WireError.ownTrailers(rejection.getTrailers()));
     } finally {
       channel.shutdownNow();
     }

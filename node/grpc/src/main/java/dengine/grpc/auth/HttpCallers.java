@@ -60,7 +60,7 @@ public final class HttpCallers {
   ///
   /// @param authorization the header of that name
   /// @param origin where the request comes from
-  public Optional<String> metricsRefusal(Optional<String> authorization, String origin) {
+  public Optional<String> metricsRejection(Optional<String> authorization, String origin) {
     AccessRules now = rules();
     if (!now.isEnabled()) {
       return Optional.empty();
@@ -91,7 +91,8 @@ public final class HttpCallers {
     }
     String user = pair.substring(0, colon);
     try {
-      return authenticator.authenticateBlocking(user, pair.substring(colon + 1).toCharArray(), origin, now);
+      return authenticator.authenticateBlocking(
+          user, pair.substring(colon + 1).toCharArray(), origin, now);
     } catch (PermissionDeniedException | RateLimitedException rejected) {
       if (AuditLog.isOn()) {
         String result = rejected.getClass().getSimpleName().replace("Exception", "");

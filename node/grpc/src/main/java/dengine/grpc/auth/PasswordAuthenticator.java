@@ -108,7 +108,8 @@ public final class PasswordAuthenticator {
   }
 
   /// Like [#authenticate], but waits for the result and throws its failure.
-  public Caller authenticateBlocking(String user, char[] password, String origin, AccessRules rules) {
+  public Caller authenticateBlocking(
+      String user, char[] password, String origin, AccessRules rules) {
     try {
       return authenticate(user, password, origin, rules).join();
     } catch (CompletionException failed) {

@@ -96,7 +96,7 @@ public final class RequestMemory {
   /// Whether a client that already has `own` bytes being processed may start more. The less memory
   /// is left, the less each client may have. A client that asks for little at a time is always
   /// served: clients that do not read their responses must not starve the others.
-  public boolean hasRoomBeside(long own, long more) {
+  public boolean hasCapacityFor(long own, long more) {
     boolean fits = own < maxHeld - processed.get() || (own < LITTLE_OWN && more <= LITTLE_MORE);
     if (!fits && own < LITTLE_OWN) {
       shortage.set(true);
@@ -163,14 +163,15 @@ public final class RequestMemory {
     synchronized (unread) {
       Unread responses = unread.get(connection);
       return responses != null
-          && System.nanoTime() - responses.since > nanos * Math.ceilDiv(responses.bytes, SLOWEST_BYTES);
+          && System.nanoTime() - responses.since
+              > nanos * Math.ceilDiv(responses.bytes, SLOWEST_BYTES);
     }
   }
 
   private record Unread(long bytes, long since) {}
 
   /// The maximum total size of requests that have begun to arrive.
-  public long mostArriving() {
+  public long maxArrivingBytes() {
     return maxBuffered;
   }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class UnaryResponder {
 
   private final Executor network;
-  private final UnreadAnswers unread;
+  private final UnreadResponses unread;
 
   /// Null on threads that run no event loop.
   private final ThreadLocal<@Nullable LoopCalls> ofThisLoop;
@@ -23,7 +23,7 @@ public final class UnaryResponder {
   /// @param network executor of the network
   /// @param memory where results count until they are read
   public UnaryResponder(Executor network, RequestMemory memory) {
-    this.unread = new UnreadAnswers(memory);
+    this.unread = new UnreadResponses(memory);
     this.network = network;
     this.ofThisLoop = ThreadLocal.withInitial(() -> LoopCalls.ofThisThread(network));
   }
@@ -58,7 +58,7 @@ public final class UnaryResponder {
   /// be made before the event loop looks at one.
   private <T> Supplier<CompletableFuture<T>> counted(
       ServerCallStreamObserver<?> call, Supplier<CompletableFuture<T>> operation) {
-    UnreadAnswers.Charge charge = unread.new Charge(RemoteAddressInterceptor.ofThisCall());
+    UnreadResponses.Charge charge = unread.new Charge(RemoteAddressInterceptor.ofThisCall());
     Runnable release = charge::release;
     // Without a handler, responding to a caller that has gone away would also throw.
     call.setOnCancelHandler(release);
@@ -89,7 +89,9 @@ public final class UnaryResponder {
     CompletableFuture<T> future = start(operation);
     // The response has been sent by then, so the resulting future is not needed.
     CompletableFuture<T> unused =
-        future.isDone() ? future.whenComplete(finish) : future.whenCompleteAsync(finish, responseExecutor);
+        future.isDone()
+            ? future.whenComplete(finish)
+            : future.whenCompleteAsync(finish, responseExecutor);
   }
 
   /// Starts an operation. An exception thrown at once counts as a failed future.

@@ -76,7 +76,7 @@ final class PeerCodec {
   static final int MAX_WITH_MEMBERS = 1;
 
   /// The maximum number of initial members in one introduction.
-  static final int MAX_FOUNDERS = 1024;
+  static final int MAX_INITIAL_MEMBERS = 1024;
 
   /// Bytes of one initial member in an introduction: id, incarnation.
   static final int INITIAL_MEMBER_BYTES = 4 + 8;
@@ -496,7 +496,7 @@ final class PeerCodec {
       boolean bootstrapped = flag();
       int number = in.getInt();
       requireRemaining(number, INITIAL_MEMBER_BYTES);
-      if (number > MAX_FOUNDERS) {
+      if (number > MAX_INITIAL_MEMBERS) {
         throw new MalformedPacketException("an introduction with " + number + " initial members");
       }
       TreeMap<Integer, Long> heard = new TreeMap<>();

@@ -75,7 +75,7 @@ public record TransportOptions(
   /// @param message the maximum size in bytes of entries in one message
   /// @param request the maximum size in bytes of one request, and so of a single entry that exceeds
   ///     `message`
-  public TransportOptions withRoomFor(int message, int request) {
+  public TransportOptions withCapacityFor(int message, int request) {
     int largest = Math.addExact(Math.addExact(message, ENVELOPE_BYTES), request);
     return new TransportOptions(
         listen,

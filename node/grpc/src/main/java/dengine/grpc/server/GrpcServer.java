@@ -256,7 +256,7 @@ public final class GrpcServer {
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
       direct.install(grpc);
-      RefusedStreams.install(grpc, path -> rejectedPaths.test(path));
+      RejectedStreams.install(grpc, path -> rejectedPaths.test(path));
       return tls == null ? detector.newHandler(grpc) : tls.newHandler(grpc);
     }
 

@@ -35,7 +35,7 @@ final class InboundPacer {
   enum Verdict {
     READ,
     WAIT,
-    REFUSE
+    REJECT
   }
 
   /// What a waiting connection keeps of what was read: a frame, and the beginning of the next.
@@ -98,7 +98,7 @@ final class InboundPacer {
 
   private void pace(Channel channel) {
     // A connection that has to wait keeps its last read, so small nodes read less at a time.
-    int largestRead = Math.clamp(memory.mostArriving() >> 12, 16 << 10, 64 << 10);
+    int largestRead = Math.clamp(memory.maxArrivingBytes() >> 12, 16 << 10, 64 << 10);
     channel
         .config()
         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2048, largestRead));
@@ -152,13 +152,14 @@ final class InboundPacer {
   synchronized Verdict ask(PacedConnection connection, long bytes) {
     if (connection.claimed > 0 || waiting.contains(connection)) {
       // The requests of one connection are interleaved, so one of them cannot wait for another.
-      boolean crowded = memory.isFull() || connection.claimed >= memory.mostArriving() - reserved;
+      boolean crowded =
+          memory.isFull() || connection.claimed >= memory.maxArrivingBytes() - reserved;
       if (bytes > 0 && connection.claimed > 0 && crowded) {
-        return Verdict.REFUSE;
+        return Verdict.REJECT;
       }
     } else if (!waiting.isEmpty() || !hasCapacity(connection.allocator())) {
-      if (bytes > 0 && (long) waiting.size() * WAITING_BYTES >= memory.mostArriving()) {
-        return Verdict.REFUSE;
+      if (bytes > 0 && (long) waiting.size() * WAITING_BYTES >= memory.maxArrivingBytes()) {
+        return Verdict.REJECT;
       }
       waiting.add(connection);
       tickLater();
@@ -176,7 +177,7 @@ final class InboundPacer {
   String rejectionReason(long bytes) {
     return ("not enough memory for a request of %d bytes: incoming requests share %d"
             + " bytes of direct memory; make fewer large calls at a time, and try again")
-        .formatted(bytes, memory.mostArriving());
+        .formatted(bytes, memory.maxArrivingBytes());
   }
 
   private void claim(PacedConnection connection, long bytes) {
@@ -203,8 +204,8 @@ final class InboundPacer {
   private boolean hasCapacity(ByteBufAllocator allocator) {
     long maxReserved =
         turns.size() < MIN_TURNS
-            ? memory.mostArriving()
-            : Math.min(memory.limit(), memory.mostArriving()) / 2;
+            ? memory.maxArrivingBytes()
+            : Math.min(memory.limit(), memory.maxArrivingBytes()) / 2;
     return reserved < maxReserved
         && !memory.isFull()
         && (reserved == 0 || !memory.lacksBuffers(allocator));
@@ -247,7 +248,8 @@ final class InboundPacer {
         if (connection.claimed > 0 && connection.progressAt - overdue < 0 && !waiting.isEmpty()) {
           drop(connection, "finish its request");
         }
-      } else if (memory.unread(connection.address()) > 0 && reserved < memory.mostArriving() / 2) {
+      } else if (memory.unread(connection.address()) > 0
+          && reserved < memory.maxArrivingBytes() / 2) {
         admit(connection); // its word that it has read them waits behind its request
       }
     }

@@ -82,7 +82,7 @@ final class PacedConnection extends ChannelDuplexHandler {
       arrived(bytes);
     } else {
       Verdict verdict = pacer.ask(this, claim);
-      if (verdict == Verdict.REFUSE) {
+      if (verdict == Verdict.REJECT) {
         return REJECTED;
       }
       if (verdict == Verdict.WAIT) {

@@ -7,7 +7,7 @@ import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.ResultSize;
 import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.call.UnreadAnswers;
+import dengine.grpc.call.UnreadResponses;
 import dengine.grpc.call.WireError;
 import dengine.grpc.request.RequestPipelines;
 import dengine.grpc.service.SessionCommands.Started;
@@ -285,7 +285,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     while (!waiting.isEmpty() && isWithinOwnBounds()) {
       Command command = waiting.element();
       long charge = charge(command);
-      boolean fits = memory.hasRoomBeside(processed.get(), charge);
+      boolean fits = memory.hasCapacityFor(processed.get(), charge);
       boolean reads = isRead(command) || readSizes.expected(command) > SURPRISE_BYTES;
       // What waits behind a read keeps the requests of other clients from being read.
       boolean inTheWay = !fits && reads && inFlight == 0 && waitingBytes > RESPONSE_BYTES;
@@ -299,7 +299,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       hold(charge - command.getSerializedSize());
       process(charge);
       if (inTheWay) {
-        fail(command, charge, UnreadAnswers.outOfMemory(true, charge, processed.get(), memory));
+        fail(command, charge, UnreadResponses.outOfMemory(true, charge, processed.get(), memory));
       } else {
         if (!fits) {
           spare.set(command);
@@ -425,7 +425,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       size = ResultSize.of(value);
       // A thousand sessions may each have expected a small result.
       if (size > charge + SURPRISE_BYTES && memory.isOverdrawn()) {
-        failure = UnreadAnswers.outOfMemory(isRead(command), size, processed.get(), memory);
+        failure = UnreadResponses.outOfMemory(isRead(command), size, processed.get(), memory);
         result = null;
         dropped = size;
         size = 0;

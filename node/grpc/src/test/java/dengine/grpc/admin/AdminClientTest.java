@@ -133,7 +133,7 @@ final class AdminClientTest {
   }
 
   @Test
-  void aRefusalThatNamesTheLeaderIsFollowed() {
+  void aRejectionThatNamesTheLeaderIsFollowed() {
     try (GrpcClient knowsTheFollowerOnly = connect(follower.transport.address())) {
       follower.admin.leader = 2; // as it believes
       follower.admin.failure = new NotLeaderException(1, leader.transport.address());
@@ -170,7 +170,7 @@ final class AdminClientTest {
   }
 
   @Test
-  void aServerThatKnowsNoLeaderAnswersIfNoneDoes() {
+  void aServerThatKnowsNoLeaderRespondsIfNoServerKnowsOne() {
     follower.admin.leader = 0;
     leader.admin.leader = 0;
 
@@ -178,14 +178,14 @@ final class AdminClientTest {
   }
 
   @Test
-  void ifTheLeaderCannotBeReachedAnotherAnswers() {
+  void anotherServerRespondsIfTheLeaderIsUnreachable() {
     leader.close();
 
     assertThat(admin.listMembers()).isEqualTo(follower.admin.listMembers());
   }
 
   @Test
-  void aTemporaryRefusalIsRetried() {
+  void aTemporaryRejectionIsRetried() {
     leader.admin.failure = new MembershipChangeRefusedException(Reason.CHANGE_IN_PROGRESS, "busy");
     client.put("k", "v");
 
@@ -195,7 +195,7 @@ final class AdminClientTest {
   }
 
   @Test
-  void aChangeThatIsRefusedUntilTheDeadlineSaysWhy() {
+  void aChangeThatIsRejectedUntilTheDeadlineSaysWhy() {
     leader.admin.failsAlways = true;
     follower.admin.failsAlways = true;
     leader.admin.failure = new MembershipChangeRefusedException(Reason.CHANGE_IN_PROGRESS, "busy");
@@ -222,7 +222,7 @@ final class AdminClientTest {
   }
 
   @Test
-  void aFinalRefusalIsThrownAsItIs() {
+  void aFinalRejectionIsThrownUnchanged() {
     client.put("k", "v");
     leader.admin.failure =
         new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "1 of 3 would be left");
@@ -267,7 +267,7 @@ final class AdminClientTest {
   }
 
   @Test
-  void aServerThatCannotBeReachedIsNoUnknownOutcome() throws Exception {
+  void anUnreachableServerIsNotAnUnknownOutcome() throws Exception {
     String dead = TestPorts.address();
     try (GrpcClient halfDead = connect(dead + "," + leader.transport.address());
         GrpcClient allDead = connect(dead)) {
@@ -297,7 +297,7 @@ final class AdminClientTest {
   }
 
   @Test
-  void aReplacementThatTakesLongerGoesOn() {
+  void aReplacementThatTakesLongerContinues() {
     client.put("k", "v");
 
     Admin impatient = admin.withDeadline(Duration.ofMillis(200));

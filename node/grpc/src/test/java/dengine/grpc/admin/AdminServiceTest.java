@@ -119,7 +119,7 @@ final class AdminServiceTest {
   }
 
   @Test
-  void aRefusalSaysWhyAndThatNothingWasChanged() {
+  void aRejectionSaysWhyAndThatNothingWasChanged() {
     assertRejected(
         new NotLeaderException(2, "h:2"), Status.Code.FAILED_PRECONDITION, ErrorCode.NOT_LEADER);
     assertRejected(
@@ -164,7 +164,7 @@ final class AdminServiceTest {
   }
 
   @Test
-  void anEmptyChangeAndAnInvalidMemberAreRefused() {
+  void anEmptyChangeAndAnInvalidMemberAreRejected() {
     Failure absent =
         failure(() -> change(ChangeMembersRequest.newBuilder()), Status.Code.INVALID_ARGUMENT);
     Failure invalid =
@@ -178,7 +178,7 @@ final class AdminServiceTest {
   }
 
   @Test
-  void readsAreAnsweredWhileTooManyChangesAreUnderWay() throws Exception {
+  void readsAreServedWhileTooManyChangesAreInFlight() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     node.admin.gate = gate;
     List<CompletableFuture<?>> changes = new ArrayList<>();

@@ -62,7 +62,7 @@ final class AdminSnapshotTest {
   }
 
   @Test
-  void aCallerThatCancelsItsSnapshotMakesRoomForAnother() {
+  void aCallerThatCancelsItsSnapshotFreesASlotForAnother() {
     node.admin.gate = new CountDownLatch(1);
     var context = io.grpc.Context.current().withCancellation();
     List<CompletableFuture<?>> waiting = new ArrayList<>();
@@ -116,7 +116,7 @@ final class AdminSnapshotTest {
   }
 
   @Test
-  void aSnapshotThatTurnsOutToBeDamagedHasNoEnd() {
+  void aSnapshotThatTurnsOutToBeCorruptHasNoFinalResponse() {
     node.admin.file = new byte[1000];
     node.admin.damage = new SnapshotFailedException("block 3 at 4096 does not check");
     List<SaveSnapshotResponse> parts = new ArrayList<>();

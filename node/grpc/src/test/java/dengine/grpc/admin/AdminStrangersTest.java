@@ -52,7 +52,7 @@ final class AdminStrangersTest {
   }
 
   @Test
-  void ifOnlyAnotherClusterAnswersTheErrorSaysSo() {
+  void ifOnlyAnotherClusterRespondsTheErrorSaysSo() {
     ours.close();
 
     assertThatThrownBy(() -> client.admin().withDeadline(Duration.ofMillis(500)).demote(3))

@@ -125,7 +125,7 @@ final class JoinTest {
   }
 
   @Test
-  void theLogSaysWhichMembersAreAskedAndWhatTheyAnswer() throws Exception {
+  void theLogSaysWhichMembersAreAskedAndHowTheyRespond() throws Exception {
     String dead = TestPorts.address();
     List<String> lines = new CopyOnWriteArrayList<>();
     Logger log = Logger.getLogger(JoinClient.class.getName());
@@ -183,7 +183,7 @@ final class JoinTest {
   }
 
   @Test
-  void aTemporaryRefusalIsRetriedAndTheNodeIsAddedOnce() {
+  void aTemporaryRejectionIsRetriedAndTheNodeIsAddedOnce() {
     leader.admin.failure = new OutcomeUnknownException("too late");
     var unused = join(leader, NODE_9);
     leader.admin.failure =
@@ -195,7 +195,7 @@ final class JoinTest {
   }
 
   @Test
-  void aFinalRefusalEndsAtOnce() {
+  void aFinalRejectionEndsTheJoinImmediately() {
     leader.admin.failure =
         new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "2 of 3 are away");
 
@@ -261,7 +261,7 @@ final class JoinTest {
   }
 
   @Test
-  void joiningWithoutIncarnationOrSeedsIsRefused() {
+  void joiningWithoutIncarnationOrSeedsIsRejected() {
     NewMember unknown = new NewMember(9, "127.0.0.1:789", false, 0, 0);
 
     assertThatThrownBy(() -> join(leader, unknown)).hasMessageContaining("incarnation = 0");

@@ -89,7 +89,7 @@ final class OperatorServicesTest {
   }
 
   @Test
-  void membersAreNotChangedPastTheLog() {
+  void membershipChangesCannotBypassTheLog() {
     assertThat(code(() -> cluster.updateClusterConf(ClusterConfChangeRequest.getDefaultInstance())))
         .isEqualTo(Status.Code.UNIMPLEMENTED);
   }
@@ -184,7 +184,7 @@ final class OperatorServicesTest {
   }
 
   @Test
-  void largeMetadataAreTakenAndTooLargeOnesAreRefusedWithTheLimit() {
+  void largeMetadataIsAcceptedAndOversizedMetadataIsRejectedWithTheLimit() {
     MetadataRequest request = MetadataRequest.getDefaultInstance();
 
     assertThat(withMetadata(20_000).getClusterMetadata(request).getNodesCount()).isEqualTo(3);

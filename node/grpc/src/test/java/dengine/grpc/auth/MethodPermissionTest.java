@@ -47,7 +47,7 @@ final class MethodPermissionTest {
   }
 
   @Test
-  void everyMethodHasARight() {
+  void everyMethodHasAPermission() {
     assertThat(services().flatMap(service -> service.getMethods().stream()))
         .extracting(MethodDescriptor::getFullMethodName)
         .allSatisfy(method -> assertThat(MethodPermission.of(method)).as(method).isPresent());
@@ -116,7 +116,7 @@ final class MethodPermissionTest {
   }
 
   @Test
-  void accountThatWasMadeAnewIsNoUser() {
+  void callerOfARecreatedAccountIsNotAUser() {
     assertThat(new MethodPermission(Level.USER, false).permits(RULES, new Caller("ada", 7)))
         .isFalse();
   }

@@ -40,7 +40,8 @@ final class PasswordAuthenticatorTest {
   void wrongPasswordsAreSlowedDownWhetherTheUserExistsOrNot(String user) {
     for (int i = 0; i < PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> authenticator.authenticateBlocking(user, new char[] {'x'}, "here", rules))
+          .isThrownBy(
+              () -> authenticator.authenticateBlocking(user, new char[] {'x'}, "here", rules))
           .withMessage("wrong user or password");
     }
 
@@ -53,21 +54,24 @@ final class PasswordAuthenticatorTest {
   void othersAreNotSlowedDownAndThePauseEnds() {
     for (int i = 0; i < PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
+          .isThrownBy(
+              () -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
     }
 
-    assertThat(authenticator.authenticateBlocking("ada", SECRET, "elsewhere", rules)).isEqualTo(ADA);
+    assertThat(authenticator.authenticateBlocking("ada", SECRET, "elsewhere", rules))
+        .isEqualTo(ADA);
     now += Duration.ofSeconds(2).toNanos();
     assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
   }
 
   /// Otherwise it could be guessed while the pauses last.
   @Test
-  void passwordThatIsKnownIsRefusedDuringAPauseToo() {
+  void cachedPasswordIsAlsoRejectedDuringAPause() {
     assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
     for (int i = 0; i < PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
+          .isThrownBy(
+              () -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
     }
 
     assertThatExceptionOfType(RateLimitedException.class)
@@ -79,20 +83,25 @@ final class PasswordAuthenticatorTest {
     assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
 
     assertThatExceptionOfType(PermissionDeniedException.class)
-        .isThrownBy(() -> authenticator.authenticateBlocking("ada", SECRET, "here", rules.withoutUser("ada")));
+        .isThrownBy(
+            () ->
+                authenticator.authenticateBlocking(
+                    "ada", SECRET, "here", rules.withoutUser("ada")));
   }
 
   @Test
   void wrongPasswordsOfLongAgoDoNotCount() {
     for (int i = 0; i < 3 * PasswordAuthenticator.FREE; i++) {
       assertThatExceptionOfType(PermissionDeniedException.class)
-          .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
+          .isThrownBy(
+              () -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
       now += PasswordAuthenticator.FORGOTTEN_AFTER.toNanos();
     }
 
     assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
     assertThatExceptionOfType(PermissionDeniedException.class)
-        .isThrownBy(() -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
+        .isThrownBy(
+            () -> authenticator.authenticateBlocking("ada", new char[] {'x'}, "here", rules));
     assertThat(authenticator.authenticateBlocking("ada", SECRET, "here", rules)).isEqualTo(ADA);
   }
 
@@ -135,7 +144,7 @@ final class PasswordAuthenticatorTest {
   }
 
   @Test
-  void aFullQueueDoesNotRevealWhichGuessIsRight() {
+  void aFullQueueDoesNotRevealWhichGuessIsCorrect() {
     List<Runnable> tasks = new ArrayList<>();
     var queueing = new PasswordAuthenticator(() -> now, tasks::add);
     var unused = queueing.authenticate("ada", SECRET, "home", rules);

@@ -42,7 +42,7 @@ final class LoopCallsTest {
   }
 
   @Test
-  void everyAnswerIsGivenOnTheLoopThatReadItsRequest() throws Exception {
+  void everyResponseIsSentOnTheLoopThatReadItsRequest() throws Exception {
     LoopCalls calls = loop.submit(() -> LoopCalls.ofThisThread(loop)).get();
     int number = 20_000;
     CountDownLatch responded = new CountDownLatch(2 * number);

@@ -28,25 +28,25 @@ final class ParseErrorInterceptorTest {
   @AutoClose private final FakeNode node = new FakeNode(ServiceOptions.DEFAULT);
 
   @Test
-  void aUnaryCallWithTooManyPartsIsRefusedWithTheReason() throws Exception {
+  void aUnaryCallWithTooManyPartsIsRejectedWithTheReason() throws Exception {
     assertTooManyParts(
         ended(RaftClientServiceGrpc.getHandleClientReadMethod(), unknownFields(100_000)));
   }
 
   @Test
-  void aSessionWithTooManyPartsIsRefusedWithTheReason() throws Exception {
+  void aSessionWithTooManyPartsIsRejectedWithTheReason() throws Exception {
     assertTooManyParts(ended(SessionGrpc.getOpenMethod(), unknownFields(100_000)));
   }
 
   @Test
-  void aSessionIsRefusedWhileRepliesAreOnTheirWay() throws Exception {
+  void aSessionIsRejectedWhileRepliesAreInFlight() throws Exception {
     byte[] ping = {0x10, 1};
 
     assertTooManyParts(ended(SessionGrpc.getOpenMethod(), ping, unknownFields(100_000), ping));
   }
 
   @Test
-  void bytesThatAreNoMessageAreRefusedWithTheReason() throws Exception {
+  void bytesThatAreNotAMessageAreRejectedWithTheReason() throws Exception {
     byte[] nonsense = {(byte) 0xff};
 
     Status unary = ended(RaftClientServiceGrpc.getHandleClientWriteMethod(), nonsense);
@@ -57,7 +57,7 @@ final class ParseErrorInterceptorTest {
   }
 
   @Test
-  void aRefusedCallerCanTryAgainOnTheSameConnection() throws Exception {
+  void aRejectedCallerCanRetryOnTheSameConnection() throws Exception {
     ended(RaftClientServiceGrpc.getHandleClientReadMethod(), unknownFields(100_000));
 
     byte[] get = ClientReadRequest.newBuilder().addKeys(ByteString.EMPTY).build().toByteArray();

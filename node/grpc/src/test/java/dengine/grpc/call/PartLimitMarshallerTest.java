@@ -57,7 +57,7 @@ class PartLimitMarshallerTest {
   }
 
   @Test
-  void aRequestOfTooManyPartsIsRefusedWhereverTheyAre() {
+  void aRequestOfTooManyPartsIsRejectedWhereverTheyAre() {
     assertRejected(
         SessionRequest.newBuilder()
             .addAllCommands(Collections.nCopies(100_000, Command.getDefaultInstance()))

@@ -12,23 +12,23 @@ final class RequestMemoryTest {
 
   @Test
   void theLessIsLeftTheLessAnyoneMayHave() {
-    assertThat(memory.hasRoomBeside(900_000, 1 << 20)).isTrue();
+    assertThat(memory.hasCapacityFor(900_000, 1 << 20)).isTrue();
     memory.process(800_000);
-    assertThat(memory.hasRoomBeside(800_000, 1 << 20)).as("has most of it already").isFalse();
-    assertThat(memory.hasRoomBeside(0, 1 << 20)).as("has nothing").isTrue();
+    assertThat(memory.hasCapacityFor(800_000, 1 << 20)).as("has most of it already").isFalse();
+    assertThat(memory.hasCapacityFor(0, 1 << 20)).as("has nothing").isTrue();
   }
 
   @Test
-  void smallCommandsAreServedEvenIfOthersDoNotReadTheirAnswers() {
+  void smallCommandsAreServedEvenIfOthersDoNotReadTheirResponses() {
     memory.process(10 << 20);
 
-    assertThat(memory.hasRoomBeside(0, 1000)).isTrue();
-    assertThat(memory.hasRoomBeside(0, 1 << 20)).isFalse();
-    assertThat(memory.hasRoomBeside(1 << 20, 1000)).isFalse();
+    assertThat(memory.hasCapacityFor(0, 1000)).isTrue();
+    assertThat(memory.hasCapacityFor(0, 1 << 20)).isFalse();
+    assertThat(memory.hasCapacityFor(1 << 20, 1000)).isFalse();
   }
 
   @Test
-  void itIsFullOfWhatWaitsToStartAndNotOfAnswers() {
+  void onlyWaitingRequestsMakeItFullNotResponses() {
     memory.countUnread(null, 3 << 20);
     assertThat(memory.isFull()).isFalse();
     memory.hold(3 << 19);
@@ -44,10 +44,10 @@ final class RequestMemoryTest {
     RequestMemory half = new RequestMemory(MemoryBudget.wholeHeap().dividedBy(2));
 
     assertThat(whole.limit()).isEqualTo(MemoryBudget.wholeHeap().heapBytes() / 20);
-    assertThat(whole.mostArriving()).isEqualTo(PlatformDependent.maxDirectMemory() / 4);
+    assertThat(whole.maxArrivingBytes()).isEqualTo(PlatformDependent.maxDirectMemory() / 4);
     assertThat(whole.maxEventBytes()).isEqualTo(PlatformDependent.maxDirectMemory() / 8);
     assertThat(half.limit()).isEqualTo(whole.limit() / 2);
-    assertThat(half.mostArriving()).isEqualTo(whole.mostArriving() / 2);
+    assertThat(half.maxArrivingBytes()).isEqualTo(whole.maxArrivingBytes() / 2);
     assertThat(half.maxEventBytes()).isEqualTo(whole.maxEventBytes() / 2);
   }
 }

@@ -202,7 +202,7 @@ final class DirectCallTest {
   }
 
   @Test
-  void answersOfEverySizeArriveTogether() {
+  void responsesOfEverySizeArriveTogether() {
     service =
         (request, caller) -> {
           caller.onNext(bytes(Integer.parseInt(request.getValue().toStringUtf8())));
@@ -222,7 +222,7 @@ final class DirectCallTest {
 
   /// Clients measure their connection by pings, one for every few responses.
   @Test
-  void clientsMayPingAsLongAsTheyAreAnswered() {
+  void clientsMayPingAsLongAsTheyGetResponses() {
     ManagedChannel measuring =
         NettyChannelBuilder.forTarget(transport.address())
             .usePlaintext()
@@ -259,7 +259,7 @@ final class DirectCallTest {
   }
 
   @Test
-  void aDefectEndsItsCallOnly() {
+  void aBugEndsOnlyItsOwnCall() {
     service =
         (request, caller) -> {
           throw new IllegalStateException("a bug");
@@ -277,7 +277,7 @@ final class DirectCallTest {
   }
 
   @Test
-  void anAnswerMayComeFromAnyThreadAndTooLate() throws Exception {
+  void aResponseMayComeFromAnyThreadAndTooLate() throws Exception {
     CompletableFuture<Runnable> result = new CompletableFuture<>();
     CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     service =

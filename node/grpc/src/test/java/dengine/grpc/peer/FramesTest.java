@@ -85,7 +85,7 @@ final class FramesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {101, Integer.MAX_VALUE, Integer.MIN_VALUE, -1})
-  void aFrameBeyondTheLimitIsRefusedByItsLength(int length) {
+  void aFrameBeyondTheLimitIsRejectedByItsLength(int length) {
     assertThatThrownBy(() -> new FrameReader().next(Unpooled.copyInt(length), 100))
         .isInstanceOf(MalformedPacketException.class)
         .hasMessageContaining(Integer.toUnsignedString(length) + " bytes");

@@ -111,7 +111,7 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void framesThatDoNotFitAreRefusedWithTheReason() throws Exception {
+  void framesThatDoNotFitAreRejectedWithTheReason() throws Exception {
     GrpcTransport two = listen(2, CLUSTER);
     RecordingReceiver received = new RecordingReceiver();
     two.start(received);
@@ -181,7 +181,7 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void aNodeOfAnotherClusterIsRefused() throws Exception {
+  void aNodeOfAnotherClusterIsRejected() throws Exception {
     GrpcTransport stranger = listen(1, CLUSTER + 1);
     GrpcTransport two = listen(2, CLUSTER);
     RecordingReceiver received = new RecordingReceiver();
@@ -200,7 +200,7 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void aMessageForAnotherNodeIsRefused() throws Exception {
+  void aMessageForAnotherNodeIsRejected() throws Exception {
     GrpcTransport one = listen(1, CLUSTER);
     GrpcTransport three = listen(3, CLUSTER);
     RecordingReceiver received = new RecordingReceiver();
@@ -239,7 +239,7 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void handshakesThatDoNotFitAreRefusedWithTheReason() {
+  void handshakesThatDoNotFitAreRejectedWithTheReason() {
     assertThat(new Handshake(7, 1, 2, PeerCodec.VERSION).check(7, 2, MachineKind.STORE).isOk())
         .isTrue();
     assertThat(
@@ -385,7 +385,7 @@ final class GrpcTransportTest {
   }
 
   @Test
-  void aMissingHandshakeAndAMalformedPacketAreRefusedWithTheReason() throws Exception {
+  void aMissingHandshakeAndAMalformedPacketAreRejectedWithTheReason() throws Exception {
     GrpcTransport two = listen(2, CLUSTER);
     RecordingReceiver received = new RecordingReceiver();
     two.start(received);

@@ -102,7 +102,7 @@ final class InboundPacerTest {
   }
 
   @Test
-  void connectionsBeyondThoseThatCanWaitAreRefused() throws Exception {
+  void connectionsBeyondThoseThatCanWaitAreRejected() throws Exception {
     serve(LONG);
     memory.hold(3 * MIB);
     var large = Stream.generate(() -> put(connect(), LARGE)).limit(25).toList();
@@ -114,7 +114,7 @@ final class InboundPacerTest {
   }
 
   @Test
-  void manyLargeRequestsOfOneConnectionAreRefusedInPartAndItGoesOn() throws Exception {
+  void someOfManyLargeRequestsAreRejectedAndTheirConnectionStaysOpen() throws Exception {
     serve(LONG);
     ManagedChannel channel = connect();
 
@@ -141,7 +141,7 @@ final class InboundPacerTest {
   }
 
   @Test
-  void aClientWhoseUnreadAnswersTakeAllRoomIsDisconnected() throws Exception {
+  void aClientWhoseUnreadResponsesTakeAllMemoryIsDisconnected() throws Exception {
     serve(
         Duration.ofMillis(200),
         (unused, ignored) -> memory.countUnread(RemoteAddressInterceptor.ofThisCall(), MIB));
@@ -149,7 +149,7 @@ final class InboundPacerTest {
     CompletableFuture<Status> unread = put(connect(), SMALL);
 
     // Another client asks for memory.
-    await().until(() -> !memory.hasRoomBeside(0, MIB) && unread.isDone());
+    await().until(() -> !memory.hasCapacityFor(0, MIB) && unread.isDone());
 
     assertThat(unread.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }

@@ -78,7 +78,7 @@ final class PeerCodecTest {
   }
 
   @Test
-  void randomBytesAreRefusedAndNothingElse() {
+  void randomBytesAreRejectedAndNothingElse() {
     for (int round = 0; round < 20_000; round++) {
       byte[] bytes = new byte[random.nextInt(200)];
       random.nextBytes(bytes);
@@ -90,7 +90,7 @@ final class PeerCodecTest {
   }
 
   @Test
-  void changedBytesUnderAValidChecksumAreReadOrRefusedButNeverBreakTheReader() {
+  void changedBytesUnderAValidChecksumAreReadOrRejectedButNeverBreakTheReader() {
     int rejected = 0;
     for (int round = 0; round < 20_000; round++) {
       byte[] packet = encode(List.of(randomMessage(random)));
@@ -124,7 +124,7 @@ final class PeerCodecTest {
   }
 
   @Test
-  void aLengthBeyondThePacketIsRefusedBeforeAnythingIsAllocated() {
+  void aLengthBeyondThePacketIsRejectedBeforeAnythingIsAllocated() {
     Message.Replicate replicate =
         new Message.Replicate(1, 1, Position.ORIGIN, List.of(entry(1, new byte[] {1, 2, 3})), 0, 0);
     byte[] packet = encode(List.of(replicate));
@@ -137,7 +137,7 @@ final class PeerCodecTest {
   }
 
   @Test
-  void aReasonThatIsTooLongIsCutAndAnAddressIsRefused() throws Exception {
+  void aReasonThatIsTooLongIsCutAndAnAddressIsRejected() throws Exception {
     String longText = "🚀".repeat(1000);
     Message end = new Message.Transfer.End(1, 1, Position.ORIGIN, false, longText);
     Message introduce = new Message.Introduce(0, 7, new TreeMap<>(), false, longText);
@@ -150,9 +150,9 @@ final class PeerCodecTest {
   }
 
   @Test
-  void whatCostsManyTimesItsSizeIsRefusedBeyondItsLimit() {
+  void contentThatCostsManyTimesItsSizeIsRejectedBeyondItsLimit() {
     TreeMap<Integer, Long> many = new TreeMap<>();
-    for (int id = 1; id <= PeerCodec.MAX_FOUNDERS + 1; id++) {
+    for (int id = 1; id <= PeerCodec.MAX_INITIAL_MEMBERS + 1; id++) {
       many.put(id, 7L);
     }
     Message introduce = new Message.Introduce(0, 7, new TreeMap<>(), false, "h:1");
@@ -186,7 +186,7 @@ final class PeerCodecTest {
   }
 
   @Test
-  void anEntryThatNoLogTakesIsRefused() throws Exception {
+  void anEntryThatNoLogTakesIsRejected() throws Exception {
     byte[] largest = packetOf(new byte[Entry.MAX_PAYLOAD_BYTES]);
     byte[] larger = packetOf(new byte[Entry.MAX_PAYLOAD_BYTES + 1]);
 

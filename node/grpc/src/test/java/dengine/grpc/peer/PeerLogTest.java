@@ -19,7 +19,7 @@ final class PeerLogTest {
   private final PeerLog.MissingAddresses addresses = new PeerLog.MissingAddresses(log, () -> now);
 
   @Test
-  void aPeerThatIsStartedLaterIsNoWarning() {
+  void aPeerThatIsStartedLaterCausesNoWarning() {
     connection.lost("h:1", CONNECT_ERROR);
     now += PATIENCE - 1;
     connection.lost("h:1", CONNECT_ERROR);

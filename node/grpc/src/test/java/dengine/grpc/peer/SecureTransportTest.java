@@ -125,7 +125,7 @@ final class SecureTransportTest {
   }
 
   @Test
-  void strangerWithACertificateOfTheSameAuthorityIsRefused() throws Exception {
+  void nonPeerWithACertificateFromTheSameCaIsRejected() throws Exception {
     GrpcTransport stranger = listen(1, tls(TlsMode.REQUIRE, "stranger", "web.example.com"));
     GrpcTransport two = listen(2, tls(TlsMode.REQUIRE, "two", NodeTls.PEER_NAME));
     RecordingReceiver received = new RecordingReceiver();
@@ -143,7 +143,7 @@ final class SecureTransportTest {
   }
 
   @Test
-  void clientInTheClearIsToldThatThePortTakesTlsOnly() throws Exception {
+  void plaintextClientIsToldThatThePortRequiresTls() throws Exception {
     GrpcTransport node = listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME));
     ManagedChannel channel = NettyChannelBuilder.forTarget(node.address()).usePlaintext().build();
     opened.add(channel::shutdownNow);
@@ -157,7 +157,7 @@ final class SecureTransportTest {
 
   /// A client that does not even speak HTTP/2 is cut off instead of read on.
   @Test
-  void anythingElseInTheClearEndsTheConnection() throws Exception {
+  void anyOtherPlaintextClosesTheConnection() throws Exception {
     GrpcTransport node = listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME));
     try (Socket other = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
       other.setSoTimeout(30_000);
@@ -185,7 +185,7 @@ final class SecureTransportTest {
 
   /// The handshake fails, so no method is reached.
   @Test
-  void certificatesThatHaveExpiredOrComeFromAnotherAuthorityOpenNothing() throws Exception {
+  void certificatesThatHaveExpiredOrComeFromAnotherCaAreRejected() throws Exception {
     GrpcTransport node =
         listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME).withClientCertificates());
     CertificateAuthority namesake = CertificateAuthority.create("test", YEAR);

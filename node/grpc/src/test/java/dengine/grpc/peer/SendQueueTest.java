@@ -19,7 +19,7 @@ final class SendQueueTest {
   private final SendQueue queue = new SendQueue(Runnable::run, 32 << 20, () -> {}, () -> losses++);
 
   @Test
-  void aHeartbeatLeavesBeforeThePiecesOfASnapshotThatWait() throws Exception {
+  void aHeartbeatIsSentBeforeQueuedSnapshotChunks() throws Exception {
     for (int i = 0; i < 20; i++) {
       queue.add(chunk(i, 200 << 10));
     }
@@ -33,7 +33,7 @@ final class SendQueueTest {
   }
 
   @Test
-  void piecesAreNotStarvedHoweverMuchElseWaits() throws Exception {
+  void chunksAreNotStarvedHoweverMuchElseWaits() throws Exception {
     for (int i = 0; i < 8; i++) {
       queue.add(new Message.Transfer.End(1, 1, Position.ORIGIN, false, "x".repeat(300)));
       queue.add(chunk(i, 256 << 10));
@@ -72,7 +72,7 @@ final class SendQueueTest {
   }
 
   @Test
-  void whatIsDroppedMakesRoomAndDoesNotStayDue() throws Exception {
+  void droppedMessagesFreeCapacityAndDoNotStayDue() throws Exception {
     for (int i = 0; i < 1000; i++) {
       queue.add(new Message.Transfer.End(1, 1, Position.ORIGIN, false, "x".repeat(300)));
     }

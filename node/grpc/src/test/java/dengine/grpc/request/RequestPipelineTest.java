@@ -1,6 +1,5 @@
 package dengine.grpc.request;
 
-import dengine.kv.request.Delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
@@ -20,6 +19,7 @@ import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.TimedRequest.Protocol;
 import dengine.kv.access.Caller;
+import dengine.kv.request.Delivery;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;
@@ -204,7 +204,16 @@ final class RequestPipelineTest {
   void aDerivedPipelineKeepsEveryStage() {
     var unused = pipeline.atLeast(1).viaLeader().deduplicated(new WriteNumber(1, 1, 0)).submit(PUT);
 
-    assertThat(contexts).containsExactly(new RequestContext(CONTEXT.caller(), CONTEXT.deadline(), true, 1, new WriteNumber(1, 1, 0), Delivery.DIRECT, false));
+    assertThat(contexts)
+        .containsExactly(
+            new RequestContext(
+                CONTEXT.caller(),
+                CONTEXT.deadline(),
+                true,
+                1,
+                new WriteNumber(1, 1, 0),
+                Delivery.DIRECT,
+                false));
     assertThat(lines).hasSize(1);
     assertThat(counter.activity().requests()).isEqualTo(1);
   }

@@ -86,7 +86,7 @@ final class CanceledCallsTest {
   /// That is how etcd's clients end each single renewal of a lease.
   @Test
   @Tag("slow")
-  void callsThatAreCanceledAfterTheirAnswerCostNobodyTheConnection() throws Exception {
+  void callsCanceledAfterTheirResponseDoNotCloseTheConnection() throws Exception {
     for (int i = 0; i < 100 && !lasting.ended.isDone(); i++) {
       Call next = new Call();
       var unused = arrival.thenAccept(served -> served.sendHeaders(new Metadata()));
@@ -98,7 +98,7 @@ final class CanceledCallsTest {
   }
 
   @Test
-  void callsThatAreAnsweredPastGrpcDoNotCountAsCanceled() {
+  void callsThatBypassGrpcDoNotCountAsCanceled() {
     server
         .server()
         .registerDirect(
@@ -121,7 +121,7 @@ final class CanceledCallsTest {
 
   @Test
   @Tag("slow")
-  void aFloodOfCallsThatAreCanceledBeforeTheirAnswerEndsTheConnection() throws Exception {
+  void aFloodOfCallsCanceledBeforeTheirResponseClosesTheConnection() throws Exception {
     for (int i = 0; i < 1000 && !lasting.ended.isDone(); i++) {
       Call next = new Call();
       CompletableFuture.anyOf(arrival, next.ended).get();

@@ -33,7 +33,7 @@ final class ConnectionLimitTest {
   }
 
   @Test
-  void thoseThatAreDoneMakeRoom() {
+  void closedConnectionsFreeCapacity() {
     for (int i = 0; i < 10 * MANY; i++) {
       assertThat(limit.begin("crowd")).isTrue();
       limit.end("crowd");

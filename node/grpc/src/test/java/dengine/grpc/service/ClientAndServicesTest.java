@@ -128,7 +128,7 @@ final class ClientAndServicesTest {
 
   @ParameterizedTest(name = "unary: {0}")
   @ValueSource(booleans = {false, true})
-  void manyCallersGetTheirOwnAnswers(boolean unary) throws Exception {
+  void manyCallersGetTheirOwnResponses(boolean unary) throws Exception {
     try (FakeNode node = new FakeNode(ServiceOptions.DEFAULT);
         Client client = connect(node, unary);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {

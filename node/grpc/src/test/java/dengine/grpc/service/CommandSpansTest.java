@@ -46,7 +46,7 @@ final class CommandSpansTest {
   }
 
   @Test
-  void refusedCallIsAnError() throws Exception {
+  void rejectedCallIsAnError() throws Exception {
     try (FakeNode node = new FakeNode(ServiceOptions.DEFAULT);
         GrpcClient client = GrpcClient.connect(node.transport.address())) {
       node.store.failure = new InvalidRequestException("key", 5000, "1 to 4096 bytes");

@@ -12,7 +12,7 @@ final class EventBudgetTest {
   private final EventBudget budget = new EventBudget(100, Runnable::run, before -> {});
 
   @Test
-  void whoFindsNoRoomIsWokenInTurn() {
+  void watchesThatFindNoCapacityAreWokenInTurn() {
     assertThat(budget.take(60, () -> woken.add(0))).isTrue();
     assertThat(budget.take(50, () -> woken.add(1))).isFalse();
     assertThat(budget.take(50, () -> woken.add(2))).isFalse();
@@ -26,7 +26,7 @@ final class EventBudgetTest {
   }
 
   @Test
-  void anEventThatIsLargerThanAllRoomIsSentAlone() {
+  void anEventLargerThanTheWholeBudgetIsSentAlone() {
     assertThat(budget.take(500, () -> woken.add(0))).isTrue();
     assertThat(budget.take(1, () -> woken.add(1))).isFalse();
     budget.give(500);

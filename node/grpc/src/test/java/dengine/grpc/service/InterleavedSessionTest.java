@@ -63,7 +63,7 @@ public class InterleavedSessionTest {
   }
 
   @Test
-  void commandsThatArriveBeforeTheHalfCloseAreAnswered() {
+  void commandsThatArriveBeforeTheHalfCloseGetAReply() {
     ModelCall call = new ModelCall();
     SessionStream session = session(call, new FakeStore(), Runnable::run);
     boolean[] came = new boolean[1];
@@ -84,7 +84,7 @@ public class InterleavedSessionTest {
   }
 
   @Test
-  void everyCommandIsAnsweredOnceBeforeTheEnd() {
+  void everyCommandGetsOneReplyBeforeTheEnd() {
     // The first use of protobuf initializes much that is not for the model checker.
     session(new ModelCall(), new FakeStore(), Runnable::run).onNext(MEMBERS);
     Lincheck.runConcurrentTest(
@@ -106,7 +106,8 @@ public class InterleavedSessionTest {
                 session.onCompleted();
               },
               () -> gate.complete(null));
-          boolean both = call.repliedIds.size() == 2 && call.repliedIds.containsAll(List.of(1L, 2L));
+          boolean both =
+              call.repliedIds.size() == 2 && call.repliedIds.containsAll(List.of(1L, 2L));
           if (call.completed != 1 || !both) {
             throw new AssertionError(call.completed + " " + call.repliedIds);
           }

@@ -114,8 +114,10 @@ final class MemberServicesTest {
         .client("ada", Duration.ofDays(365))
         .write(directory.resolve("ada.crt"), directory.resolve("ada.key"));
     TlsFiles anonymous = TlsFiles.trusting(directory.resolve("ca.crt"));
-    TlsFiles ada = anonymous.withIdentity(directory.resolve("ada.crt"), directory.resolve("ada.key"));
-    TlsFiles node = anonymous.withIdentity(directory.resolve("n1.crt"), directory.resolve("n1.key"));
+    TlsFiles ada =
+        anonymous.withIdentity(directory.resolve("ada.crt"), directory.resolve("ada.key"));
+    TlsFiles node =
+        anonymous.withIdentity(directory.resolve("n1.crt"), directory.resolve("n1.key"));
     String address = serve(BANK, NodeTls.required(node));
 
     for (TlsFiles files : List.of(anonymous, ada)) {

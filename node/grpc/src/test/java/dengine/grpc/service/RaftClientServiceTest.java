@@ -46,7 +46,7 @@ final class RaftClientServiceTest {
       RaftClientServiceGrpc.newBlockingStub(node.channel);
 
   @Test
-  void writesAnswerWithSuccessAndTheirRevision() {
+  void writesRespondWithSuccessAndTheirRevision() {
     assertThat(put("a", "1").getWriteResult().getRevision()).isEqualTo(1);
     assertThat(put("a", "2").getWriteResult().getSucceeded()).isTrue();
     ClientResponse deleted =
@@ -227,7 +227,7 @@ final class RaftClientServiceTest {
   }
 
   @Test
-  void aTimeToLiveBeyondTheLimitIsRefused() {
+  void aTimeToLiveBeyondTheLimitIsRejected() {
     WriteCommand.Builder tooLong =
         WriteCommand.newBuilder()
             .setInsert(WriteCommand.Insert.newBuilder().setKey(utf("a")).setTtlSecs(1L << 40));
@@ -253,7 +253,7 @@ final class RaftClientServiceTest {
   }
 
   @Test
-  void anAnswerThatComesLaterArrives() throws Exception {
+  void aDelayedResponseArrives() throws Exception {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.store.gate = gate;
     var future = RaftClientServiceGrpc.newFutureStub(node.channel).handleClientRead(read("a"));

@@ -44,7 +44,7 @@ final class SessionMemoryTest {
   }
 
   @Test
-  void anAnswerCountsUntilTheClientHasReadIt() {
+  void aResponseCountsUntilTheClientHasReadIt() {
     call.meanwhile = () -> call.ready = call.repliedIds.isEmpty();
     session.onNext(get(1));
     assertThat(call.repliedIds).containsExactly(1L);
@@ -56,7 +56,7 @@ final class SessionMemoryTest {
   }
 
   @Test
-  void aCommandUnderWayCountsAndItsEndGivesAllBack() {
+  void anInFlightCommandCountsAndReleasesAllMemoryWhenItEnds() {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     store.gate = gate;
     session.onNext(get(1));
@@ -80,7 +80,7 @@ final class SessionMemoryTest {
   }
 
   @Test
-  void aLargeResultIsNotKeptWhenOthersHaveTakenAllRoomMeanwhile() {
+  void aLargeResultIsNotKeptWhenOthersHaveTakenAllMemoryMeanwhile() {
     call.meanwhile = () -> call.ready = call.repliedIds.isEmpty();
     memory.process(3 * memory.limit());
 
@@ -91,7 +91,7 @@ final class SessionMemoryTest {
   }
 
   @Test
-  void largeWritesGoOnWhileAnswersOfOthersTakeAllRoom() {
+  void largeWritesContinueWhileResponsesToOthersTakeAllMemory() {
     memory.process(memory.limit());
     Put put =
         Put.newBuilder()

@@ -102,7 +102,7 @@ final class SessionStreamTest {
   }
 
   @Test
-  void answersThatAreReadyTogetherLeaveTogether() throws Exception {
+  void responsesThatAreReadyTogetherAreSentTogether() throws Exception {
     talk.open();
     talk.next();
     Command.Builder[] gets = new Command.Builder[50];
@@ -160,11 +160,12 @@ final class SessionStreamTest {
     talk.replies(2);
 
     assertThat(node.store.policies).containsExactly(ReadPolicy.LINEARIZABLE, ReadPolicy.LEASE);
-    assertThat(node.store.deadlines).containsExactly(Duration.ofMillis(250), ServiceOptions.DEFAULT.defaultDeadline());
+    assertThat(node.store.deadlines)
+        .containsExactly(Duration.ofMillis(250), ServiceOptions.DEFAULT.defaultDeadline());
   }
 
   @Test
-  void noMoreThanTheBoundIsUnderWay() throws Exception {
+  void inFlightCommandsDoNotExceedTheLimit() throws Exception {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.store.gate = gate;
     talk.open();
@@ -212,7 +213,7 @@ final class SessionStreamTest {
   }
 
   @Test
-  void aPingIsAnsweredWhileCommandsWait() throws Exception {
+  void aPingGetsAResponseWhileCommandsWait() throws Exception {
     node.store.gate = new CompletableFuture<>();
     talk.open();
     talk.next();
@@ -223,7 +224,7 @@ final class SessionStreamTest {
   }
 
   @Test
-  void aClosingServerFinishesWhatIsUnderWay() throws Exception {
+  void aClosingServerFinishesInFlightCommands() throws Exception {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.store.gate = gate;
     talk.open();

@@ -99,7 +99,7 @@ final class StartingNodeTest {
   }
 
   @Test
-  void aNodeWithoutClientServicesAnswersUnimplemented() {
+  void aNodeWithoutClientServicesRespondsWithUnimplemented() {
     assertThat(ask().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
   }
 

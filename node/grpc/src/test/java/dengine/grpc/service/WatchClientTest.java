@@ -105,7 +105,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void aWatchGoesOnElsewhereAndTellsNothingTwice() throws Exception {
+  void aWatchResumesElsewhereAndDeliversNothingTwice() throws Exception {
     Watch watch = client.watchPrefix(PREFIX);
     FakeStore.Watched first = begun();
     first.events.offer(put(7, A));
@@ -129,7 +129,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void progressMovesTheRevisionToGoOnFromAndNeverGoesBack() throws Exception {
+  void progressAdvancesTheResumeRevisionAndNeverGoesBack() throws Exception {
     Watch watch = client.watch(A);
     FakeStore.Watched first = begun();
     first.events.offer(new WatchEvent.Progress(100));
@@ -145,7 +145,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void aWatchThatNoServerCanGoOnWithEndsAndSaysSo() throws Exception {
+  void aWatchThatNoServerCanResumeEndsAndSaysSo() throws Exception {
     Watch watch = client.watch(A);
     FakeStore.Watched first = begun();
     first.events.offer(put(7, A));
@@ -164,7 +164,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void aWatchThatOneServerCannotGoOnWithGoesOnAtTheOther() throws Exception {
+  void aWatchThatOneServerCannotResumeResumesAtTheOther() throws Exception {
     Watch watch = client.watch(A, WatchOptions.DEFAULT.from(3));
     FakeStore.Watched first = begun();
     FakeNode gone = one.store.watches.isEmpty() && first.options.fromRevision() == 3 ? one : two;
@@ -189,7 +189,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void aRevisionThatNoServerHasIsRefused() {
+  void aRevisionThatNoServerHasIsRejected() {
     for (FakeNode node : new FakeNode[] {one, two}) {
       node.store.failsAlways = true;
       node.store.failure = new CompactedException(3, 50);
@@ -248,7 +248,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void badInputIsRefusedAtOnce() {
+  void badInputIsRejectedAtOnce() {
     for (FakeNode node : new FakeNode[] {one, two}) {
       node.store.failsAlways = true;
       node.store.failure = new InvalidRequestException("prefix", "x", "what begins with /");
@@ -406,7 +406,7 @@ final class WatchClientTest {
   }
 
   @Test
-  void aRefusedWatchNamesTheBoundThatWasReached() {
+  void aRejectedWatchNamesTheLimitThatWasReached() {
     for (FakeNode node : new FakeNode[] {one, two}) {
       node.store.failsAlways = true;
       node.store.failure = new RateLimitedException("max_watcher_count = 2", Duration.ofSeconds(1));

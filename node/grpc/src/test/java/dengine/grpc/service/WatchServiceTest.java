@@ -64,7 +64,7 @@ final class WatchServiceTest {
 
   @Test
   @Tag("slow")
-  void aConnectionKeepsRoomForOtherCallsThanWatches() throws Exception {
+  void aConnectionKeepsCapacityForCallsOtherThanWatches() throws Exception {
     int maxWatches = TransportOptions.of("", 7, 1).maxCallsPerConnection() / 2;
     for (int i = 0; i < maxWatches; i++) {
       watch(true, false);
@@ -150,7 +150,7 @@ final class WatchServiceTest {
   }
 
   @Test
-  void whatIsRefusedIsAStatus() {
+  void aRejectionIsReportedAsAStatus() {
     node.store.failure = new InvalidRequestException("prefix", "k", "what begins with /");
     assertThat(code(watch(true, false))).isEqualTo(Status.Code.INVALID_ARGUMENT);
     node.store.failure = new RateLimitedException("max_watcher_count", Duration.ofSeconds(1));

@@ -88,9 +88,8 @@ public final class HttpEndpoints implements AutoCloseable {
   private final ChannelGroup channels;
 
   private final ExecutorService threads;
-  private final Map<String, Function<HttpQuery, HttpAnswer>> sources =
-      new ConcurrentSkipListMap<>();
-  private final Map<String, Function<HttpPost, HttpAnswer>> actions = new ConcurrentSkipListMap<>();
+  private final Map<String, Function<HttpQuery, HttpReply>> sources = new ConcurrentSkipListMap<>();
+  private final Map<String, Function<HttpPost, HttpReply>> actions = new ConcurrentSkipListMap<>();
   private final Semaphore uploads = new Semaphore(UploadLimit.SLOTS);
   private final Set<String> largePaths = ConcurrentHashMap.newKeySet();
   private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS);
@@ -158,7 +157,7 @@ public final class HttpEndpoints implements AutoCloseable {
   }
 
   /// Sets the function that serves this path, in place of an earlier one. It may block.
-  public void serve(String path, Function<HttpQuery, HttpAnswer> source) {
+  public void serve(String path, Function<HttpQuery, HttpReply> source) {
     sources.put(path, source);
   }
 
@@ -168,7 +167,7 @@ public final class HttpEndpoints implements AutoCloseable {
   }
 
   /// Sets the function for a path that accepts only POST. It may block.
-  public void answerPost(String path, Function<HttpPost, HttpAnswer> action) {
+  public void servePost(String path, Function<HttpPost, HttpReply> action) {
     actions.put(path, action);
   }
 
@@ -311,17 +310,17 @@ public final class HttpEndpoints implements AutoCloseable {
       try {
         query = query(context, request);
       } catch (IllegalArgumentException malformed) {
-        send(context, method, HttpAnswer.text(400, "malformed request\n"));
+        send(context, method, HttpReply.text(400, "malformed request\n"));
         return;
       }
-      Function<HttpQuery, HttpAnswer> source = sources.get(query.path());
-      Function<HttpPost, HttpAnswer> action = actions.get(query.path());
+      Function<HttpQuery, HttpReply> source = sources.get(query.path());
+      Function<HttpPost, HttpReply> action = actions.get(query.path());
       allowed = action == null ? "GET, HEAD" : "POST";
       if (httpsOnly) {
-        send(context, method, HttpAnswer.text(400, "this port accepts HTTPS only\n"));
+        send(context, method, HttpReply.text(400, "this port accepts HTTPS only\n"));
       } else if (source == null && action == null) {
         String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
-        send(context, method, HttpAnswer.text(404, available));
+        send(context, method, HttpReply.text(404, available));
       } else if (action != null && method.equals(HttpMethod.POST)) {
         HttpPost post = post(query, request);
         threads.execute(() -> sendUnlessClosed(context, method, ask(post, action)));
@@ -330,13 +329,13 @@ public final class HttpEndpoints implements AutoCloseable {
         boolean large = largePaths.contains(query.path());
         downloading = large && downloads.tryAcquire();
         if (large && !downloading) {
-          send(context, method, HttpAnswer.no("too many large responses are in progress; retry"));
+          send(context, method, HttpReply.no("too many large responses are in progress; retry"));
         } else {
           threads.execute(() -> sendUnlessClosed(context, method, ask(query, source)));
         }
       } else {
         String reason = method + " is not supported, use " + allowed.replace(",", " or") + "\n";
-        send(context, method, HttpAnswer.text(405, reason));
+        send(context, method, HttpReply.text(405, reason));
       }
     }
 
@@ -363,17 +362,17 @@ public final class HttpEndpoints implements AutoCloseable {
       return new HttpPost(query, headers, Bytes.wrap(ByteBufUtil.getBytes(request.content())));
     }
 
-    private static <Q> HttpAnswer ask(Q query, Function<Q, HttpAnswer> source) {
+    private static <Q> HttpReply ask(Q query, Function<Q, HttpReply> source) {
       try {
         return source.apply(query);
       } catch (RuntimeException failure) {
         LOG.log(System.Logger.Level.DEBUG, "event=http-failed", failure);
-        return HttpAnswer.no(String.valueOf(failure.getMessage()));
+        return HttpReply.no(String.valueOf(failure.getMessage()));
       }
     }
 
     private void sendUnlessClosed(
-        ChannelHandlerContext context, HttpMethod method, HttpAnswer reply) {
+        ChannelHandlerContext context, HttpMethod method, HttpReply reply) {
       synchronized (handOver) {
         if (!closed) {
           context.executor().execute(() -> send(context, method, reply));
@@ -381,7 +380,7 @@ public final class HttpEndpoints implements AutoCloseable {
       }
     }
 
-    private void send(ChannelHandlerContext context, HttpMethod method, HttpAnswer reply) {
+    private void send(ChannelHandlerContext context, HttpMethod method, HttpReply reply) {
       byte[] body = reply.body().getBytes(StandardCharsets.UTF_8);
       boolean bodiless = method.equals(HttpMethod.HEAD);
       FullHttpResponse response =

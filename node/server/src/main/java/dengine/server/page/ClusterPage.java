@@ -12,10 +12,10 @@ import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.call.ServiceActivity;
-import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpEndpoints;
 import dengine.server.http.HttpPost;
 import dengine.server.http.HttpQuery;
+import dengine.server.http.HttpReply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -70,7 +70,7 @@ public final class ClusterPage {
 
   /// Registers the routes.
   public void register(HttpEndpoints http) {
-    HttpAnswer page = file("page.html", "text/html; charset=utf-8");
+    HttpReply page = file("page.html", "text/html; charset=utf-8");
     http.serve("/", query -> visitors.admit(query, _ -> page));
     serve(http, "page.css", "text/css; charset=utf-8");
     serve(http, "icon.svg", "image/svg+xml");
@@ -116,7 +116,7 @@ public final class ClusterPage {
 
   private void post(
       HttpEndpoints http, String path, BiFunction<Visitor, HttpPost, JsonObject> write) {
-    http.answerPost(path, post -> json(post.query(), visitor -> write.apply(visitor, post)));
+    http.servePost(path, post -> json(post.query(), visitor -> write.apply(visitor, post)));
   }
 
   private static Visitor requireKeys(Visitor visitor) {
@@ -129,15 +129,15 @@ public final class ClusterPage {
     return visitor;
   }
 
-  private HttpAnswer json(HttpQuery query, Function<Visitor, JsonObject> source) {
+  private HttpReply json(HttpQuery query, Function<Visitor, JsonObject> source) {
     try {
       return visitors.admit(
           query,
-          visitor -> new HttpAnswer(200, "application/json", source.apply(visitor).toString()));
+          visitor -> new HttpReply(200, "application/json", source.apply(visitor).toString()));
     } catch (OutcomeUnknownException unknown) {
-      return HttpAnswer.no("the request may or may not have been applied: " + unknown.getMessage());
+      return HttpReply.no("the request may or may not have been applied: " + unknown.getMessage());
     } catch (RejectedException | KeyEdits.ConflictException | NumberFormatException rejected) {
-      return HttpAnswer.text(statusCode(rejected), rejected.getMessage() + "\n");
+      return HttpReply.text(statusCode(rejected), rejected.getMessage() + "\n");
     }
   }
 
@@ -153,13 +153,13 @@ public final class ClusterPage {
   }
 
   private static void serve(HttpEndpoints http, String name, String type) {
-    HttpAnswer file = file(name, type);
+    HttpReply file = file(name, type);
     http.serve("/ui/" + name, _ -> file);
   }
 
-  private static HttpAnswer file(String name, String type) {
+  private static HttpReply file(String name, String type) {
     try (InputStream in = Objects.requireNonNull(ClusterPage.class.getResourceAsStream(name))) {
-      return new HttpAnswer(200, type, new String(in.readAllBytes(), StandardCharsets.UTF_8));
+      return new HttpReply(200, type, new String(in.readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -7,8 +7,8 @@ import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.request.RequestPipeline;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
-import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpQuery;
+import dengine.server.http.HttpReply;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -26,9 +26,9 @@ record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificat
       Pattern.compile("(localhost|127(\\.\\d+){3}|\\[::1])(:\\d+)?", Pattern.CASE_INSENSITIVE);
 
   /// Serves the page to users who may see it, and asks others to authenticate.
-  HttpAnswer admit(HttpQuery query, Function<Visitor, HttpAnswer> page) {
+  HttpReply admit(HttpQuery query, Function<Visitor, HttpReply> page) {
     if (!engine.client().hasCaughtUp()) {
-      return HttpAnswer.no("the node is starting and has not caught up with its cluster yet");
+      return HttpReply.no("the node is starting and has not caught up with its cluster yet");
     }
     String origin = query.client().getHostAddress();
     AccessRules rules = callers.rules();
@@ -44,12 +44,12 @@ record PageAccess(EmbeddedEngine engine, HttpCallers callers, boolean certificat
     try {
       caller = callers.caller(query.authorization(), origin, rules);
     } catch (PermissionDeniedException wrong) {
-      return HttpAnswer.text(401, wrong.getMessage() + "\n");
+      return HttpReply.text(401, wrong.getMessage() + "\n");
     } catch (RateLimitedException tooMany) {
-      return HttpAnswer.text(429, tooMany.getMessage() + "\n");
+      return HttpReply.text(429, tooMany.getMessage() + "\n");
     }
     if (!rules.knows(caller)) {
-      return HttpAnswer.text(401, "authenticate as a user of the cluster\n");
+      return HttpReply.text(401, "authenticate as a user of the cluster\n");
     }
     return page.apply(
         new Visitor(caller, rules, origin, pipeline(caller, origin), !certificatesDecide));

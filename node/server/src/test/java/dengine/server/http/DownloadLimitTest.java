@@ -23,7 +23,7 @@ final class DownloadLimitTest {
           "/large",
           _ -> {
             mayRespond.acquireUninterruptibly();
-            return HttpAnswer.text(200, "");
+            return HttpReply.text(200, "");
           });
       var request =
           HttpRequest.newBuilder(URI.create("http://" + http.address() + "/large")).build();

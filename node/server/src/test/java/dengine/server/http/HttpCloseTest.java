@@ -41,9 +41,9 @@ class HttpCloseTest {
   }
 
   @RepeatedTest(20)
-  void aStopEndsConnectionsAndDropsLateAnswers() throws Exception {
+  void aStopEndsConnectionsAndDropsLateResponses() throws Exception {
     CompletableFuture<Thread> asked = new CompletableFuture<>();
-    CompletableFuture<HttpAnswer> reply = new CompletableFuture<>();
+    CompletableFuture<HttpReply> reply = new CompletableFuture<>();
     HttpEndpoints http = HttpEndpoints.listen(ANY_PORT, null);
     http.serve(
         "/slow",
@@ -58,7 +58,7 @@ class HttpCloseTest {
       Thread responding = asked.get();
 
       http.close();
-      reply.complete(HttpAnswer.yes("late"));
+      reply.complete(HttpReply.yes("late"));
       responding.join();
 
       assertThat(caller.getInputStream().readAllBytes()).isEmpty();

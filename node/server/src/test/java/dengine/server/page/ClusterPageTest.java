@@ -13,8 +13,8 @@ import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
-import dengine.server.http.HttpAnswer;
 import dengine.server.http.HttpQuery;
+import dengine.server.http.HttpReply;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
@@ -134,7 +134,7 @@ final class ClusterPageTest {
   }
 
   @Test
-  void usersSignInAndSeeWhatTheyMayRead() throws Exception {
+  void usersAuthenticateAndSeeWhatTheyMayRead() throws Exception {
     client.put("/app/a", "1");
     Auth auth = server.engine().admin().auth();
     auth.addUser("root", "password of root".toCharArray());
@@ -188,16 +188,16 @@ final class ClusterPageTest {
             "localhost",
             InetAddress.getLoopbackAddress());
 
-    HttpAnswer response =
+    HttpReply response =
         new PageAccess(server.engine(), callers, true)
             .admit(
-                query, visitor -> HttpAnswer.text(200, visitor.name() + " " + visitor.seesKeys()));
+                query, visitor -> HttpReply.text(200, visitor.name() + " " + visitor.seesKeys()));
 
-    assertThat(response).isEqualTo(HttpAnswer.text(200, "root false"));
+    assertThat(response).isEqualTo(HttpReply.text(200, "root false"));
   }
 
   @Test
-  void wrongParametersAreRefused() throws Exception {
+  void wrongParametersAreRejected() throws Exception {
     assertThat(get("/ui/keys?prefix=&limit=many", "").statusCode()).isEqualTo(400);
     assertThat(get("/ui/keys?prefix=%FF&limit=1", "").statusCode()).isEqualTo(200);
   }

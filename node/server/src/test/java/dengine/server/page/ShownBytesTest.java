@@ -15,7 +15,7 @@ final class ShownBytesTest {
   }
 
   @Test
-  void whatIsNoTextIsShownInHexadecimal() {
+  void bytesThatAreNotTextAreShownInHexadecimal() {
     assertThat(ShownBytes.json(Bytes.wrap(HexFormat.of().parseHex("ff00ab"))))
         .hasToString("{\"hex\":\"ff00ab\",\"bytes\":3}");
   }

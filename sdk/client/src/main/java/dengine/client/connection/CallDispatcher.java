@@ -315,7 +315,8 @@ public final class CallDispatcher {
       routing.avoid(endpoint);
       call.rejected(rejection);
       tryLater(call, Duration.ZERO);
-    } else if (failure instanceof PermissionDeniedException rejection && rejection.isSignInNeeded()) {
+    } else if (failure instanceof PermissionDeniedException rejection
+        && rejection.isSignInNeeded()) {
       // The server ends the session now. If the user cannot authenticate for a new one, the call
       // fails.
       call.rejected(rejection);
@@ -461,7 +462,8 @@ public final class CallDispatcher {
   private void sweep() {
     sweep = null;
     long now = loop.nanoTime();
-    long next = PendingCall.sweep(awaitingNumber, now, call -> fail(call, call.expiredWithoutNumber()));
+    long next =
+        PendingCall.sweep(awaitingNumber, now, call -> fail(call, call.expiredWithoutNumber()));
     for (Endpoint endpoint : routing.all()) {
       next = Math.min(next, endpoint.sweep(now, this::expire));
     }

@@ -112,8 +112,7 @@ final class PendingCall<T> {
   /// way, and too large to be remembered.
   boolean movesOnSuspicion() {
     return !counted
-        || (isRetryable()
-            && TransactionCommand.readsNothing(command.message().getTransaction()));
+        || (isRetryable() && TransactionCommand.readsNothing(command.message().getTransaction()));
   }
 
   void rejected(RejectedException why) {

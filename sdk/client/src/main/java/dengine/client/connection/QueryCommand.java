@@ -102,7 +102,9 @@ public final class QueryCommand {
       return plain(request)
           .doneBefore(
               rejection ->
-                  rejection instanceof NotFoundException ? Optional.of(List.of()) : Optional.empty());
+                  rejection instanceof NotFoundException
+                      ? Optional.of(List.of())
+                      : Optional.empty());
     }
     return plain(request);
   }

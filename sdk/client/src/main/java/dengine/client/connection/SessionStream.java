@@ -120,7 +120,10 @@ final class SessionStream {
       Command.Builder command =
           next.command.message().toBuilder().setId(next.id).setTimeoutMs(millis);
       if (next.session != 0) {
-        command.setSession(next.session).setNumber(next.number).setAnswered(owner.acknowledged(next));
+        command
+            .setSession(next.session)
+            .setNumber(next.number)
+            .setAnswered(owner.acknowledged(next));
       }
       if (next.spread) {
         // A follower that is cut off waits for all the time it gets: the leader needs some too.

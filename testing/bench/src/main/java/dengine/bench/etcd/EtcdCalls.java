@@ -178,7 +178,8 @@ record EtcdCalls(Channel channel, Duration deadline) {
     Consumer<WatchResponse> onResponse =
         response -> received.release(response.getCreated() ? 1 : response.getEventsCount());
     StreamObserver<WatchRequest> requests =
-        WatchGrpc.newStub(channel).watch(new ResponseObserver<>(onResponse, new CompletableFuture<>()));
+        WatchGrpc.newStub(channel)
+            .watch(new ResponseObserver<>(onResponse, new CompletableFuture<>()));
     WatchCreateRequest create = WatchCreateRequest.newBuilder().setKey(text("watched")).build();
     for (int i = 0; i < count; i++) {
       requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
@@ -213,7 +214,8 @@ record EtcdCalls(Channel channel, Duration deadline) {
 
   private CompletableFuture<?> range(RangeRequest.Builder request, int keys) {
     return read(request)
-        .thenAccept(response -> expect(response.getKvsCount() == keys, "all keys that were asked for"));
+        .thenAccept(
+            response -> expect(response.getKvsCount() == keys, "all keys that were asked for"));
   }
 
   private <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {

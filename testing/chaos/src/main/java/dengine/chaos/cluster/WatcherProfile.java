@@ -88,7 +88,7 @@ public record WatcherProfile(
   /// What can happen to a watcher.
   public enum Outcome {
     RESUMED,
-    ANEW,
+    RESCANNED,
     OVERFLOW,
     BROKEN
   }

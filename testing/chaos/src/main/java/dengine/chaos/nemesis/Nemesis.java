@@ -131,7 +131,8 @@ public final class Nemesis {
     cluster.nodes().forEach(cluster::resume);
     cluster.heal(true);
     cluster.nodes().forEach(cluster::start);
-    greedy.ifPresent(client -> Await.await("free space in the quota", FREE_QUOTA_PATIENCE).until(client::free));
+    greedy.ifPresent(
+        client -> Await.await("free space in the quota", FREE_QUOTA_PATIENCE).until(client::free));
   }
 
   private void repeat(Fault fault, long seed) {

@@ -101,7 +101,7 @@ record WatchHistory(
     int count(Outcome outcome) {
       return switch (outcome) {
         case RESUMED -> resumed;
-        case ANEW -> rescanned;
+        case RESCANNED -> rescanned;
         case OVERFLOW -> overflows;
         case BROKEN -> broken;
       };

@@ -63,10 +63,11 @@ public final class WatcherFleet implements AutoCloseable {
           WatcherProfile.client(EVERYTHING)
               .atOneServer(Protocol.OWN, STAY, Outcome.RESUMED, Outcome.BROKEN),
           WatcherProfile.client(WITH_PREVIOUS)
-              .atOneServer(Protocol.OWN, STAY, Outcome.ANEW)
+              .atOneServer(Protocol.OWN, STAY, Outcome.RESCANNED)
               .repeatingLast()
               .away(AWAY),
-          WatcherProfile.client(WITH_PREVIOUS).atOneServer(Protocol.ORIGINAL, STAY, Outcome.ANEW),
+          WatcherProfile.client(WITH_PREVIOUS)
+              .atOneServer(Protocol.ORIGINAL, STAY, Outcome.RESCANNED),
           WatcherProfile.client(EVERYTHING).slow(SMALL_BUFFER, AWAY),
           WatcherProfile.client(EVERYTHING)
               .atOneServer(Protocol.OWN, 0)

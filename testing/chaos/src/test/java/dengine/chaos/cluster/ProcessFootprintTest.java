@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class ProcessFootprintTest {
 
   @Test
-  void growthInTheFirstQuarterIsNoLeak() {
+  void growthInTheFirstQuarterIsNotALeak() {
     assertThat(ProcessFootprint.growth(threads(10, 200, 201, 200, 202, 200, 199, 201))).isEmpty();
   }
 

@@ -161,7 +161,7 @@ class WatchCheckerTest {
   }
 
   @Test
-  void aChangeThatNoClientWroteOrThatWasRefusedIsAPhantom() {
+  void aChangeThatNoClientWroteOrThatWasRejectedIsAPhantom() {
     List<Operation> writes = with(WRITES, put(B, "b8", new Answer.Rejected()));
 
     for (WatchEvent phantom :

@@ -10,7 +10,6 @@ import static dengine.chaos.watch.SampleHistory.B4;
 import static dengine.chaos.watch.SampleHistory.FULL;
 import static dengine.chaos.watch.SampleHistory.PLAIN;
 import static dengine.chaos.watch.SampleHistory.WRITES;
-import static dengine.chaos.watch.SampleHistory.rescanned;
 import static dengine.chaos.watch.SampleHistory.check;
 import static dengine.chaos.watch.SampleHistory.delete;
 import static dengine.chaos.watch.SampleHistory.deleteEvent;
@@ -21,6 +20,7 @@ import static dengine.chaos.watch.SampleHistory.overflow;
 import static dengine.chaos.watch.SampleHistory.put;
 import static dengine.chaos.watch.SampleHistory.putEvent;
 import static dengine.chaos.watch.SampleHistory.record;
+import static dengine.chaos.watch.SampleHistory.rescanned;
 import static dengine.chaos.watch.SampleHistory.resumed;
 import static dengine.chaos.watch.SampleHistory.scan;
 import static dengine.chaos.watch.SampleHistory.session;
@@ -64,7 +64,7 @@ class WatchResumptionTest {
   }
 
   @Test
-  void aDeleteThatFoundNothingAfterAnUnwatchedDeleteIsNoGap() {
+  void aDeleteThatFoundNothingAfterAnUnwatchedDeleteIsNotAGap() {
     List<Operation> writes =
         List.of(
             put(A, "a1", new Answer.Written(1)),
@@ -90,7 +90,7 @@ class WatchResumptionTest {
   }
 
   @Test
-  void aWatchThatBeganAnewIsComparedWithItsScan() {
+  void aWatchThatStartedOverIsComparedWithItsScan() {
     PagedScan right = scan(3, record(A, "a3", 3), record(B, "b2", 2));
     PagedScan wrong =
         scan(3, record(A, "a3", 3), record(B, "b2", 2), record(Bytes.of("/w/c"), "c", 2));
@@ -106,7 +106,7 @@ class WatchResumptionTest {
   }
 
   @Test
-  void aWatchThatBeganAnewAfterTheFinalScanIsNotComparedWithIt() {
+  void aWatchThatStartedOverAfterTheFinalScanIsNotComparedWithIt() {
     PagedScan late = scan(8, record(A, "a6", 6), record(B, "b8", 8));
     List<Operation> writes = with(WRITES, put(B, "b8", new Answer.Written(8)));
 
@@ -219,7 +219,7 @@ class WatchResumptionTest {
   }
 
   @Test
-  void anAnnouncedOverflowIsNoGap() {
+  void anAnnouncedOverflowIsNotAGap() {
     WatchHistory slow =
         history(
             PLAIN,

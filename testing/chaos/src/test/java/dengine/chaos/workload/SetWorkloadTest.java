@@ -60,7 +60,7 @@ class SetWorkloadTest {
   }
 
   @Test
-  void aRefusedWriteMustNotBeThere() {
+  void aRejectedWriteMustNotBeStored() {
     store.rejects = true;
     writes.write(store);
 

@@ -72,7 +72,7 @@ public final class PacketTarget implements Target {
     }
     TreeMap<Integer, Long> heard = new TreeMap<>();
     TreeMap<Integer, Membership.Member> details = new TreeMap<>();
-    for (int id = 1; id <= PeerCodec.MAX_FOUNDERS; id++) {
+    for (int id = 1; id <= PeerCodec.MAX_INITIAL_MEMBERS; id++) {
       heard.put(id, (long) id);
       details.put(id, new Membership.Member("host:1", id, true, 1));
     }

@@ -104,7 +104,8 @@ final class IdentityRules {
       Identity otherNode = new Identity(NODE.clusterId(), 2);
       Identity otherCluster = new Identity(NODE.clusterId() + 1, NODE.nodeId());
       RuleAssertions.rejected("the data of another node", () -> place.open(otherNode).close());
-      RuleAssertions.rejected("the data of another cluster", () -> place.open(otherCluster).close());
+      RuleAssertions.rejected(
+          "the data of another cluster", () -> place.open(otherCluster).close());
       place.open(NODE).close();
     }
   }

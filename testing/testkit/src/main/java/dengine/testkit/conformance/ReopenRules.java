@@ -57,7 +57,8 @@ final class ReopenRules<M extends StateMachine> {
         Path directory = temporaryDirectories.directory();
         try (M machine = subject.open(directory)) {
           commandLog.apply(machine, 0, end, new SplittableRandom(end));
-          resumes(temporaryDirectories, temporaryDirectories.copyOf(directory), end, new byte[0], 0);
+          resumes(
+              temporaryDirectories, temporaryDirectories.copyOf(directory), end, new byte[0], 0);
         }
       }
     }

@@ -28,7 +28,7 @@ public final class StorageEngineConformance {
   /// Returns the suite for this storage engine.
   public static Conformance of(StorageSubject subject) {
     CrashRules crashes = new CrashRules(subject);
-    DamageRules corruption = new DamageRules(subject);
+    CorruptionRules corruption = new CorruptionRules(subject);
     StoredPartRules parts = new StoredPartRules(subject);
     List<Check> afterPowerCut = new ArrayList<>(crashes.afterPowerCut());
     if (subject.supportsParts()) {

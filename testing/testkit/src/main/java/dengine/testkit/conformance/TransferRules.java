@@ -34,7 +34,8 @@ final class TransferRules {
         new Check("aSnapshotTravels", () -> with(this::aSnapshotTravels)),
         new Check("whatIsReceivedIsNoSnapshotYet", () -> with(this::noSnapshotYet)),
         new Check("anInterruptedTransferGoesOn", () -> with(this::anInterruptedTransferResumes)),
-        new Check("anotherTransferBeginsAnew", () -> with(this::aDifferentTransferStartsFromScratch)),
+        new Check(
+            "anotherTransferBeginsAnew", () -> with(this::aDifferentTransferStartsFromScratch)),
         new Check("aDamagedTransferIsRefused", () -> with(this::aCorruptTransferIsRejected)),
         new Check("aSnapshotWithoutRoomIsRefused", () -> with(this::noFreeSpace)));
   }

@@ -82,7 +82,7 @@ final class CounterExample {
       if (operation.optional() || operation.returned() <= end) {
         begun.add(operation);
       } else if (operation.source().call().writes()
-          && operation.kind() != RegisterOperation.Kind.REFUSED_SWAP) {
+          && operation.kind() != RegisterOperation.Kind.FAILED_SWAP) {
         begun.add(operation.asUnknown());
       }
     }
@@ -121,7 +121,7 @@ final class CounterExample {
           case SWAP ->
               "cas %s -> %s"
                   .formatted(names.nameOf(operation.expected()), names.nameOf(operation.value()));
-          case REFUSED_SWAP ->
+          case FAILED_SWAP ->
               "cas %s -> %s failed"
                   .formatted(names.nameOf(operation.expected()), names.nameOf(operation.value()));
           case READ -> "read " + names.nameOf(operation.value());

@@ -75,11 +75,12 @@ final class KeyHistories {
   }
 
   private void addSwap(Operation operation, Call.CompareAndSwap swap) {
-    boolean swapFailed = operation.answer() instanceof Answer.Swapped swapped && !swapped.succeeded();
+    boolean swapFailed =
+        operation.answer() instanceof Answer.Swapped swapped && !swapped.succeeded();
     put(
         operation,
         swap.key(),
-        swapFailed ? Kind.REFUSED_SWAP : Kind.SWAP,
+        swapFailed ? Kind.FAILED_SWAP : Kind.SWAP,
         number(swap.value()),
         number(swap.expected()));
   }

@@ -116,7 +116,8 @@ final class KeyTimeline {
       return Optional.of("at revision %d it became %s".formatted(seen.modRevision(), expected));
     }
     if (unseen.isEmpty()) {
-      boolean same = expected.created() == seen.createRevision() && expected.version() == seen.version();
+      boolean same =
+          expected.created() == seen.createRevision() && expected.version() == seen.version();
       return same ? Optional.empty() : Optional.of("it should be " + expected);
     }
     // An unseen write may have increased the version or recreated the key. The remaining fields

@@ -45,7 +45,7 @@ final class PendingValues {
         }
       }
       case READ -> of(operation.value())[ASKING] += by;
-      case REFUSED_SWAP -> {}
+      case FAILED_SWAP -> {}
     }
   }
 

@@ -104,7 +104,8 @@ final class RealTimeOrder {
         .at(floor)
         .map(
             expected ->
-                " although since revision %d key %s was %s".formatted(expected.revision(), key, expected))
+                " although since revision %d key %s was %s"
+                    .formatted(expected.revision(), key, expected))
         .orElse("");
   }
 

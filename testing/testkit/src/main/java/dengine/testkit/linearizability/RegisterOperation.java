@@ -20,7 +20,7 @@ record RegisterOperation(
   enum Kind {
     WRITE,
     SWAP,
-    REFUSED_SWAP,
+    FAILED_SWAP,
     READ
   }
 
@@ -30,14 +30,14 @@ record RegisterOperation(
     return switch (kind) {
       case WRITE -> value;
       case SWAP -> state == expected ? value : IMPOSSIBLE;
-      case REFUSED_SWAP -> state != expected ? state : IMPOSSIBLE;
+      case FAILED_SWAP -> state != expected ? state : IMPOSSIBLE;
       case READ -> state == value ? state : IMPOSSIBLE;
     };
   }
 
   /// Whether it leaves the state as it is, wherever it is placed.
   boolean changesNothing() {
-    return kind == Kind.READ || kind == Kind.REFUSED_SWAP;
+    return kind == Kind.READ || kind == Kind.FAILED_SWAP;
   }
 
   /// The same with less known: whether it happened and, if so, when it ended.

@@ -15,7 +15,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -231,7 +231,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
   /// Whether the user's node passes on what the leader has to decide.
   private boolean asksAnyNode(int user) {
-    return submitted != null || (user % 3 == 1 && cluster.plan().bug() == PlantedBug.NONE);
+    return submitted != null || (user % 3 == 1 && cluster.plan().bug() == InjectedBug.NONE);
   }
 
   /// One call of a user and what becomes of it.

@@ -1,6 +1,6 @@
 package dengine.testkit.simulation;
 
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunPlan;
 import dengine.testkit.simulation.workload.StoreWorkload;
 import java.util.ArrayList;
@@ -146,7 +146,7 @@ public final class SimulationMain {
   /// Checks that every injected bug is found. Prints how many seeds that took, both by its effects
   /// on clients or states and with disk checks.
   private boolean hunt() throws InterruptedException {
-    RunPlan harmless = plan.with(PlantedBug.ONLY_THE_WRAPPING);
+    RunPlan harmless = plan.with(InjectedBug.ONLY_THE_WRAPPING);
     Optional<SimulationBatch.Failure> wrapping = campaign(harmless);
     if (wrapping.isPresent()) {
       explain(wrapping.get());
@@ -156,7 +156,7 @@ public final class SimulationMain {
     int bugs = 0;
     System.out.println("| injected bug | found by its effects | found with disk checks |");
     System.out.println("|---|---|---|");
-    for (PlantedBug bug : PlantedBug.values()) {
+    for (InjectedBug bug : InjectedBug.values()) {
       if (bug.isMistake()) {
         String blind = seedsUntilFound(plan.with(bug).blind());
         String looking = seedsUntilFound(plan.with(bug));

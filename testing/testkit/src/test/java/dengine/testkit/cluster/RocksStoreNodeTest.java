@@ -179,7 +179,7 @@ class RocksStoreNodeTest {
   }
 
   @Test
-  void withDiskFirstAStateAheadOfItsLogIsRefusedAndItsDirectoryNamed() throws IOException {
+  void withDiskFirstAStateAheadOfItsLogIsRejectedAndItsDirectoryNamed() throws IOException {
     aLifeWithItsStateThenTheLogIsPutBack(false);
     EngineConfig durable = config().withPersistence(new Persistence.DiskFirst());
 

@@ -27,7 +27,7 @@ final class SessionsTest {
   @TempDir Path directory;
 
   @Test
-  void aUserGetsNoAnswerThatWasMeantForAnother() {
+  void aUserNeverGetsAnotherUsersResponse() {
     try (Cluster cluster = Cluster.of(1).start(directory)) {
       var client = cluster.engine(cluster.awaitLeader()).client();
       WriteNumber first = new WriteNumber(client.leases().grant(Duration.ofHours(1)).id(), 1, 0);
@@ -56,7 +56,7 @@ final class SessionsTest {
   }
 
   @Test
-  void aNumberThatAnotherKindOfWriteHasIsRefused() {
+  void reusingAWriteNumberForAnotherKindOfWriteIsRejected() {
     try (Cluster cluster = Cluster.of(1).start(directory)) {
       Client client = cluster.engine(cluster.awaitLeader()).client();
       long lease = client.leases().grant(Duration.ofHours(1)).id();

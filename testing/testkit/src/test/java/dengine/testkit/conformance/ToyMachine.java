@@ -24,11 +24,11 @@ final class ToyMachine implements StateMachine {
   /// What it does wrong.
   enum Mistake {
     NONE,
-    ANSWERS_DEPEND_ON_THE_BATCH,
+    RESULTS_DEPEND_ON_THE_BATCH,
     STATE_DEPENDS_ON_THE_BATCH,
     SHOWS_A_BATCH_LATE,
     DECODES_WHAT_IS_NO_COMMAND,
-    ANSWERS_WHAT_IS_NO_COMMAND,
+    RETURNS_A_RESULT_FOR_A_NON_COMMAND,
     KEEPS_THE_BATCH,
     CHANGES_THE_COMMAND,
     DOES_NOT_SAY_WHAT_SURVIVED,
@@ -36,7 +36,7 @@ final class ToyMachine implements StateMachine {
     SAVES_NOT_WHAT_IT_RESTORED,
     SAYS_ANOTHER_TERM,
     SAYS_ANOTHER_TIME,
-    REFUSES_ITS_OWN_STATE,
+    REJECTS_ITS_OWN_STATE,
     DISCARDS_FOR_NOW,
     VIEW_IS_ALIVE,
     VIEW_LOCKS,
@@ -127,7 +127,7 @@ final class ToyMachine implements StateMachine {
 
   @Override
   public boolean belongsTo(MetaStore.Identity node, long incarnation) {
-    return survived == 0 || mistake != Mistake.REFUSES_ITS_OWN_STATE;
+    return survived == 0 || mistake != Mistake.REJECTS_ITS_OWN_STATE;
   }
 
   @Override
@@ -167,7 +167,7 @@ final class ToyMachine implements StateMachine {
       applied = batch.index(i);
       term = batch.term(i);
       time = batch.time(i);
-      if (!batch.isCommand(i) && mistake == Mistake.ANSWERS_WHAT_IS_NO_COMMAND) {
+      if (!batch.isCommand(i) && mistake == Mistake.RETURNS_A_RESULT_FOR_A_NON_COMMAND) {
         batch.complete(i, count);
       }
       if (batch.isCommand(i) || mistake == Mistake.DECODES_WHAT_IS_NO_COMMAND) {
@@ -175,7 +175,7 @@ final class ToyMachine implements StateMachine {
         long sum = next.sums.merge(command.getInt(), command.getLong(), Long::sum);
         count++;
         batch.complete(
-            i, mistake == Mistake.ANSWERS_DEPEND_ON_THE_BATCH ? sum + batch.size() : sum);
+            i, mistake == Mistake.RESULTS_DEPEND_ON_THE_BATCH ? sum + batch.size() : sum);
         if (mistake == Mistake.CHANGES_THE_COMMAND) {
           batch.command(i)[0]++;
         }

@@ -160,14 +160,14 @@ final class ToySnapshots implements SnapshotStore {
 
   @Override
   public Receiving receive(Snapshot wanted) {
-    if (wanted.bytes() > CAPACITY_BYTES && !wrong(Mistake.PROMISES_ROOM)) {
+    if (wanted.bytes() > CAPACITY_BYTES && !wrong(Mistake.PROMISES_FREE_SPACE)) {
       throw new StorageException.DiskFull(ToyDisk.PATH, wanted.bytes(), new IOException("full"));
     }
     ToyDisk.Arriving before = partial;
     boolean resumes =
         (before != null && before.wanted().equals(wanted)) || wrong(Mistake.MIXES_TRANSFERS);
     ByteArrayOutputStream got = new ByteArrayOutputStream();
-    if (before != null && resumes && !wrong(Mistake.BEGINS_TRANSFERS_ANEW)) {
+    if (before != null && resumes && !wrong(Mistake.RESTARTS_TRANSFERS)) {
       got.writeBytes(before.bytes());
     }
     partial = null;

@@ -32,8 +32,8 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     READS_FOR_ITS_OWN_THREAD,
     FORGETS_VOTES,
     TAKES_WHOEVER_OPENS,
-    DRAWS_INCARNATIONS_ANEW,
-    FORGETS_FOUNDERS,
+    REGENERATES_INCARNATIONS,
+    FORGETS_INITIAL_MEMBERS,
     GIVES_IDENTITIES_TWICE,
     SERVES_ANYBODY,
     TAKES_NO_LOCK,
@@ -45,16 +45,16 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     OPENS_ANYTHING,
     LOSES_WHAT_ARRIVED,
     LISTS_WHAT_ARRIVES,
-    BEGINS_TRANSFERS_ANEW,
+    RESTARTS_TRANSFERS,
     MIXES_TRANSFERS,
     BELIEVES_TRANSFERS,
-    PROMISES_ROOM,
+    PROMISES_FREE_SPACE,
     BUFFERS_APPENDS,
     NAMES_SNAPSHOTS_AT_ONCE,
     SYNCS_NOTHING,
     FORGETS_TO_SYNC_THE_IDENTITY,
     FORGETS_TO_SYNC_SNAPSHOTS,
-    SERVES_DAMAGE,
+    SERVES_CORRUPT_DATA,
     TRIES_WRITES_AGAIN,
     TRIES_SYNCS_AGAIN
   }
@@ -77,7 +77,7 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     if (disk.inUse && mistake != Mistake.TAKES_NO_LOCK) {
       throw new StorageException.Locked(ToyDisk.PATH);
     }
-    if (disk.corruptRecord >= 0 && mistake != Mistake.SERVES_DAMAGE) {
+    if (disk.corruptRecord >= 0 && mistake != Mistake.SERVES_CORRUPT_DATA) {
       throw new StorageException.Corrupt(ToyDisk.PATH, disk.corruptRecord, "injected");
     }
     snapshots = new ToySnapshots(this);
@@ -101,10 +101,11 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     switch (record) {
       case ToyDisk.Established(Identity id, long number) -> {
         identity = Optional.of(id);
-        incarnation = mistake == Mistake.DRAWS_INCARNATIONS_ANEW ? number + 1 : number;
+        incarnation = mistake == Mistake.REGENERATES_INCARNATIONS ? number + 1 : number;
       }
       case ToyDisk.Founded(Membership members) ->
-          initialMembers = mistake == Mistake.FORGETS_FOUNDERS ? Optional.empty() : Optional.of(members);
+          initialMembers =
+              mistake == Mistake.FORGETS_INITIAL_MEMBERS ? Optional.empty() : Optional.of(members);
       case ToyDisk.Changed(Persist change) -> {
         boolean ignored = mistake == Mistake.FORGETS_RESETS && change.reset().isPresent();
         if (!corrupt && !ignored) {

@@ -103,7 +103,7 @@ class LinearizabilityCheckerTest {
 
   @Test
   @Tag("slow")
-  void oneWrongAnswerAmongManyIsFoundAndExplained() {
+  void oneWrongResponseAmongManyIsFoundAndExplained() {
     RandomHistory shape = new RandomHistory(16, 20_000, 8, 0, 0.005, false);
     List<Operation> history = shape.make(new Random(SEED));
     Operation lie = Lies.staleRead(history);

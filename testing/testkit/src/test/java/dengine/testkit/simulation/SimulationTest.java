@@ -128,7 +128,7 @@ class SimulationTest {
   }
 
   @Test
-  void agendaRefusesASecondThread() throws InterruptedException {
+  void schedulerRejectsASecondThread() throws InterruptedException {
     EventScheduler scheduler = new EventScheduler();
     Throwable[] thrown = new Throwable[1];
     Thread stranger =

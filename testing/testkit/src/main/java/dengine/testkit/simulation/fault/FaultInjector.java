@@ -7,7 +7,7 @@ import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.FaultKind;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.util.Arrays;
 import java.util.List;
@@ -219,10 +219,10 @@ public final class FaultInjector {
 
   /// Injected bugs that appear when a node restarts on a different disk.
   private void exchangeDisk(SimulatedMachine machine, RandomGenerator random) {
-    PlantedBug bug = cluster.plan().bug();
-    if (bug == PlantedBug.DISK_FROM_THE_PAST) {
+    InjectedBug bug = cluster.plan().bug();
+    if (bug == InjectedBug.DISK_FROM_THE_PAST) {
       machine.disk().swap(random.nextInt(3) == 0);
-    } else if (bug == PlantedBug.DISK_WIPED && random.nextInt(3) == 0) {
+    } else if (bug == InjectedBug.DISK_WIPED && random.nextInt(3) == 0) {
       machine.disk().wipeButForIdentity();
     }
   }

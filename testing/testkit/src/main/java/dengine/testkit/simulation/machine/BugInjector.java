@@ -10,7 +10,7 @@ import dengine.storage.Disk;
 import dengine.testkit.simulation.disk.EarlyManifestDisk;
 import dengine.testkit.simulation.disk.NonSyncingDisk;
 import dengine.testkit.simulation.disk.PartDeletingDisk;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Injects a [PlantedBug] into one process by intercepting its messages and wrapping its log. Does
+/// Injects a [InjectedBug] into one process by intercepting its messages and wrapping its log. Does
 /// nothing if the run has no bug.
 public final class BugInjector {
 
@@ -27,7 +27,7 @@ public final class BugInjector {
 
   private static final long BLOCKED_AFTER_NANOS = 3_000_000_000L;
 
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final NodeProcess process;
   private final BuggyMembership members;
 
@@ -42,7 +42,7 @@ public final class BugInjector {
   private long matchedIn;
   private Optional<Condition> toldLast = Optional.empty();
 
-  BugInjector(PlantedBug bug, NodeProcess process) {
+  BugInjector(InjectedBug bug, NodeProcess process) {
     this.bug = bug;
     this.process = process;
     this.members = new BuggyMembership(bug, process, this);
@@ -53,12 +53,12 @@ public final class BugInjector {
     return last;
   }
 
-  PlantedBug bug() {
+  InjectedBug bug() {
     return bug;
   }
 
   StorageEngine around(StorageEngine honest) {
-    if (bug == PlantedBug.NONE) {
+    if (bug == InjectedBug.NONE) {
       return honest;
     }
     BuggyLog around = new BuggyLog(this, honest);
@@ -73,7 +73,7 @@ public final class BugInjector {
 
   /// What the node shows of itself instead.
   Condition shown(Condition honest) {
-    if (bug != PlantedBug.LEADERSHIP_IS_ANNOUNCED_EARLY || honest.isEnding() || !leads()) {
+    if (bug != InjectedBug.LEADERSHIP_IS_ANNOUNCED_EARLY || honest.isEnding() || !leads()) {
       return honest;
     }
     return new Condition(
@@ -90,7 +90,7 @@ public final class BugInjector {
   /// What followers of the node's lifecycle receive instead.
   List<Condition> told(Condition honest) {
     List<Condition> instead = new ArrayList<>(List.of(honest));
-    if (bug == PlantedBug.STATE_IS_TOLD_AFTER_A_NEWER_ONE) {
+    if (bug == InjectedBug.STATE_IS_TOLD_AFTER_A_NEWER_ONE) {
       toldLast.ifPresent(instead::add);
       toldLast = Optional.of(honest);
     }
@@ -126,7 +126,7 @@ public final class BugInjector {
 
   /// As if all peers shared a send buffer, which a silent one fills up.
   private boolean isBlocked(int to, Message message) {
-    if (bug == PlantedBug.SILENT_PEER_BLOCKS_REPLICATION && message instanceof Message.Heartbeat) {
+    if (bug == InjectedBug.SILENT_PEER_BLOCKS_REPLICATION && message instanceof Message.Heartbeat) {
       silentSince.putIfAbsent(to, process.nanoTime());
     }
     return message instanceof Message.Replicate
@@ -138,10 +138,10 @@ public final class BugInjector {
   private Message said(Message message) {
     return switch (message) {
       case Message.Vote(long t, boolean unusedGranted, boolean pre)
-          when bug == PlantedBug.VOTES_TWICE && !pre ->
+          when bug == InjectedBug.VOTES_TWICE && !pre ->
           new Message.Vote(t, true, false);
       case Message.Vote(long t, boolean granted, boolean pre)
-          when bug == PlantedBug.VOTERS_BREAK_THEIR_PROMISE && pre && !granted ->
+          when bug == InjectedBug.VOTERS_BREAK_THEIR_PROMISE && pre && !granted ->
           new Message.Vote(t + 1, true, true);
       case Message.Replicate m when commits() ->
           new Message.Replicate(
@@ -155,20 +155,20 @@ public final class BugInjector {
           new Message.Heartbeat(
               m.term(), m.session(), Math.max(m.commit(), counted()), m.round(), m.sentAt());
       case Message.Recognize(long t, long incarnation, boolean unusedMember)
-          when bug == PlantedBug.EVERY_DISK_IS_RECOGNISED ->
+          when bug == InjectedBug.EVERY_DISK_IS_RECOGNISED ->
           new Message.Recognize(t, incarnation, true);
       default -> message;
     };
   }
 
   private boolean commits() {
-    return bug == PlantedBug.COMMITS_WITHOUT_A_QUORUM
-        || bug == PlantedBug.COMMITS_EARLIER_TERMS_BY_COUNTING;
+    return bug == InjectedBug.COMMITS_WITHOUT_A_QUORUM
+        || bug == InjectedBug.COMMITS_EARLIER_TERMS_BY_COUNTING;
   }
 
   /// Up to where the leader would commit if it only counted.
   private long counted() {
-    if (bug == PlantedBug.COMMITS_WITHOUT_A_QUORUM) {
+    if (bug == InjectedBug.COMMITS_WITHOUT_A_QUORUM) {
       return last.index();
     }
     if (matchedIn != term()) {
@@ -197,7 +197,7 @@ public final class BugInjector {
   private List<Message> heard(int from, Message message) {
     return switch (message) {
       case Message.HeartbeatAck ack -> heartbeatResponse(ack);
-      case Message.Heartbeat beat when bug == PlantedBug.COMMITS_ITS_UNPROVEN_TAIL -> tail(beat);
+      case Message.Heartbeat beat when bug == InjectedBug.COMMITS_ITS_UNPROVEN_TAIL -> tail(beat);
       case Message.AskVote(long t, Position at, boolean pre, boolean transfer) ->
           switch (bug) {
             case VOTES_FOR_A_SHORTER_LOG -> {
@@ -208,7 +208,7 @@ public final class BugInjector {
             default -> List.of(message);
           };
       case Message.Vote(long t, boolean granted, boolean unusedPre)
-          when bug == PlantedBug.PRE_VOTES_COUNT_AS_VOTES && granted ->
+          when bug == InjectedBug.PRE_VOTES_COUNT_AS_VOTES && granted ->
           List.of(message, new Message.Vote(t, true, false));
       case Message.Replicate m -> List.of(replicate(m));
       case Message.Replicated m -> List.of(replicated(from, m));

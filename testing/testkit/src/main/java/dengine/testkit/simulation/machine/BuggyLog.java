@@ -10,7 +10,7 @@ import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.RecoveredLog;
 import dengine.testkit.simulation.disk.ForwardingStorage;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +21,7 @@ final class BuggyLog extends ForwardingStorage {
   private static final int CUT = 2;
 
   private final BugInjector bugInjector;
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final Recovered recovered;
   private List<Effect.Persist> held = List.of();
   private boolean truncated;
@@ -93,7 +93,7 @@ final class BuggyLog extends ForwardingStorage {
   @Override
   public void append(List<Effect.Persist> changes) {
     List<Effect.Persist> wanted = changes.stream().map(this::forgetful).toList();
-    if (bug == PlantedBug.LOG_SYNCS_ONE_WRITE_LATE) {
+    if (bug == InjectedBug.LOG_SYNCS_ONE_WRITE_LATE) {
       List<Effect.Persist> late = held;
       held = wanted;
       wanted = late;
@@ -117,9 +117,9 @@ final class BuggyLog extends ForwardingStorage {
 
   private Effect.Persist forgetful(Effect.Persist change) {
     Optional<HardState> hard = change.hardState();
-    if (bug == PlantedBug.VOTE_NOT_WRITTEN) {
+    if (bug == InjectedBug.VOTE_NOT_WRITTEN) {
       hard = hard.map(state -> new HardState(state.term(), 0));
-    } else if (bug == PlantedBug.TERM_NOT_WRITTEN && change.entries().isEmpty()) {
+    } else if (bug == InjectedBug.TERM_NOT_WRITTEN && change.entries().isEmpty()) {
       hard = Optional.empty();
     }
     return new Effect.Persist(
@@ -129,9 +129,9 @@ final class BuggyLog extends ForwardingStorage {
   @Override
   public void force() {
     boolean skipped =
-        bug == PlantedBug.LOG_NEVER_SYNCS
-            || (bug == PlantedBug.LEADER_NEVER_SYNCS && bugInjector.leads())
-            || (bug == PlantedBug.TRUNCATION_NOT_SYNCED && truncated);
+        bug == InjectedBug.LOG_NEVER_SYNCS
+            || (bug == InjectedBug.LEADER_NEVER_SYNCS && bugInjector.leads())
+            || (bug == InjectedBug.TRUNCATION_NOT_SYNCED && truncated);
     truncated = false;
     if (skipped) {
       return;
@@ -139,7 +139,7 @@ final class BuggyLog extends ForwardingStorage {
     try {
       inner.force();
     } catch (StorageException failed) {
-      if (bug != PlantedBug.FAILED_SYNC_IS_TRIED_AGAIN) {
+      if (bug != InjectedBug.FAILED_SYNC_IS_TRIED_AGAIN) {
         throw failed;
       }
     }
@@ -152,7 +152,7 @@ final class BuggyLog extends ForwardingStorage {
 
   @Override
   public void compact(Position upTo) {
-    if (bug == PlantedBug.COMPACTS_BEYOND_THE_SNAPSHOT) {
+    if (bug == InjectedBug.COMPACTS_BEYOND_THE_SNAPSHOT) {
       at(lastIndex).ifPresent(inner::compact);
     }
     inner.compact(upTo);
@@ -164,7 +164,7 @@ final class BuggyLog extends ForwardingStorage {
   @Override
   public List<Entry> read(long from, long upTo, long maxBytes) {
     List<Entry> entries = inner.read(from, upTo, maxBytes);
-    if (bug != PlantedBug.READS_BACK_WRONG_BYTES) {
+    if (bug != InjectedBug.READS_BACK_WRONG_BYTES) {
       return entries;
     }
     List<Entry> wrong = new ArrayList<>();

@@ -4,7 +4,7 @@ import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Position;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,7 +16,7 @@ import java.util.Set;
 /// Injects membership and snapshot transfer bugs by suppressing and fabricating messages.
 final class BuggyMembership {
 
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final NodeProcess process;
   private final BugInjector bugInjector;
 
@@ -25,7 +25,7 @@ final class BuggyMembership {
 
   private final Set<Integer> offered = new HashSet<>();
 
-  BuggyMembership(PlantedBug bug, NodeProcess process, BugInjector bugInjector) {
+  BuggyMembership(InjectedBug bug, NodeProcess process, BugInjector bugInjector) {
     this.bug = bug;
     this.process = process;
     this.bugInjector = bugInjector;

@@ -4,7 +4,7 @@ import dengine.engine.spi.SnapshotStore;
 import dengine.raft.Membership;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.io.OutputStream;
 import java.util.HashMap;
 import java.util.List;
@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 /// Wraps a correct snapshot store to inject a bug.
 final class BuggySnapshots implements SnapshotStore {
 
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final SnapshotStore inner;
   private final Membership initialMembers;
   private final Map<String, StalePartsWriter.Added> added = new HashMap<>();
   private @Nullable Position opened;
   private int transfers;
 
-  BuggySnapshots(PlantedBug bug, SnapshotStore inner, Membership initialMembers) {
+  BuggySnapshots(InjectedBug bug, SnapshotStore inner, Membership initialMembers) {
     this.bug = bug;
     this.inner = inner;
     this.initialMembers = initialMembers;
@@ -43,7 +43,7 @@ final class BuggySnapshots implements SnapshotStore {
   public Optional<WritingParts> createParts(
       SnapshotPoint point, UnaryOperator<OutputStream> throttle) {
     Optional<WritingParts> writing = inner.createParts(recorded(point), throttle);
-    return bug == PlantedBug.STALE_PART_IS_REUSED
+    return bug == InjectedBug.STALE_PART_IS_REUSED
         ? writing.map(it -> new StalePartsWriter(it, added, transfers))
         : writing;
   }
@@ -55,7 +55,8 @@ final class BuggySnapshots implements SnapshotStore {
 
   private SnapshotPoint recorded(SnapshotPoint point) {
     boolean stale =
-        bug == PlantedBug.SNAPSHOT_HAS_THE_FOUNDERS_ONLY && !initialMembers.equals(Membership.NONE);
+        bug == InjectedBug.SNAPSHOT_HAS_THE_FOUNDERS_ONLY
+            && !initialMembers.equals(Membership.NONE);
     return stale
         ? new SnapshotPoint(point.position(), point.time(), initialMembers, point.membershipIndex())
         : point;
@@ -63,11 +64,11 @@ final class BuggySnapshots implements SnapshotStore {
 
   @Override
   public Reading open(Position position) {
-    if (bug == PlantedBug.INSTALLS_AN_OLDER_SNAPSHOT) {
+    if (bug == InjectedBug.INSTALLS_AN_OLDER_SNAPSHOT) {
       return inner.open(inner.list().getFirst().point().position());
     }
     Position first = opened;
-    if (bug == PlantedBug.INSTALLS_THE_FIRST_SNAPSHOT_AGAIN
+    if (bug == InjectedBug.INSTALLS_THE_FIRST_SNAPSHOT_AGAIN
         && first != null
         && inner.list().stream().anyMatch(it -> it.point().position().equals(first))) {
       return inner.open(first);

@@ -4,7 +4,7 @@ import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.Watching;
 import dengine.raft.Position;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -28,9 +28,9 @@ final class LifecycleChecker {
 
   /// The node has started.
   void begin(Node node) {
-    PlantedBug bug = process.bugInjector().bug();
+    InjectedBug bug = process.bugInjector().bug();
     boolean followed = !bug.isMistake() && machine.plan().seed() % FOLLOWED_ONE_RUN_IN == 0;
-    if (followed || bug == PlantedBug.STATE_IS_TOLD_AFTER_A_NEWER_ONE) {
+    if (followed || bug == InjectedBug.STATE_IS_TOLD_AFTER_A_NEWER_ONE) {
       Watching unused =
           node.watchCondition(now -> process.bugInjector().told(now).forEach(this::told));
     }

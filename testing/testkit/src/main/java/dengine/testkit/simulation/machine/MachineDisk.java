@@ -9,7 +9,7 @@ import dengine.storage.FileStorageEngine;
 import dengine.storage.NewDirectory;
 import dengine.storage.StorageOptions;
 import dengine.testkit.simulation.Violation;
-import dengine.testkit.simulation.disk.DiskDamage;
+import dengine.testkit.simulation.disk.DiskCorruption;
 import dengine.testkit.simulation.disk.ExpectedLog;
 import dengine.testkit.simulation.disk.StoredParts;
 import dengine.testkit.simulation.scenario.FaultKind;
@@ -36,7 +36,7 @@ public final class MachineDisk {
   private final Path directory;
   private SimulatedDisk disk = new SimulatedDisk();
   private @Nullable SimulatedDisk older;
-  private @Nullable DiskDamage corruption;
+  private @Nullable DiskCorruption corruption;
   private SimulatedDisk.Faults faults = SimulatedDisk.Faults.NONE;
 
   /// The time until which there is no free space for snapshots.
@@ -349,14 +349,14 @@ public final class MachineDisk {
   /// Corrupts durable bytes of the log while no process uses it.
   public void corruptLog() {
     if (!machine.isUp() && corruption == null) {
-      DiskDamage.ofLog(disk, random).ifPresent(done -> corruption = done);
+      DiskCorruption.ofLog(disk, random).ifPresent(done -> corruption = done);
     }
   }
 
   /// Corrupts a snapshot, whether or not a process uses it.
   public void rot() {
     if (corruption == null) {
-      DiskDamage.ofSnapshot(disk, random)
+      DiskCorruption.ofSnapshot(disk, random)
           .ifPresent(
               done -> {
                 corruption = done;

@@ -73,7 +73,10 @@ public final class MembershipChecker {
       applied.put(0L, initialMembers);
     }
     checker.check(
-        known == null || isForsaken(known) || isSame(known, initialMembers) || isForsaken(initialMembers),
+        known == null
+            || isForsaken(known)
+            || isSame(known, initialMembers)
+            || isForsaken(initialMembers),
         node,
         "a cluster was bootstrapped with " + known + ", and another with " + initialMembers);
     bootstrapDisks.add(disk(initialMembers, node.id()));

@@ -7,7 +7,7 @@ import dengine.engine.spi.Execution;
 import dengine.engine.spi.Transport;
 import dengine.raft.Message;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import io.grpc.BindableService;
 import io.grpc.ServerMethodDefinition;
@@ -255,7 +255,7 @@ public final class NodeProcess implements Clock, Execution {
 
   @Override
   public long wallMillis() {
-    return machine.plan().bug() == PlantedBug.LEASE_TRUSTS_A_STOPPED_CLOCK
+    return machine.plan().bug() == InjectedBug.LEASE_TRUSTS_A_STOPPED_CLOCK
         ? nanoTime() / RunParameters.MILLI
         : machine.wallMillis();
   }

@@ -220,7 +220,8 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
 
   private void begin(NodeProcess fresh) {
     ExpectedLog log = disk.open(fresh);
-    log.whenBootstrapped(initialMembers -> cluster.checker().memberships().bootstrapped(this, initialMembers));
+    log.whenBootstrapped(
+        initialMembers -> cluster.checker().memberships().bootstrapped(this, initialMembers));
     log.snapshots().whenFinished(it -> cluster.checker().hasSnapshot(this, it));
     log.snapshots().whenBegun(received -> cluster.checker().receives(this, received));
     log.snapshots().whenMarked(cluster.coverage()::hit);

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /// @param without the kinds of trouble that are left out
 public record RunPlan(
     long seed,
-    PlantedBug bug,
+    InjectedBug bug,
     boolean looksAtDisks,
     OptionalInt nodes,
     OptionalInt clients,
@@ -37,7 +37,7 @@ public record RunPlan(
   public static RunPlan of(long seed) {
     return new RunPlan(
         seed,
-        PlantedBug.NONE,
+        InjectedBug.NONE,
         true,
         OptionalInt.empty(),
         OptionalInt.empty(),
@@ -49,7 +49,7 @@ public record RunPlan(
     return new RunPlan(other, bug, looksAtDisks, nodes, clients, horizon, without);
   }
 
-  public RunPlan with(PlantedBug injected) {
+  public RunPlan with(InjectedBug injected) {
     return new RunPlan(seed, injected, looksAtDisks, nodes, clients, horizon, without);
   }
 
@@ -81,7 +81,7 @@ public record RunPlan(
 
   /// A quarter of the runs has priorities, which makes leaders hand over in the midst of faults.
   public boolean hasPriorities() {
-    return (bug == PlantedBug.NONE || bug == PlantedBug.SILENT_PEER_BLOCKS_REPLICATION)
+    return (bug == InjectedBug.NONE || bug == InjectedBug.SILENT_PEER_BLOCKS_REPLICATION)
         && new SplittableRandom(~seed * 67).nextInt(4) == 0;
   }
 
@@ -129,7 +129,7 @@ public record RunPlan(
       case "--nodes" -> nodes(Integer.parseInt(value));
       case "--clients" -> clients(Integer.parseInt(value));
       case "--horizon" -> horizon(Integer.parseInt(value));
-      case "--bug" -> with(PlantedBug.valueOf(value.toUpperCase(Locale.ROOT)));
+      case "--bug" -> with(InjectedBug.valueOf(value.toUpperCase(Locale.ROOT)));
       case "--without" -> {
         RunPlan less = this;
         for (String name : value.split(",", -1)) {
@@ -144,7 +144,7 @@ public record RunPlan(
   /// The flags that make this plan.
   public String flags() {
     StringBuilder flags = new StringBuilder("--from " + seed);
-    if (bug != PlantedBug.NONE) {
+    if (bug != InjectedBug.NONE) {
       flags.append(" --bug ").append(bug.name().toLowerCase(Locale.ROOT));
     }
     if (!looksAtDisks) {

@@ -2,7 +2,7 @@ package dengine.testkit.simulation.workload;
 
 import dengine.api.Bytes;
 import dengine.kv.watch.ChangeRecorder;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import org.jspecify.annotations.Nullable;
 
 /// Injects bugs by reporting incorrect changes to watches.
@@ -10,11 +10,11 @@ final class BuggyChangeRecorder implements ChangeRecorder {
 
   private static final int SOME = 17;
 
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final ChangeRecorder honest;
   private long lastWritten;
 
-  BuggyChangeRecorder(PlantedBug bug, ChangeRecorder honest) {
+  BuggyChangeRecorder(InjectedBug bug, ChangeRecorder honest) {
     this.bug = bug;
     this.honest = honest;
   }
@@ -39,18 +39,18 @@ final class BuggyChangeRecorder implements ChangeRecorder {
       int valueAt,
       int valueLength,
       @Nullable Bytes previous) {
-    if (revision == lastWritten && bug == PlantedBug.WATCH_TELLS_HALF_A_TRANSACTION) {
+    if (revision == lastWritten && bug == InjectedBug.WATCH_TELLS_HALF_A_TRANSACTION) {
       return;
     }
     lastWritten = revision;
     boolean chosen = revision % SOME == 0;
-    if (chosen && bug == PlantedBug.WATCH_MISSES_A_CHANGE) {
+    if (chosen && bug == InjectedBug.WATCH_MISSES_A_CHANGE) {
       return;
     }
-    boolean forgets = bug == PlantedBug.WATCH_FORGETS_PREVIOUS_VALUES;
+    boolean forgets = bug == InjectedBug.WATCH_FORGETS_PREVIOUS_VALUES;
     Bytes before = forgets && chosen ? null : previous;
     honest.put(revision, key, keyAt, keyLength, value, valueAt, valueLength, before);
-    if (chosen && bug == PlantedBug.WATCH_TELLS_TWICE) {
+    if (chosen && bug == InjectedBug.WATCH_TELLS_TWICE) {
       honest.put(revision, key, keyAt, keyLength, value, valueAt, valueLength, before);
     }
   }
@@ -63,18 +63,18 @@ final class BuggyChangeRecorder implements ChangeRecorder {
       int keyLength,
       @Nullable Bytes previous,
       boolean expired) {
-    boolean lies = bug == PlantedBug.WATCH_KNOWS_NO_EXPIRY;
+    boolean lies = bug == InjectedBug.WATCH_KNOWS_NO_EXPIRY;
     honest.delete(revision, key, keyAt, keyLength, previous, expired && !lies);
   }
 
   @Override
   public void published(long revision) {
-    honest.published(bug == PlantedBug.WATCH_PROGRESS_IS_AHEAD ? revision + 1 : revision);
+    honest.published(bug == InjectedBug.WATCH_PROGRESS_IS_AHEAD ? revision + 1 : revision);
   }
 
   @Override
   public void replaced(long revision) {
-    if (bug == PlantedBug.WATCH_OVERLOOKS_A_SNAPSHOT) {
+    if (bug == InjectedBug.WATCH_OVERLOOKS_A_SNAPSHOT) {
       honest.published(revision);
     } else {
       honest.replaced(revision);

@@ -36,7 +36,7 @@ import dengine.testkit.simulation.machine.ForwardingBatch;
 import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.scenario.Coverage;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -62,7 +62,7 @@ final class BuggyStore implements KeyValueStore {
   private static final int TIME_AT = 16;
 
   private final KvStore honest;
-  private final PlantedBug bug;
+  private final InjectedBug bug;
   private final Coverage coverage;
   private final NodeProcess process;
   private final ExpectedChanges ledger;
@@ -95,7 +95,7 @@ final class BuggyStore implements KeyValueStore {
 
   private static ExpiryBudget budget(SimulatedCluster cluster) {
     ExpiryBudget correct = cluster.parameters().expiryBudget();
-    return cluster.plan().bug() == PlantedBug.EXPIRY_BUDGETS_DIFFER
+    return cluster.plan().bug() == InjectedBug.EXPIRY_BUDGETS_DIFFER
         ? new ExpiryBudget(1 + cluster.random().nextInt(2), correct.perMilli(), correct.most())
         : correct;
   }
@@ -140,7 +140,7 @@ final class BuggyStore implements KeyValueStore {
     if (honest.nextDeadline() <= latest) {
       coverage.hit("more keys due than go with one entry");
     }
-    if (bug == PlantedBug.FOLLOWERS_TRIM_THEIR_HISTORY && !process.bugInjector().leads()) {
+    if (bug == InjectedBug.FOLLOWERS_TRIM_THEIR_HISTORY && !process.bugInjector().leads()) {
       history().current().dropThrough(revision() - 10);
     }
     ledger.history().reached(process.machine(), honest);
@@ -154,7 +154,7 @@ final class BuggyStore implements KeyValueStore {
   public long nextDeadline() {
     long next = honest.nextDeadline();
     // As far away as the store believes it to be.
-    return bug == PlantedBug.NOBODY_LETS_TIME_PASS || next == Long.MAX_VALUE
+    return bug == InjectedBug.NOBODY_LETS_TIME_PASS || next == Long.MAX_VALUE
         ? Long.MAX_VALUE
         : next - latest + told;
   }
@@ -248,10 +248,11 @@ final class BuggyStore implements KeyValueStore {
         .scan(
             correct.header().start(),
             change -> {
-              if (bug == PlantedBug.HISTORY_HAS_WRONG_VALUES && change.replaced().valueLength > 0) {
+              if (bug == InjectedBug.HISTORY_HAS_WRONG_VALUES
+                  && change.replaced().valueLength > 0) {
                 change.bytes()[change.replaced().valueAt] ^= 1;
               }
-              if (bug == PlantedBug.HISTORY_HAS_WRONG_VALUES
+              if (bug == InjectedBug.HISTORY_HAS_WRONG_VALUES
                   || change.kind() != LoggedChange.Kind.DELETE) {
                 wrong.load(change, Long.MAX_VALUE);
               }
@@ -312,7 +313,7 @@ final class BuggyStore implements KeyValueStore {
   @Override
   public long growth(byte[] command) {
     boolean ignored =
-        bug == PlantedBug.QUOTA_IGNORES_TOUCH
+        bug == InjectedBug.QUOTA_IGNORES_TOUCH
             && TransactionCommand.is(command)
             && TransactionCommand.decode(command).transaction().operations().stream()
                 .allMatch(Operation.Touch.class::isInstance);
@@ -341,7 +342,7 @@ final class BuggyStore implements KeyValueStore {
 
   @Override
   public Optional<LeaseTable.Stored> leaseTimes(long id) {
-    return bug == PlantedBug.RENEWAL_IS_DEFERRED_TOO_LONG
+    return bug == InjectedBug.RENEWAL_IS_DEFERRED_TOO_LONG
         ? honest.leaseTimes(id).map(it -> new LeaseTable.Stored(id, it.ttl(), Long.MAX_VALUE))
         : honest.leaseTimes(id);
   }
@@ -444,31 +445,31 @@ final class BuggyStore implements KeyValueStore {
 
     @Override
     public long term(int i) {
-      return bug == PlantedBug.LEASES_END_WITH_THEIR_LEADER ? ONE_TERM : super.term(i);
+      return bug == InjectedBug.LEASES_END_WITH_THEIR_LEADER ? ONE_TERM : super.term(i);
     }
 
     @Override
     public byte[] command(int i) {
       byte[] command = super.command(i);
-      if (bug == PlantedBug.NUMBERS_ARE_IGNORED) {
+      if (bug == InjectedBug.NUMBERS_ARE_IGNORED) {
         return LogCommand.parse(command).body();
       }
-      if (bug == PlantedBug.COMPACTION_IS_IGNORED && CompactCommand.is(command)) {
+      if (bug == InjectedBug.COMPACTION_IS_IGNORED && CompactCommand.is(command)) {
         return new CompactCommand(0).encode();
       }
-      if (bug == PlantedBug.AUTOMATIC_COMPACTION_IS_IGNORED
+      if (bug == InjectedBug.AUTOMATIC_COMPACTION_IS_IGNORED
           && CompactCommand.isAutomatic(command)) {
         return new CompactCommand(0).encode();
       }
-      if (bug == PlantedBug.COMPACTION_IS_TOO_EAGER && CompactCommand.isAutomatic(command)) {
+      if (bug == InjectedBug.COMPACTION_IS_TOO_EAGER && CompactCommand.isAutomatic(command)) {
         return CompactCommand.automatic(CompactCommand.decode(command).revision() + 1);
       }
-      if (bug == PlantedBug.LOCK_IS_GIVEN_TWICE && TransactionCommand.is(command)) {
+      if (bug == InjectedBug.LOCK_IS_GIVEN_TWICE && TransactionCommand.is(command)) {
         var writes = TransactionCommand.decode(command).transaction().operations();
         return new TransactionCommand(new Transaction(List.of(), writes, List.of())).encode();
       }
       LogCommand parsed = LogCommand.parse(command);
-      if (bug == PlantedBug.LEASES_LEAVE_SOME_KEYS
+      if (bug == InjectedBug.LEASES_LEAVE_SOME_KEYS
           && parsed.writeId() == null
           && parsed.action() instanceof Action.WriteKey
           && Command.decode(command) instanceof Command.Put put
@@ -476,8 +477,8 @@ final class BuggyStore implements KeyValueStore {
           && index(i) % 2 == 0) {
         return new Command.Put(put.key(), put.value()).encode();
       }
-      if ((bug == PlantedBug.LEASE_RENEWALS_ARE_FORGOTTEN
-              || (bug == PlantedBug.LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE && !leads))
+      if ((bug == InjectedBug.LEASE_RENEWALS_ARE_FORGOTTEN
+              || (bug == InjectedBug.LEASES_ARE_RENEWED_BY_THE_LEADER_ALONE && !leads))
           && parsed.action() instanceof Action.Lease(LeaseRequest.Renew renewal)) {
         return CommandEncoder.PLAIN.lease(new LeaseRequest.Inspect(renewal.ids().getFirst()));
       }

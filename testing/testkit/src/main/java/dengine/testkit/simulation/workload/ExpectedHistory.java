@@ -9,7 +9,7 @@ import dengine.kv.KeyValueStore;
 import dengine.kv.VersionHistory;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,8 +85,8 @@ final class ExpectedHistory {
     states.computeIfAbsent(revision, unused -> store.query(RangeQuery.of(KEYS)).entries());
     states.headMap(compactedAt(revision).read - KEPT_BELOW_FLOOR).clear();
     // The other injected bugs must be found by what clients see.
-    PlantedBug bug = cluster.plan().bug();
-    if (bug == PlantedBug.NONE || bug == PlantedBug.FOLLOWERS_TRIM_THEIR_HISTORY) {
+    InjectedBug bug = cluster.plan().bug();
+    if (bug == InjectedBug.NONE || bug == InjectedBug.FOLLOWERS_TRIM_THEIR_HISTORY) {
       VersionHistory history = store.history();
       Oldest expected = retainedAt(revision);
       Oldest actual = new Oldest(history.floor(), history.oldestChanges()).max(retainedAt(0));

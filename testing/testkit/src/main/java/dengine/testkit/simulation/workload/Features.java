@@ -1,18 +1,18 @@
 package dengine.testkit.simulation.workload;
 
-import static dengine.testkit.simulation.scenario.PlantedBug.COMPACTION_IS_IGNORED;
-import static dengine.testkit.simulation.scenario.PlantedBug.DIFFERENT_BACKUPS_ARE_ACCEPTED;
-import static dengine.testkit.simulation.scenario.PlantedBug.ENTRY_TOO_LARGE_TO_REPLICATE;
-import static dengine.testkit.simulation.scenario.PlantedBug.KEEP_LEAVES_ITS_LEASE;
-import static dengine.testkit.simulation.scenario.PlantedBug.QUOTA_IGNORES_FOLLOWERS;
-import static dengine.testkit.simulation.scenario.PlantedBug.QUOTA_IGNORES_TOUCH;
-import static dengine.testkit.simulation.scenario.PlantedBug.READY_WHILE_BEHIND;
-import static dengine.testkit.simulation.scenario.PlantedBug.RESTORED_MEMBERS_NEVER_RESUME;
-import static dengine.testkit.simulation.scenario.PlantedBug.RESTORE_REUSES_REVISIONS;
-import static dengine.testkit.simulation.scenario.PlantedBug.ROLE_CHANGE_FROM_A_STALE_READ;
+import static dengine.testkit.simulation.scenario.InjectedBug.COMPACTION_IS_IGNORED;
+import static dengine.testkit.simulation.scenario.InjectedBug.DIFFERENT_BACKUPS_ARE_ACCEPTED;
+import static dengine.testkit.simulation.scenario.InjectedBug.ENTRY_TOO_LARGE_TO_REPLICATE;
+import static dengine.testkit.simulation.scenario.InjectedBug.KEEP_LEAVES_ITS_LEASE;
+import static dengine.testkit.simulation.scenario.InjectedBug.QUOTA_IGNORES_FOLLOWERS;
+import static dengine.testkit.simulation.scenario.InjectedBug.QUOTA_IGNORES_TOUCH;
+import static dengine.testkit.simulation.scenario.InjectedBug.READY_WHILE_BEHIND;
+import static dengine.testkit.simulation.scenario.InjectedBug.RESTORED_MEMBERS_NEVER_RESUME;
+import static dengine.testkit.simulation.scenario.InjectedBug.RESTORE_REUSES_REVISIONS;
+import static dengine.testkit.simulation.scenario.InjectedBug.ROLE_CHANGE_FROM_A_STALE_READ;
 
 import dengine.kv.VersionHistory;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
 import java.util.List;
@@ -50,7 +50,7 @@ record Features(
 
   static Features of(RunPlan plan, RunParameters parameters) {
     RandomGenerator random = new SplittableRandom(~plan.seed() * 41);
-    PlantedBug bug = plan.bug();
+    InjectedBug bug = plan.bug();
     boolean model = pick(bug, random, 3, KEEP_LEAVES_ITS_LEASE, COMPACTION_IS_IGNORED);
     boolean roles = pick(bug, random, 4, ROLE_CHANGE_FROM_A_STALE_READ);
     boolean quota = pick(bug, random, 3, QUOTA_IGNORES_TOUCH, QUOTA_IGNORES_FOLLOWERS);
@@ -75,7 +75,7 @@ record Features(
         rolling,
         restore && parameters.learners() == 0, // a restore creates voters only
         mixed && parameters.nodes() > 1,
-        (bug == PlantedBug.NONE
+        (bug == InjectedBug.NONE
                 ? random.nextInt(4) > 0
                 : bug.isAboutHistory() || bug.isAboutParts())
             ? Optional.of(bounds(random, parameters))
@@ -92,8 +92,8 @@ record Features(
   }
 
   private static boolean pick(
-      PlantedBug bug, RandomGenerator random, int oneIn, PlantedBug... finds) {
+      InjectedBug bug, RandomGenerator random, int oneIn, InjectedBug... finds) {
     boolean drawn = random.nextInt(oneIn) == 0;
-    return bug == PlantedBug.NONE ? drawn : List.of(finds).contains(bug);
+    return bug == InjectedBug.NONE ? drawn : List.of(finds).contains(bug);
   }
 }

@@ -4,7 +4,7 @@ import dengine.engine.spi.Transport;
 import dengine.raft.Message;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -50,7 +50,7 @@ final class InterruptedBootstrap {
       receiver.received(
           from, new Message.Introduce(message.term(), disk, unconfirmed, false, message.address()));
     } else if (message.founded()
-        && cluster.plan().bug() == PlantedBug.RESTORED_MEMBERS_NEVER_RESUME) {
+        && cluster.plan().bug() == InjectedBug.RESTORED_MEMBERS_NEVER_RESUME) {
       receiver.received(
           from, new Message.Introduce(0, disk, message.heard(), true, message.address()));
     } else if (!healed || message.founded() || disk == cluster.machine(from).incarnation()) {

@@ -17,7 +17,7 @@ import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.time.Duration;
 import java.util.HashMap;
@@ -197,7 +197,7 @@ final class LeasedKeys implements Activity {
 
   private CompletableFuture<List<LeaseStatus>> request(EmbeddedEngine engine, List<Long> leases) {
     var stored = engine.store().leaseTimes(leases.getFirst()).orElse(null);
-    if (cluster.plan().bug() != PlantedBug.RENEWAL_IS_NOT_CONFIRMED || stored == null) {
+    if (cluster.plan().bug() != InjectedBug.RENEWAL_IS_NOT_CONFIRMED || stored == null) {
       return engine.client().async().lease(new LeaseRequest.Renew(leases));
     }
     Duration ttl = Duration.ofMillis(stored.ttl());

@@ -19,7 +19,7 @@ import dengine.kv.KeyValueStore;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.scenario.Coverage;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -145,7 +145,7 @@ final class ModelledCommands implements Activity {
   }
 
   private Optional<Duration> ttlToSend(EmbeddedEngine engine, Operation.Put put) {
-    if (cluster.plan().bug() == PlantedBug.KEEP_LEAVES_ITS_LEASE && keeps(put)) {
+    if (cluster.plan().bug() == InjectedBug.KEEP_LEAVES_ITS_LEASE && keeps(put)) {
       long left = engine.store().timeLeft(put.key());
       return left == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(left));
     }

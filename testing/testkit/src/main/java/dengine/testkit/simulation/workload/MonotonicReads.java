@@ -7,7 +7,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +32,9 @@ final class MonotonicReads {
   }
 
   void read(SimulatedMachine machine) {
-    PlantedBug bug = cluster.plan().bug();
+    InjectedBug bug = cluster.plan().bug();
     NodeProcess process = machine.process();
-    if ((bug == PlantedBug.NONE || bug == PlantedBug.READS_IGNORE_A_RESTART)
+    if ((bug == InjectedBug.NONE || bug == InjectedBug.READS_IGNORE_A_RESTART)
         && cluster.parameters().losesPower()
         && process != null
         && !process.equals(waiting.put(machine.id(), process))) {
@@ -47,7 +47,7 @@ final class MonotonicReads {
     long disk = machine.incarnation();
     long before = served.getOrDefault(disk, 0L);
     CompletableFuture<Values> response =
-        cluster.plan().bug() == PlantedBug.READS_IGNORE_A_RESTART
+        cluster.plan().bug() == InjectedBug.READS_IGNORE_A_RESTART
             ? CompletableFuture.completedFuture(engine.store().getMany(KEYS))
             : engine.client().async().getMany(KEYS, ReadPolicy.EVENTUAL);
     cluster

@@ -7,7 +7,7 @@ import dengine.kv.Limits;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.testkit.simulation.machine.SimulatedCluster;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -102,7 +102,7 @@ final class NodeLimits {
 
     @Override
     public int maxCommandBytes() {
-      return cluster.plan().bug() == PlantedBug.ENTRY_TOO_LARGE_TO_REPLICATE
+      return cluster.plan().bug() == InjectedBug.ENTRY_TOO_LARGE_TO_REPLICATE
           ? super.maxCommandBytes()
           : features.maxCommandBytes().orElse(super.maxCommandBytes());
     }
@@ -128,7 +128,7 @@ final class NodeLimits {
     @Override
     void report(Receiver receiver, int peer, Capacity unknown) {
       peers.add(peer);
-      boolean ignored = cluster.plan().bug() == PlantedBug.QUOTA_IGNORES_FOLLOWERS;
+      boolean ignored = cluster.plan().bug() == InjectedBug.QUOTA_IGNORES_FOLLOWERS;
       receiver.capacity(peer, ignored ? unknown : announced.getOrDefault(peer, unknown));
     }
   }

@@ -16,7 +16,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +64,7 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
     this.features = features;
     this.limits = new NodeLimits(cluster, features);
     this.visits = new LeaderVisits(cluster, cluster.random(), this::act);
-    this.gap = cluster.plan().bug() == PlantedBug.RESTORE_REUSES_REVISIONS ? 0 : GAP;
+    this.gap = cluster.plan().bug() == InjectedBug.RESTORE_REUSES_REVISIONS ? 0 : GAP;
     this.interruption =
         old.other.isEmpty() && cluster.plan().seed() % 2 != 0
             ? Optional.of(new InterruptedBootstrap(cluster))
@@ -90,7 +90,7 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
 
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
-    boolean blind = cluster.plan().bug() == PlantedBug.DIFFERENT_BACKUPS_ARE_ACCEPTED;
+    boolean blind = cluster.plan().bug() == InjectedBug.DIFFERENT_BACKUPS_ARE_ACCEPTED;
     Transport network = blind ? new SameBackup(parts.id(), parts.transport()) : parts.transport();
     return EngineProcess.start(
         cluster,

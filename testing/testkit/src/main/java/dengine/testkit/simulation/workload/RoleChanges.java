@@ -14,7 +14,7 @@ import dengine.kv.access.RulesCodec;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -105,7 +105,7 @@ final class RoleChanges implements Activity {
   }
 
   private void increment(EmbeddedClient client, long id) {
-    if (cluster.plan().bug() == PlantedBug.ROLE_CHANGE_FROM_A_STALE_READ) {
+    if (cluster.plan().bug() == InjectedBug.ROLE_CHANGE_FROM_A_STALE_READ) {
       Auth auth = client.authAs(Caller.NOBODY);
       auth.putRole(Counter.of(auth.roles()).next(id));
     } else {

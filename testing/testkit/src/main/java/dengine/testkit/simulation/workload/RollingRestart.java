@@ -6,7 +6,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.util.List;
 import java.util.Objects;
@@ -109,7 +109,7 @@ final class RollingRestart {
     return running != null
         && running.node().role().leader() != 0
         && (running.node().notReadyReason().isEmpty()
-            || cluster.plan().bug() == PlantedBug.READY_WHILE_BEHIND);
+            || cluster.plan().bug() == InjectedBug.READY_WHILE_BEHIND);
   }
 
   private void await(BooleanSupplier condition, int timeouts, String otherwise) {

@@ -15,7 +15,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -228,7 +228,7 @@ final class SimulatedWatchers {
     private void ask(
         SimulatedMachine machine, long applied, LongFunction<CompletableFuture<Started>> start) {
       long from = watchedEvents.complete() < 0 ? 0 : watchedEvents.resumeFrom();
-      if (from > 0 && cluster.plan().bug() == PlantedBug.WATCH_RESUMES_ONE_TOO_LATE) {
+      if (from > 0 && cluster.plan().bug() == InjectedBug.WATCH_RESUMES_ONE_TOO_LATE) {
         from++;
       }
       CompletableFuture<Started> asking = start.apply(from);

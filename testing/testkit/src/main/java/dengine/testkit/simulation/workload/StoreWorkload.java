@@ -15,7 +15,7 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +90,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     this.simulatedWatchers = new SimulatedWatchers(cluster, ledger);
     this.limits = new NodeLimits(cluster, features);
     // They let time pass, too.
-    boolean leased = mortals.isPresent() && (bug() == PlantedBug.NONE || bug().isAboutLeases());
+    boolean leased = mortals.isPresent() && (bug() == InjectedBug.NONE || bug().isAboutLeases());
     this.leases = leased ? Optional.of(new LeasedKeys(cluster, ledger)) : Optional.empty();
     this.roles =
         features.roles() ? Optional.of(new RoleChanges(cluster, ledger)) : Optional.empty();
@@ -103,12 +103,12 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
 
   /// An injected bug gets only the clients that it concerns.
   private void addActivities() {
-    boolean all = bug() == PlantedBug.NONE;
+    boolean all = bug() == InjectedBug.NONE;
     // Once there are users, remote clients would have to authenticate.
     boolean users =
         parameters.remoteClients() == 0 && roles.isEmpty() && (all || bug().isAboutPermissions());
     if (users) {
-      activities.add(new ChangingRights(cluster, ledger));
+      activities.add(new ChangingPermissions(cluster, ledger));
     }
     if (all || bug().isAboutTransactions()) {
       activities.add(new Transfers(cluster, ledger));
@@ -117,7 +117,8 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     leases.ifPresent(activities::add);
     // Its keys are never deleted, so it would fill a small quota permanently.
     if ((all && greedy.isEmpty()) || bug().isAboutDeduplication()) {
-      activities.add(new NumberedWrites(cluster, ledger, all && !users && random.nextBoolean()));
+      activities.add(
+          new DeduplicatedWrites(cluster, ledger, all && !users && random.nextBoolean()));
     }
     if (features.model()) {
       activities.add(new ModelledCommands(cluster, ledger));
@@ -231,7 +232,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
       GrpcClient.Builder builder =
           GrpcClient.builder(all).deadline(parameters.deadline()).loop(remote);
       // Bugs about other things must be found in the runs that find them now.
-      boolean numbers = bug() == PlantedBug.NONE || bug().isAboutDeduplication();
+      boolean numbers = bug() == InjectedBug.NONE || bug().isAboutDeduplication();
       overTheWire =
           Optional.of((numbers ? builder : builder.withoutDeduplication()).connect().async());
     }
@@ -268,7 +269,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
 
   /// Whether the client has its node pass on what the leader has to decide.
   private boolean asksAnyNode(int client) {
-    return client % 3 == 1 && bug() == PlantedBug.NONE;
+    return client % 3 == 1 && bug() == InjectedBug.NONE;
   }
 
   private SimulatedMachine pick(int client) {
@@ -322,7 +323,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     }
   }
 
-  private PlantedBug bug() {
+  private InjectedBug bug() {
     return cluster.plan().bug();
   }
 
@@ -409,7 +410,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
 
     private void ask(AsyncClient store, Call call) {
       ReadPolicy policy =
-          bug() == PlantedBug.READS_ARE_LOCAL
+          bug() == InjectedBug.READS_ARE_LOCAL
               ? ReadPolicy.EVENTUAL
               : random.nextBoolean() ? ReadPolicy.LEASE : ReadPolicy.LINEARIZABLE;
       switch (call) {
@@ -451,7 +452,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     }
 
     private void ended(Call call, Answer answer) {
-      if (bug() == PlantedBug.WRITES_ARE_REPEATED
+      if (bug() == InjectedBug.WRITES_ARE_REPEATED
           && answer instanceof Answer.Unknown
           && !over
           && process != null

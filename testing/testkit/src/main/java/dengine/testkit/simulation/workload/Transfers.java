@@ -15,7 +15,7 @@ import dengine.kv.Command;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.RulesCodec;
 import dengine.testkit.simulation.machine.SimulatedCluster;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -117,7 +117,7 @@ final class Transfers implements Activity {
     List<Operation> moves =
         List.of(
             put(payer.key(), balance(payer) - amount), put(payee.key(), balance(payee) + amount));
-    boolean blind = bug() == PlantedBug.CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG;
+    boolean blind = bug() == InjectedBug.CONDITIONS_ARE_CHECKED_BEFORE_THE_LOG;
     commit(
         client,
         new Transaction(
@@ -135,7 +135,7 @@ final class Transfers implements Activity {
   }
 
   private void commit(AsyncClient client, Transaction transaction) {
-    if (bug() == PlantedBug.TRANSACTIONS_ARE_TORN) {
+    if (bug() == InjectedBug.TRANSACTIONS_ARE_TORN) {
       for (Operation operation : transaction.operations()) {
         CompletableFuture<TransactionResult> unused = client.commit(Transaction.of(operation));
       }
@@ -155,7 +155,7 @@ final class Transfers implements Activity {
                 });
   }
 
-  private PlantedBug bug() {
+  private InjectedBug bug() {
     return cluster.plan().bug();
   }
 
@@ -180,7 +180,10 @@ final class Transfers implements Activity {
                 written(revision).equals(operations),
                 "acknowledged at revision " + revision + " were " + operations));
     failedRevisions.forEach(
-        revision -> check(written(revision).isEmpty(), "revision " + revision + " was written by a failed transaction"));
+        revision ->
+            check(
+                written(revision).isEmpty(),
+                "revision " + revision + " was written by a failed transaction"));
     for (Values read : seen) {
       Map<Bytes, Integer> told = new HashMap<>();
       read.values().stream()

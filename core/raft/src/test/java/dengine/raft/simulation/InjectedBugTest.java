@@ -9,32 +9,32 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The simulation finds each [PlantedBug]: otherwise its success would prove nothing.
+/// The simulation finds each [InjectedBug]: otherwise its success would prove nothing.
 @Tag("slow")
-final class PlantedBugTest {
+final class InjectedBugTest {
 
   private static final int MAX_SEEDS = 2_000;
 
   /// Where the search starts for the bugs that few seeds find. An outdated entry only costs time.
-  private static final Map<PlantedBug, Integer> KNOWN_SEEDS =
+  private static final Map<InjectedBug, Integer> KNOWN_SEEDS =
       Map.of(
-          PlantedBug.FORGETS_ITS_VOTE_IN_A_CRASH,
+          InjectedBug.FORGETS_ITS_VOTE_IN_A_CRASH,
           645,
-          PlantedBug.FORGETS_ITS_TERM_IN_A_CRASH,
+          InjectedBug.FORGETS_ITS_TERM_IN_A_CRASH,
           67,
-          PlantedBug.LEASE_FROM_THE_ANSWER,
+          InjectedBug.LEASE_FROM_THE_ANSWER,
           155,
-          PlantedBug.CLOCKS_DRIFT_BEYOND_THE_BOUND,
+          InjectedBug.CLOCKS_DRIFT_BEYOND_THE_BOUND,
           76,
-          PlantedBug.KEEPS_THE_LOG_THAT_A_SNAPSHOT_REPLACED,
+          InjectedBug.KEEPS_THE_LOG_THAT_A_SNAPSHOT_REPLACED,
           329,
-          PlantedBug.IGNORES_THE_MEMBERSHIP_OF_A_SNAPSHOT,
+          InjectedBug.IGNORES_THE_MEMBERSHIP_OF_A_SNAPSHOT,
           9,
-          PlantedBug.THE_OLD_HALF_ELECTS_ALONE,
+          InjectedBug.THE_OLD_HALF_ELECTS_ALONE,
           47,
-          PlantedBug.A_LOST_DISK_IS_NOT_NOTICED,
+          InjectedBug.A_LOST_DISK_IS_NOT_NOTICED,
           477,
-          PlantedBug.RECOGNISES_TOO_EARLY,
+          InjectedBug.RECOGNISES_TOO_EARLY,
           19);
 
   @ParameterizedTest
@@ -44,7 +44,7 @@ final class PlantedBugTest {
       // The last one does harm only if a leader is deposed within its lease. That happens once in
       // ten thousand seeds here; the simulation of whole nodes finds it within a few.
       names = {"NONE", "VOTERS_BREAK_THEIR_PROMISE"})
-  void theSimulationFindsThePlantedBug(PlantedBug bug) {
+  void theSimulationFindsTheInjectedBug(InjectedBug bug) {
     int first = KNOWN_SEEDS.getOrDefault(bug, 1);
     for (long seed = first; seed < first + MAX_SEEDS; seed++) {
       try {

@@ -13,12 +13,12 @@ import java.util.function.Predicate;
 /// that the call was not processed, so they retry it at another node, even if it is a write.
 ///
 /// Owned by the connection's event loop.
-final class RefusedStreams extends Http2FrameListenerDecorator {
+final class RejectedStreams extends Http2FrameListenerDecorator {
 
   private final GrpcHttp2ConnectionHandler grpc;
   private final Predicate<CharSequence> rejectedPaths;
 
-  private RefusedStreams(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> rejectedPaths) {
+  private RejectedStreams(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> rejectedPaths) {
     super(grpc.decoder().frameListener());
     this.grpc = grpc;
     this.rejectedPaths = rejectedPaths;
@@ -26,7 +26,7 @@ final class RefusedStreams extends Http2FrameListenerDecorator {
 
   /// @param rejectedPaths tests the path of each call
   static void install(GrpcHttp2ConnectionHandler grpc, Predicate<CharSequence> rejectedPaths) {
-    grpc.decoder().frameListener(new RefusedStreams(grpc, rejectedPaths));
+    grpc.decoder().frameListener(new RejectedStreams(grpc, rejectedPaths));
   }
 
   @Override

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// Mistakes that Raft implementations have made, injected around a correct core: by changing its
 /// events, its messages, its disk or its clock. The [Simulation] must find each one by its effect
 /// on users or on the log, not by looking for it.
-enum PlantedBug {
+enum InjectedBug {
   NONE,
 
   /// D4: a write counts as durable when it is handed to the disk.

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /// @param offset of the first byte that changed
 /// @param before the sector as it was
 /// @param after the sector as it is
-public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[] after) {
+public record DiskCorruption(Path file, int offset, int sector, byte[] before, byte[] after) {
 
   private static final Pattern LOG = Pattern.compile("log-\\d+\\.seg$");
   private static final Pattern SNAPSHOT = Pattern.compile("\\.snap$");
@@ -24,7 +24,7 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
   private static final int SECTOR = SimulatedDisk.SECTOR;
 
   /// Corrupts a log, if it has a file.
-  public static Optional<DiskDamage> ofLog(SimulatedDisk disk, RandomGenerator random) {
+  public static Optional<DiskCorruption> ofLog(SimulatedDisk disk, RandomGenerator random) {
     List<Path> logs = named(disk, LOG);
     return logs.size() < 3
         ? Optional.empty()
@@ -32,7 +32,7 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
   }
 
   /// Corrupts a finished snapshot, if there is one: its file, its manifest or one of its parts.
-  public static Optional<DiskDamage> ofSnapshot(SimulatedDisk disk, RandomGenerator random) {
+  public static Optional<DiskCorruption> ofSnapshot(SimulatedDisk disk, RandomGenerator random) {
     List<Path> parts = named(disk, PART);
     List<Path> snapshots =
         parts.isEmpty() || random.nextInt(3) == 0 ? named(disk, SNAPSHOT) : parts;
@@ -45,7 +45,8 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
     return disk.files().stream().filter(file -> pattern.matcher(file.toString()).find()).toList();
   }
 
-  private static Optional<DiskDamage> of(SimulatedDisk disk, Path file, RandomGenerator random) {
+  private static Optional<DiskCorruption> of(
+      SimulatedDisk disk, Path file, RandomGenerator random) {
     byte[] content = disk.content(file);
     if (content.length == 0) {
       return Optional.empty();
@@ -65,7 +66,7 @@ public record DiskDamage(Path file, int offset, int sector, byte[] before, byte[
       return Optional.empty();
     }
     disk.damage(file, sector * SECTOR, after);
-    return Optional.of(new DiskDamage(file, sector * SECTOR + first, sector, before, after));
+    return Optional.of(new DiskCorruption(file, sector * SECTOR + first, sector, before, after));
   }
 
   private static byte[] sector(byte[] content, int number) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
-final class UnreadAnswersTest {
+final class UnreadResponsesTest {
 
   private static final int MIB = 1 << 20;
   private static final BytesValue EMPTY = BytesValue.getDefaultInstance();
@@ -52,7 +52,8 @@ final class UnreadAnswersTest {
   /// Compressed calls are left to gRPC, the others are served directly.
   @ParameterizedTest
   @ValueSource(strings = {"identity", "gzip"})
-  void aClientThatReadsNoAnswersIsRefusedAndOthersAreServed(String compression) throws Exception {
+  void aClientThatReadsNoResponsesIsRejectedAndOthersAreServed(String compression)
+      throws Exception {
     try (GrpcTransport server = serve()) {
       CallOptions options = CallOptions.DEFAULT.withCompression(compression);
       ManagedChannel greedy = connect(server);
@@ -77,17 +78,17 @@ final class UnreadAnswersTest {
   }
 
   @Test
-  void aWriteWhoseAnswerFindsNoRoomIsNotCalledRejected() {
+  void aWriteWhoseResponseExceedsTheMemoryLimitIsNotReportedAsRejected() {
     memory.process(memory.limit());
 
-    RuntimeException rejection = new UnreadAnswers(memory).new Charge(null).take(LARGE);
+    RuntimeException rejection = new UnreadResponses(memory).new Charge(null).take(LARGE);
 
     assertThat(rejection).isInstanceOf(OutcomeUnknownException.class);
   }
 
   @Test
   void aResultThatComesAfterItsCallerHasLeftIsNotKept() {
-    UnreadAnswers.Charge charge = new UnreadAnswers(memory).new Charge(null);
+    UnreadResponses.Charge charge = new UnreadResponses(memory).new Charge(null);
 
     charge.release();
 

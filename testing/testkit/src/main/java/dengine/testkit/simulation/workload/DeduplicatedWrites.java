@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
 
 /// A client that tests deduplication by retrying writes, even acknowledged ones. Each write must
 /// take effect once and always get the same response. Each has its own key, so none masks another.
-final class NumberedWrites implements Activity {
+final class DeduplicatedWrites implements Activity {
 
   private static final String PREFIX = "/once/";
 
@@ -48,7 +48,7 @@ final class NumberedWrites implements Activity {
   private final Map<Long, Long> responses = new HashMap<>();
 
   /// @param asUser whether the writes have a user, whom the session then belongs to
-  NumberedWrites(SimulatedCluster cluster, ExpectedChanges ledger, boolean asUser) {
+  DeduplicatedWrites(SimulatedCluster cluster, ExpectedChanges ledger, boolean asUser) {
     this.asUser = asUser;
     this.cluster = cluster;
     this.ledger = ledger;

@@ -5,7 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 
 /// etcd's errors for an unauthenticated caller. Its clients compare the texts.
-public enum SignInRefusal {
+public enum AuthenticationFailure {
   INVALID_TOKEN(Status.Code.UNAUTHENTICATED, "Unauthenticated", "invalid auth token"),
   NO_TOKEN(Status.Code.INVALID_ARGUMENT, "InvalidArgument", "user name is empty");
 
@@ -13,14 +13,14 @@ public enum SignInRefusal {
   private final String codeInGo;
   private final String text;
 
-  SignInRefusal(Status.Code code, String codeInGo, String text) {
+  AuthenticationFailure(Status.Code code, String codeInGo, String text) {
     this.code = code;
     this.codeInGo = codeInGo;
     this.text = "etcdserver: " + text;
   }
 
   /// The one for a call with these headers.
-  public static SignInRefusal of(Metadata headers) {
+  public static AuthenticationFailure of(Metadata headers) {
     return headers.containsKey(RequestHeaders.TOKEN) ? INVALID_TOKEN : NO_TOKEN;
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// reads would otherwise fill the server's memory.
 ///
 /// Any thread. The lock orders a result with the end of its call; small results do not take it.
-public final class UnreadAnswers {
+public final class UnreadResponses {
 
   /// Results up to this size are not counted: the number of calls of a connection bounds them.
   private static final int SMALL_BYTES = 1 << 10;
@@ -22,7 +22,7 @@ public final class UnreadAnswers {
 
   private final RequestMemory memory;
 
-  UnreadAnswers(RequestMemory memory) {
+  UnreadResponses(RequestMemory memory) {
     this.memory = memory;
   }
 
@@ -47,9 +47,9 @@ public final class UnreadAnswers {
         return null;
       }
       large = true; // before `released` is read: one of the two sides sees the other
-      synchronized (UnreadAnswers.this) {
+      synchronized (UnreadResponses.this) {
         long own = memory.unread(connection);
-        if (released || !memory.hasRoomBeside(own, size)) {
+        if (released || !memory.hasCapacityFor(own, size)) {
           boolean read =
               result instanceof Values || result instanceof Page || result instanceof RangeResult;
           return outOfMemory(read, size, own, memory);
@@ -63,7 +63,7 @@ public final class UnreadAnswers {
     void release() {
       released = true;
       if (large) {
-        synchronized (UnreadAnswers.this) {
+        synchronized (UnreadResponses.this) {
           count(-bytes);
         }
       }
@@ -77,7 +77,8 @@ public final class UnreadAnswers {
 
   /// The failure that a caller gets when there is not enough memory for its response. Only a read
   /// may be reported as rejected: anything else has taken effect.
-  public static RuntimeException outOfMemory(boolean read, long size, long own, RequestMemory memory) {
+  public static RuntimeException outOfMemory(
+      boolean read, long size, long own, RequestMemory memory) {
     String why =
         ("not enough memory for a response of %d bytes: %d bytes are unread on"
                 + " this connection, and all clients share %d bytes of the memory budget;"

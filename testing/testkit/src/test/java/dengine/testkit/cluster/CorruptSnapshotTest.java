@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// that snapshot. Nothing could commit without the follower, so no new snapshot was taken.
 @Timeout(120)
 @Tag("slow")
-class RottenSnapshotTest {
+class CorruptSnapshotTest {
 
   @TempDir Path directory;
 

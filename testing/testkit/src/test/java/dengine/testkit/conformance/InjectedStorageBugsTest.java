@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /// Each rule for storage engines is broken once, and the suite must say which.
-final class PlantedStorageMistakesTest {
+final class InjectedStorageBugsTest {
 
   private static final Map<Mistake, String> FOUND_BY = new EnumMap<>(Mistake.class);
 
@@ -44,8 +44,8 @@ final class PlantedStorageMistakesTest {
 
   private static void ofIdentities() {
     FOUND_BY.put(Mistake.TAKES_WHOEVER_OPENS, "aNewPlaceIsNobodys");
-    FOUND_BY.put(Mistake.DRAWS_INCARNATIONS_ANEW, "anIdentityIsFoundAgain");
-    FOUND_BY.put(Mistake.FORGETS_FOUNDERS, "foundersAreFoundAgain");
+    FOUND_BY.put(Mistake.REGENERATES_INCARNATIONS, "anIdentityIsFoundAgain");
+    FOUND_BY.put(Mistake.FORGETS_INITIAL_MEMBERS, "foundersAreFoundAgain");
     FOUND_BY.put(Mistake.GIVES_IDENTITIES_TWICE, "anIdentityIsGivenOnce");
     FOUND_BY.put(Mistake.SERVES_ANYBODY, "dataOfSomebodyElseIsRefused");
     FOUND_BY.put(Mistake.TAKES_NO_LOCK, "aPlaceInUseIsRefused");
@@ -60,10 +60,10 @@ final class PlantedStorageMistakesTest {
     FOUND_BY.put(Mistake.OPENS_ANYTHING, "aSnapshotThatIsNotThereIsRefused");
     FOUND_BY.put(Mistake.LOSES_WHAT_ARRIVED, "aSnapshotTravels");
     FOUND_BY.put(Mistake.LISTS_WHAT_ARRIVES, "whatIsReceivedIsNoSnapshotYet");
-    FOUND_BY.put(Mistake.BEGINS_TRANSFERS_ANEW, "anInterruptedTransferGoesOn");
+    FOUND_BY.put(Mistake.RESTARTS_TRANSFERS, "anInterruptedTransferGoesOn");
     FOUND_BY.put(Mistake.MIXES_TRANSFERS, "anotherTransferBeginsAnew");
     FOUND_BY.put(Mistake.BELIEVES_TRANSFERS, "aDamagedTransferIsRefused");
-    FOUND_BY.put(Mistake.PROMISES_ROOM, "aSnapshotWithoutRoomIsRefused");
+    FOUND_BY.put(Mistake.PROMISES_FREE_SPACE, "aSnapshotWithoutRoomIsRefused");
   }
 
   private static void ofCrashes() {
@@ -72,7 +72,7 @@ final class PlantedStorageMistakesTest {
     FOUND_BY.put(Mistake.SYNCS_NOTHING, "aPowerCutLeavesWhatWasForcedAndAPrefixOfTheRest");
     FOUND_BY.put(Mistake.FORGETS_TO_SYNC_THE_IDENTITY, "aPowerCutTakesNoIdentityBack");
     FOUND_BY.put(Mistake.FORGETS_TO_SYNC_SNAPSHOTS, "aPowerCutTakesNoFinishedSnapshotBack");
-    FOUND_BY.put(Mistake.SERVES_DAMAGE, "damageIsRefusedOrHarmless");
+    FOUND_BY.put(Mistake.SERVES_CORRUPT_DATA, "damageIsRefusedOrHarmless");
     FOUND_BY.put(Mistake.TRIES_WRITES_AGAIN, "aFailedWriteIsFinal");
     FOUND_BY.put(Mistake.TRIES_SYNCS_AGAIN, "aFailedSyncIsFinal");
   }

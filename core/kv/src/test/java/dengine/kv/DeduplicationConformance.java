@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /// Deduplicated writes, for any store: a retried write is applied once.
 @SuppressWarnings("missing-explicit-ctor") // extended in the packages of other stores
-public abstract class NumberedConformance extends LeaseConformance {
+public abstract class DeduplicationConformance extends LeaseConformance {
 
   private static final long SESSION = 77;
   private static final Bytes KEY = Bytes.of("k");
@@ -50,7 +50,7 @@ public abstract class NumberedConformance extends LeaseConformance {
   }
 
   @Test
-  void whatIsSentAgainGetsTheAnswerThatItGot() {
+  void aRetriedWriteGetsItsOriginalResult() {
     grant(store, SESSION, 10_000);
     Object first = write(store, 1, 0, put(ONE));
     byte[] swap = new Command.CompareAndSwap(KEY, Optional.of(ONE), TWO).encode();
@@ -83,7 +83,7 @@ public abstract class NumberedConformance extends LeaseConformance {
 
   /// The first attempt was delayed, and arrives when the client has the response to the second.
   @Test
-  void aSwapThatWasRefusedNeverTakesEffect() {
+  void aSwapThatFailedNeverTakesEffect() {
     grant(store, SESSION, 10_000);
     byte[] swap = new Command.CompareAndSwap(KEY, Optional.of(ONE), TWO).encode();
     assertThat(write(store, 1, 0, swap)).isEqualTo(new Swap(false, 2));
@@ -163,7 +163,7 @@ public abstract class NumberedConformance extends LeaseConformance {
   }
 
   @Test
-  void numbersAtTheEndOfTheirRangeDamageNoSnapshot() {
+  void numbersAtTheEndOfTheirRangeDoNotCorruptASnapshot() {
     grant(store, SESSION, 10_000);
 
     for (long acknowledged : new long[] {Long.MAX_VALUE - 2, Long.MAX_VALUE - 16}) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /// Applies several kinds of corruption exhaustively to a snapshot file. Each case is rejected with
 /// an error that names the file and an offset no later than the corruption.
-class SnapshotDamageTest {
+class SnapshotCorruptionTest {
 
   private static final Path FILE = Path.of("data", "snapshot.snap");
   private static final Position POSITION = new Position(12, 3);
@@ -138,7 +138,7 @@ class SnapshotDamageTest {
   }
 
   @Test
-  void damageInALaterBlockLetsTheEarlierOnesBeReadAndNoMore() throws Exception {
+  void corruptionInALaterBlockLetsTheEarlierOnesBeReadAndNoMore() throws Exception {
     byte[] corrupt = file(2 * SnapshotInputStream.BLOCK_BYTES);
     corrupt[corrupt.length - SnapshotInputStream.FOOTER_BYTES - 5] ^= 1;
     disk.put(FILE, corrupt);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests that writes retried after a server failure take effect exactly once.
 @Timeout(240)
 @Tag("slow")
-final class WritesSentAgainTest {
+final class RetriedWritesTest {
 
   private static final int WRITERS = 8;
 

@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /// Checks every rule against a deliberate violation. A rule that misses it would guard nothing.
-class PlantedTest {
+class RuleViolationsTest {
   private static final String ROOT = "planted";
   private static final String ETCD = Module.ETCD.packages(ROOT);
   private static final String KV_TO_LEASE = "planted.etcd.kv -> planted.etcd.lease";

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// an offset no later than the corruption; it is served whole; or, after a crash, it is served
 /// without its unsynced end, which is reported. If the corruption hits all headers and marks that
 /// record the last sync, that end may reach back to the sync before it.
-class DamageSweepTest {
+class CorruptionSweepTest {
 
   private static final int SECTOR = SimulatedDisk.SECTOR;
   private static final byte[] ZEROS = new byte[SECTOR];

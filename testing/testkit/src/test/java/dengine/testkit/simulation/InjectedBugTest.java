@@ -2,7 +2,7 @@ package dengine.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunPlan;
 import dengine.testkit.simulation.workload.StoreWorkload;
 import java.util.Optional;
@@ -24,14 +24,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Proves that the simulator detects injected bugs.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
-class PlantedBugTest {
+class InjectedBugTest {
 
   private static final int MAX_SEEDS_PER_BUG = 500;
 
   private static final int HARMLESS_SEEDS = 40;
 
   /// They spare most of the search. An outdated one only costs time.
-  private static final ResourceBundle KNOWN_SEEDS = ResourceBundle.getBundle("planted-bug-seeds");
+  private static final ResourceBundle KNOWN_SEEDS = ResourceBundle.getBundle("injected-bug-seeds");
 
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
@@ -57,13 +57,13 @@ class PlantedBugTest {
         "ELECTED_BY_THE_NEW_HALF",
         "OLD_ANSWERS_CONFIRM_NEW_READS"
       })
-  void plantedBugIsFound(PlantedBug bug) {
+  void injectedBugIsFound(InjectedBug bug) {
     assertThat(find(bug.name(), seed -> RunPlan.of(seed).with(bug), unused -> true)).isPresent();
   }
 
   @Test
-  void aLogThatNeverSyncsIsAlsoFoundWithoutALookAtThePlatter() {
-    PlantedBug bug = PlantedBug.LOG_NEVER_SYNCS;
+  void aLogThatNeverSyncsIsAlsoFoundWithoutDiskChecks() {
+    InjectedBug bug = InjectedBug.LOG_NEVER_SYNCS;
 
     Optional<Violation> found =
         find(bug + ".blind", seed -> RunPlan.of(seed).with(bug).blind(), unused -> true);
@@ -72,9 +72,9 @@ class PlantedBugTest {
   }
 
   @Test
-  void whatBugsAreWrappedInIsNotTakenForOne() {
+  void bugInjectorWithoutABugReportsNoViolation() {
     for (long seed = 1; seed <= HARMLESS_SEEDS; seed++) {
-      assertThat(violation(RunPlan.of(seed).with(PlantedBug.ONLY_THE_WRAPPING))).isEmpty();
+      assertThat(violation(RunPlan.of(seed).with(InjectedBug.ONLY_THE_WRAPPING))).isEmpty();
     }
   }
 
@@ -88,7 +88,7 @@ class PlantedBugTest {
         "TERM_NOT_WRITTEN",
         "DISK_LIES"
       })
-  void brokenPromiseIsFoundOnThePlatter(PlantedBug bug) {
+  void brokenPromiseIsFoundByADiskCheck(InjectedBug bug) {
     assertThat(
             find(
                 bug + ".platter",
@@ -105,7 +105,7 @@ class PlantedBugTest {
     for (long seed : LongStream.concat(LongStream.of(known), all).distinct().toArray()) {
       Optional<Violation> found = violation(plan.apply(seed)).filter(counts);
       if (found.isPresent()) {
-        System.out.printf("planted: %s=%d%n", name, seed);
+        System.out.printf("injected: %s=%d%n", name, seed);
         return found;
       }
     }

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Small requests with large responses: 2000 keys of one lease, 20 MB together.
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class LargeAnswersTest {
+final class LargeResponsesTest {
 
   private static final int KEYS = 2000;
   private static final Bytes VALUE = Bytes.of(new byte[10_000]);
@@ -96,7 +96,7 @@ final class LargeAnswersTest {
 
     assertThat(pages.stream().flatMap(page -> page.getKvsList().stream()))
         .map(record -> record.getKey().toStringUtf8())
-        .isEqualTo(IntStream.range(0, KEYS).mapToObj(LargeAnswersTest::key).toList());
+        .isEqualTo(IntStream.range(0, KEYS).mapToObj(LargeResponsesTest::key).toList());
     assertThat(pages.getLast().getCount()).isEqualTo(KEYS);
     assertThat(pages.getLast().getMore()).isFalse();
     assertThat(pages.getLast().getHeader().getRevision()).isBetween(1L, later - 1);
@@ -185,7 +185,10 @@ final class LargeAnswersTest {
     try (Socket socket = post("/v3/lease/keepalive HTTP/1.0", "{\"ID\":" + lease + "}")) {
       String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-      assertThat(response).doesNotContain("chunked").contains("\r\n\r\n{\"result\":").endsWith("}\n");
+      assertThat(response)
+          .doesNotContain("chunked")
+          .contains("\r\n\r\n{\"result\":")
+          .endsWith("}\n");
     }
   }
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// A client of servers that support leases: its session, and what it retries.
 @Timeout(60)
-final class SentAgainTest {
+final class SessionRetryTest {
 
   private static final int WINDOW = 4000;
   private static final Duration MINUTE = Duration.ofMinutes(1);
@@ -137,7 +137,7 @@ final class SentAgainTest {
   }
 
   @Test
-  void aGrantWhoseAnswerWasLostBeginsOneLease() {
+  void grantWhoseResponseWasLostCreatesOneLease() {
     unknown.set(1);
 
     LeaseStatus lease = client.leases().grant(MINUTE);
@@ -147,7 +147,7 @@ final class SentAgainTest {
   }
 
   @Test
-  void anotherRefusalOfARepeatedGrantIsNoSuccess() {
+  void unrelatedRejectionOfARetriedGrantIsNotASuccess() {
     unknown.set(1);
 
     assertThatThrownBy(() -> client.leases().grant(Duration.ofDays(2)))
@@ -167,7 +167,7 @@ final class SentAgainTest {
   }
 
   @Test
-  void aRevocationWhoseAnswerWasLostSucceeds() {
+  void revocationWhoseResponseWasLostSucceeds() {
     leases.add(7L);
     unknown.set(1);
 
@@ -193,7 +193,7 @@ final class SentAgainTest {
   }
 
   @Test
-  void closingDoesNotDependOnAnAnswer() {
+  void closingDoesNotDependOnAResponse() {
     CompletableFuture<Void> asked = new CompletableFuture<>();
     ignored =
         command -> {
@@ -226,7 +226,7 @@ final class SentAgainTest {
   }
 
   @Test
-  void closingLeavesTheSessionToAWriteUnderWay() {
+  void closingKeepsTheSessionWhileAWriteIsInFlight() {
     ignored = Command::hasPut;
     CompletableFuture<Long> write = client.async().put("k", "v");
     await().until(() -> !cluster.node(1).received.isEmpty());

@@ -26,14 +26,14 @@ import java.util.zip.CRC32C;
 
 /// One file per snapshot: `point created state fingerprint:8`. A snapshot is held in memory as a
 /// whole when it is written or opened, and verified when it is opened.
-final class FolderSnapshots implements SnapshotStore {
+final class DirectorySnapshots implements SnapshotStore {
 
   private static final int FINGERPRINT = 8;
 
   private final Path directory;
   private final ConcurrentSkipListMap<Long, Snapshot> finished = new ConcurrentSkipListMap<>();
 
-  FolderSnapshots(Path directory) throws IOException {
+  DirectorySnapshots(Path directory) throws IOException {
     this.directory = directory;
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.snapshot")) {
       for (Path file : files) {

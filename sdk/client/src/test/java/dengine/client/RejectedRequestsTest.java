@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 /// Requests that are rejected permanently: by the server, or before they are sent because they are
 /// too large.
 @Timeout(60)
-final class RefusalsTest {
+final class RejectedRequestsTest {
 
   private ScriptedCluster cluster;
   private GrpcClient client;
@@ -43,7 +43,7 @@ final class RefusalsTest {
   }
 
   @Test
-  void badInputIsNotTriedAgain() {
+  void badInputIsNotRetried() {
     cluster.node(1).behaviour =
         command -> ScriptedServer.rejection(ErrorCode.INVALID_REQUEST, ErrorMetadata.newBuilder());
 
@@ -112,7 +112,7 @@ final class RefusalsTest {
   }
 
   @Test
-  void aRenewalIsSentAgainWhenItsServerDies() throws Exception {
+  void renewalIsRetriedWhenItsServerDies() throws Exception {
     try (GrpcClient patient = cluster.connect()) {
       CountDownLatch arrived = stopResponding(cluster.node(1));
       var renewal = patient.async().lease(new LeaseRequest.Renew(List.of(7L)));

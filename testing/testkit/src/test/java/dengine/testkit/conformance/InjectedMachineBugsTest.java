@@ -18,16 +18,16 @@ import org.junit.jupiter.api.TestFactory;
 
 /// Each rule for state machines is broken once, and the suite must say which.
 @Tag("slow")
-final class PlantedMachineMistakesTest {
+final class InjectedMachineBugsTest {
 
   private static final Map<Mistake, String> FOUND_BY = new EnumMap<>(Mistake.class);
 
   static {
-    FOUND_BY.put(Mistake.ANSWERS_DEPEND_ON_THE_BATCH, "sameCommandsHaveSameResults");
+    FOUND_BY.put(Mistake.RESULTS_DEPEND_ON_THE_BATCH, "sameCommandsHaveSameResults");
     FOUND_BY.put(Mistake.STATE_DEPENDS_ON_THE_BATCH, "sameCommandsComeToTheSameState");
     FOUND_BY.put(Mistake.SHOWS_A_BATCH_LATE, "everyThreadSeesABatchWhenApplyReturns");
     FOUND_BY.put(Mistake.DECODES_WHAT_IS_NO_COMMAND, "entriesThatAreNoCommandsAreBorne");
-    FOUND_BY.put(Mistake.ANSWERS_WHAT_IS_NO_COMMAND, "entriesThatAreNoCommandsAreBorne");
+    FOUND_BY.put(Mistake.RETURNS_A_RESULT_FOR_A_NON_COMMAND, "entriesThatAreNoCommandsAreBorne");
     FOUND_BY.put(Mistake.KEEPS_THE_BATCH, "entriesThatAreNoCommandsAreBorne");
     FOUND_BY.put(Mistake.CHANGES_THE_COMMAND, "entriesThatAreNoCommandsAreBorne");
     FOUND_BY.put(Mistake.DOES_NOT_SAY_WHAT_SURVIVED, "aMachineThatWasClosedGoesOnWhereItSays");
@@ -36,7 +36,7 @@ final class PlantedMachineMistakesTest {
         Mistake.SAVES_NOT_WHAT_IT_RESTORED, "aMachineThatWasKilledAfterARestoreGoesOnWhereItSays");
     FOUND_BY.put(Mistake.SAYS_ANOTHER_TERM, "aMachineSaysOfWhichEntryItsStateIs");
     FOUND_BY.put(Mistake.SAYS_ANOTHER_TIME, "aMachineSaysOfWhichEntryItsStateIs");
-    FOUND_BY.put(Mistake.REFUSES_ITS_OWN_STATE, "aMachineTellsItsOwnStateFromAnothers");
+    FOUND_BY.put(Mistake.REJECTS_ITS_OWN_STATE, "aMachineTellsItsOwnStateFromAnothers");
     FOUND_BY.put(Mistake.DISCARDS_FOR_NOW, "aMachineThatDiscardedItsStateIsNew");
     FOUND_BY.put(Mistake.VIEW_IS_ALIVE, "laterBatchesDoNotChangeAView");
     FOUND_BY.put(Mistake.VIEW_LOCKS, "applyGoesOnWhileAViewIsWritten");
@@ -92,7 +92,8 @@ final class PlantedMachineMistakesTest {
                 DynamicTest.dynamicTest(
                     injected.getKey().name(),
                     () ->
-                        assertThat(breaks(injected.getValue(), new Subject(injected.getKey(), true)))
+                        assertThat(
+                                breaks(injected.getValue(), new Subject(injected.getKey(), true)))
                             .isTrue()));
   }
 

@@ -40,12 +40,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends the random requests whose responses from etcd 3.7.4 were recorded in
-/// `answers-of-etcd.txt`, and expects the same responses. Each call takes three lines there: the
+/// `responses-of-etcd.txt`, and expects the same responses. Each call takes three lines there: the
 /// method, the request and the response.
 ///
 /// Revisions in that file count the writes that made them, as etcd's do. Ours have gaps, so they
 /// are translated. Left out are the revisions that etcd gives for the parts of a transaction.
-final class RecordedAnswersTest {
+final class RecordedResponsesTest {
 
   private static final Set<String> OF_THE_NODE =
       Set.of("cluster_id", "member_id", "raft_term", "TTL");
@@ -59,7 +59,7 @@ final class RecordedAnswersTest {
 
   @Test
   @Timeout(120)
-  void weAnswerAsEtcdDid() throws Exception {
+  void responsesMatchThoseRecordedFromEtcd() throws Exception {
     Iterator<String> lines = recorded().iterator();
     try (EmbeddedEngine engine = EmbeddedEngine.start(directory);
         EtcdServer server = EtcdServer.start(engine, "127.0.0.1:0")) {
@@ -85,7 +85,8 @@ final class RecordedAnswersTest {
   }
 
   private static List<String> recorded() throws IOException {
-    try (InputStream file = RecordedAnswersTest.class.getResourceAsStream("answers-of-etcd.txt")) {
+    try (InputStream file =
+        RecordedResponsesTest.class.getResourceAsStream("responses-of-etcd.txt")) {
       assertThat(file).isNotNull();
       return new String(file.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
     }
@@ -162,7 +163,8 @@ final class RecordedAnswersTest {
   }
 
   /// Translates all revisions in a message, and removes what nodes need not agree on.
-  private static Message translate(Message message, LongUnaryOperator revisions, boolean isResponse) {
+  private static Message translate(
+      Message message, LongUnaryOperator revisions, boolean isResponse) {
     Message.Builder result = message.toBuilder();
     boolean isPart = message instanceof ResponseOp;
     message

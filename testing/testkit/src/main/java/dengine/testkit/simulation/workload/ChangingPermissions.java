@@ -16,7 +16,7 @@ import dengine.kv.access.Account;
 import dengine.kv.access.Caller;
 import dengine.kv.access.RulesCodec;
 import dengine.testkit.simulation.machine.SimulatedCluster;
-import dengine.testkit.simulation.scenario.PlantedBug;
+import dengine.testkit.simulation.scenario.InjectedBug;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +29,7 @@ import java.util.random.RandomGenerator;
 /// A user who continuously writes, reads and watches keys while permission is granted and revoked.
 /// The user must have no access at any revision without the permission, despite leader and disk
 /// faults. State digests verify that all replicas make the same decisions.
-final class ChangingRights implements Activity {
+final class ChangingPermissions implements Activity {
 
   /// Only the user writes it.
   private static final Bytes OWN = Bytes.of("/u/own");
@@ -56,7 +56,7 @@ final class ChangingRights implements Activity {
   private final LeaderVisits visits;
   private long written;
 
-  ChangingRights(SimulatedCluster cluster, ExpectedChanges ledger) {
+  ChangingPermissions(SimulatedCluster cluster, ExpectedChanges ledger) {
     this.cluster = cluster;
     this.ledger = ledger;
     this.random = new SplittableRandom(cluster.plan().seed());
@@ -114,7 +114,7 @@ final class ChangingRights implements Activity {
     return Bytes.of("u" + ++written);
   }
 
-  private PlantedBug bug() {
+  private InjectedBug bug() {
     return cluster.plan().bug();
   }
 
@@ -124,7 +124,7 @@ final class ChangingRights implements Activity {
   }
 
   private void write(EmbeddedEngine engine) {
-    boolean before = bug() == PlantedBug.RIGHTS_ARE_CHECKED_BEFORE_THE_LOG;
+    boolean before = bug() == InjectedBug.RIGHTS_ARE_CHECKED_BEFORE_THE_LOG;
     if (before && !engine.client().rules().mayWrite(USER, OWN)) {
       return;
     }
@@ -139,7 +139,7 @@ final class ChangingRights implements Activity {
   }
 
   private void read(EmbeddedEngine engine) {
-    boolean cached = bug() == PlantedBug.RIGHTS_ARE_CACHED;
+    boolean cached = bug() == InjectedBug.RIGHTS_ARE_CACHED;
     if (cached && !stale.mayRead(USER, SHOWN)) {
       return;
     }
@@ -161,7 +161,7 @@ final class ChangingRights implements Activity {
   }
 
   private void watch(EmbeddedEngine engine) {
-    boolean outlives = bug() == PlantedBug.WATCH_OUTLIVES_THE_RIGHT;
+    boolean outlives = bug() == InjectedBug.WATCH_OUTLIVES_THE_RIGHT;
     if (outlives && !engine.client().rules().mayRead(USER, SHOWN)) {
       return;
     }

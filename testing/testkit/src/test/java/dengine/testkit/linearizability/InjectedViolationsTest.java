@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /// Tests one small history per kind of violation. Each must fail, and its valid twin must pass.
-class PlantedViolationsTest {
+class InjectedViolationsTest {
 
   private static final Bytes K = Bytes.of("k");
   private static final Bytes L = Bytes.of("l");
@@ -75,7 +75,7 @@ class PlantedViolationsTest {
   }
 
   @Test
-  void aSwapThatIsRefusedWithoutReason() {
+  void aSwapThatFailsWithoutReason() {
     now(put(K, "a"), new Answer.Written(1));
     validForBoth(swap(K, "a", "b"), new Answer.Swapped(true, 2));
 

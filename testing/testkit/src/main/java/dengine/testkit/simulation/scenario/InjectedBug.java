@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
 /// An injected bug, modeled on real Raft bugs, that the simulator must detect. Each bug alters a
 /// node's messages, disk writes, clock or clients from outside. The engine has no switches for
 /// them, so none can be enabled in a release. See [dengine.testkit.simulation.machine.BugInjector].
-public enum PlantedBug {
+public enum InjectedBug {
   NONE,
   /// What the others are put in with, and no mistake: must not be found.
   ONLY_THE_WRAPPING,

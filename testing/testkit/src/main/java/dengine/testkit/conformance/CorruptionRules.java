@@ -15,13 +15,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /// Conformance rules for corrupt data and disk failures.
-final class DamageRules {
+final class CorruptionRules {
 
   private static final int CORRUPTIONS = 120;
 
   private final StorageSubject subject;
 
-  DamageRules(StorageSubject subject) {
+  CorruptionRules(StorageSubject subject) {
     this.subject = subject;
   }
 

@@ -1,6 +1,6 @@
 package dengine.etcd.watch;
 
-import dengine.etcd.auth.SignInRefusal;
+import dengine.etcd.auth.AuthenticationFailure;
 import dengine.proto.etcd.ResponseHeader;
 import dengine.proto.etcd.WatchRequest;
 import dengine.proto.etcd.WatchResponse;
@@ -14,21 +14,21 @@ import java.util.function.BooleanSupplier;
 /// fails. It has no access to the store, and even its headers are empty.
 ///
 /// Another stream's thread may end it: hence the lock.
-final class RefusedWatchStream implements StreamObserver<WatchRequest> {
+final class RejectedWatchStream implements StreamObserver<WatchRequest> {
 
   /// After this many requests the stream fails, so that unread responses take little memory.
   private static final int MAX_REQUESTS = 16;
 
   private final ServerCallStreamObserver<WatchResponse> caller;
-  private final SignInRefusal rejection;
+  private final AuthenticationFailure rejection;
   private final BooleanSupplier needsAuthentication;
   private int requests;
   private boolean over;
 
   /// @param needsAuthentication whether the caller is still unknown
-  RefusedWatchStream(
+  RejectedWatchStream(
       ServerCallStreamObserver<WatchResponse> caller,
-      SignInRefusal rejection,
+      AuthenticationFailure rejection,
       BooleanSupplier needsAuthentication) {
     this.caller = caller;
     this.rejection = rejection;

@@ -4,23 +4,23 @@ package dengine.server.http;
 ///
 /// @param status the HTTP status
 /// @param type the media type of the body
-public record HttpAnswer(int status, String type, String body) {
+public record HttpReply(int status, String type, String body) {
 
   /// What Prometheus expects of metrics; everything else takes it for plain text.
   private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
   /// Plain text.
-  public static HttpAnswer text(int status, String body) {
-    return new HttpAnswer(status, TEXT, body);
+  public static HttpReply text(int status, String body) {
+    return new HttpReply(status, TEXT, body);
   }
 
   /// The response of a probe that succeeds.
-  public static HttpAnswer yes(String body) {
+  public static HttpReply yes(String body) {
     return text(200, body + "\n");
   }
 
   /// The response of a probe that fails.
-  public static HttpAnswer no(String body) {
+  public static HttpReply no(String body) {
     return text(503, body + "\n");
   }
 }
