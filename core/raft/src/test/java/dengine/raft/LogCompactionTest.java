@@ -287,7 +287,7 @@ final class LogCompactionTest {
             10,
             true,
             2);
-    Scenario s = Scenario.ofNewDisks(Scenario.votersUpTo(3), smallWindow).founds().elects(1);
+    Scenario s = Scenario.ofNewDisks(Scenario.votersUpTo(3), smallWindow).bootstraps().elects(1);
     s.beats(1).isolates(3).proposes(1, "a", "b").deliversAll().takesSnapshot(1);
     untilOffered(s.holdsFetching(3));
     writesWithoutNode3(s, 20).takesSnapshot(1).fetches(3).delivers(3, 1);

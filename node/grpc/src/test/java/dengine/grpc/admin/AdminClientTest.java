@@ -368,13 +368,13 @@ final class AdminClientTest {
   void aSnapshotThatBreaksOffIsNotBegunAgainInTheMiddle() {
     client.put("k", "v");
     leader.admin.file = new byte[3 * SnapshotOutputStream.CHUNK_BYTES];
-    leader.admin.damage = new IllegalStateException("a bug");
+    leader.admin.failureAfterSave = new IllegalStateException("a bug");
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     assertThatThrownBy(() -> admin.saveSnapshot(out))
         .isInstanceOf(SnapshotFailedException.class)
         .hasMessageContaining("download failed after " + leader.admin.file.length + " bytes");
-    leader.admin.damage = new SnapshotFailedException("block 3 does not check");
+    leader.admin.failureAfterSave = new SnapshotFailedException("block 3 does not check");
     assertThatThrownBy(() -> admin.saveSnapshot(out))
         .isInstanceOf(SnapshotFailedException.class)
         .hasMessage("block 3 does not check");

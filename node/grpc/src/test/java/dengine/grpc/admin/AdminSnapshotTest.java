@@ -118,7 +118,7 @@ final class AdminSnapshotTest {
   @Test
   void aSnapshotThatTurnsOutToBeCorruptHasNoFinalResponse() {
     node.admin.file = new byte[1000];
-    node.admin.damage = new SnapshotFailedException("block 3 at 4096 does not check");
+    node.admin.failureAfterSave = new SnapshotFailedException("block 3 at 4096 does not check");
     List<SaveSnapshotResponse> parts = new ArrayList<>();
 
     Failure reported =
