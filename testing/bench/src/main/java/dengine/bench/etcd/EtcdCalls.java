@@ -227,7 +227,7 @@ record EtcdCalls(Channel channel, Duration deadline) {
     return response;
   }
 
-  private record ResponseObserver<R>(Consumer<R> each, CompletableFuture<?> end)
+  record ResponseObserver<R>(Consumer<R> each, CompletableFuture<?> end)
       implements StreamObserver<R> {
     @Override
     public void onNext(R response) {

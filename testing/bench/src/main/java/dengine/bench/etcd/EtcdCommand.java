@@ -8,10 +8,12 @@ import dengine.bench.measure.Report;
 import dengine.bench.suite.ServerThroughput;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.fixtures.process.Launcher;
+import io.grpc.Channel;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -62,6 +64,8 @@ public final class EtcdCommand implements Callable<Integer> {
     SUSTAINED,
     /// The same through `GrpcClient`.
     CLIENT,
+    /// The puts of an ordinary user, compared with those of an administrator.
+    USER,
     /// A whole list, read in pages.
     LIST,
     /// A load of ascending keys into a single node.
@@ -159,6 +163,7 @@ public final class EtcdCommand implements Callable<Integer> {
     for (String store : stores) {
       run(store, nodes, EnumSet.range(Work.IDLE, Work.LARGE));
       run(store, nodes, Set.of(Work.SUSTAINED, Work.CLIENT));
+      run(store, nodes, Set.of(Work.USER));
       run(store, nodes, Set.of(Work.LIST));
       run(store, 1, Set.of(Work.ASCENDING, Work.RANGE));
       run(store, 1, Set.of(Work.RANDOM));
@@ -240,6 +245,10 @@ public final class EtcdCommand implements Callable<Integer> {
       case RECOVERY -> RecoveryTimes.recovery(clusters, keys);
       case SUSTAINED -> sustained.unary(clusters);
       case CLIENT -> sustained.client(clusters, 100);
+      case USER -> {
+        clusters.ours().resume();
+        UserPuts.compare(clusters.ours(), options);
+      }
       case LIST -> PagedList.compare(clusters, Schedule.of(options), listedKeys);
       case ASCENDING -> ascending(clusters);
       case RANGE -> {
@@ -343,15 +352,29 @@ public final class EtcdCommand implements Callable<Integer> {
     clusters.inTurns(cluster -> leases.forEach(lease -> cluster.atLeader().revoke(lease).join()));
   }
 
-  /// Opens a stream for each keep-alive, as etcd's own benchmark does.
+  /// Each client renews its own lease on an open stream, as etcd's client libraries do.
   private void keepAlives(ClusterPair clusters) throws Exception {
     clusters.inTurns(
         cluster -> {
           EtcdCalls calls = cluster.atLeader();
           EtcdCalls.each(100, i -> calls.grant(2L * LEASES + i));
         });
-    atLeader(
-        clusters, "keep-alive", (calls, key) -> calls.renew(2L * LEASES + key % 100, 1), 100, 10);
+    List<KeepAliveStream> streams = new ArrayList<>();
+    for (int clients : new int[] {100, 10}) {
+      clusters.compare(
+          "keep-alive, " + clients + " clients",
+          Schedule.of(options),
+          cluster -> {
+            streams.forEach(KeepAliveStream::close);
+            streams.clear();
+            Channel leader = cluster.channel(cluster.leader());
+            for (int i = 0; i < clients; i++) {
+              streams.add(new KeepAliveStream(leader, 2L * LEASES + i));
+            }
+            return ClosedLoop.futures(clients, caller -> streams.get(caller.id()).renew());
+          });
+    }
+    streams.forEach(KeepAliveStream::close);
   }
 
   private void data(ClusterPair clusters, List<Integer> sizes) throws Exception {
