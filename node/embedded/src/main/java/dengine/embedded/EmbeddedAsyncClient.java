@@ -165,7 +165,7 @@ record EmbeddedAsyncClient(RequestService service, RequestContext context, Clien
     }
   }
 
-  private static Expiry expiry(Duration ttl) {
+  static Expiry expiry(Duration ttl) {
     return Expiry.decode(TimeToLive.millis(ttl));
   }
 

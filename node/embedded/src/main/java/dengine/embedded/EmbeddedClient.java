@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import static dengine.embedded.EmbeddedAsyncClient.expiry;
+
 import dengine.api.AsyncClient;
 import dengine.api.Auth;
 import dengine.api.Bytes;
@@ -18,7 +20,6 @@ import dengine.api.RangeResult;
 import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.api.Swap;
-import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.api.Values;
@@ -117,10 +118,11 @@ public final class EmbeddedClient implements Client, CallerAware {
     return with(context.as(caller));
   }
 
+  /// Like [#as], but futures may complete on the engine's own threads, as they do for a server.
+  ///
   /// @hidden
   @ApiStatus.Internal
   @SuppressWarnings("InvalidBlockTag")
-  @Override
   public EmbeddedClient serving(Caller caller) {
     return with(context.as(caller).withDelivery(Delivery.DIRECT));
   }
@@ -177,7 +179,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public long put(Bytes key, Bytes value, Duration ttl) {
-    return write(new Request.Put(key, value, Expiry.decode(TimeToLive.millis(ttl))));
+    return write(new Request.Put(key, value, expiry(ttl)));
   }
 
   @Override
@@ -198,8 +200,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public Swap compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value, Duration ttl) {
-    Expiry expiry = Expiry.decode(TimeToLive.millis(ttl));
-    return write(new Request.CompareAndSwap(key, expected, value, expiry));
+    return write(new Request.CompareAndSwap(key, expected, value, expiry(ttl)));
   }
 
   @Override
@@ -267,7 +268,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   /// Counts the failed calls of all clients of this engine.
   public FailedCalls failedCalls() {
-    return service.writes().errors().counted();
+    return service.errors().counted();
   }
 
   /// On [EmbeddedEngine#client], closes the engine; see [EmbeddedEngine#close].

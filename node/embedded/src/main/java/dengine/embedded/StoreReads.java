@@ -57,7 +57,7 @@ record StoreReads(
   /// Starts a read-only transaction. Its result is empty if it must go through the log.
   CompletableFuture<Optional<TransactionResult>> submit(
       Request.ReadOnly request, RequestContext context) {
-    return readMany(request.policy(), lookup(request, context), false, context);
+    return readMany(request.policy(), lookup(request, context), true, context);
   }
 
   /// Runs a read on the calling thread.

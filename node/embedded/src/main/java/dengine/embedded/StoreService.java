@@ -32,7 +32,8 @@ record StoreService(
     StoreWrites writes,
     StoreReads reads,
     StoreWatches watches,
-    ClusterView cluster)
+    ClusterView cluster,
+    NodeErrors errors)
     implements RequestService {
 
   /// An entry that does nothing but bring the store to the current cluster time.
@@ -94,7 +95,8 @@ record StoreService(
 
   /// Runs a transaction, and waits for its result.
   TransactionResult commit(Transaction transaction, RequestContext context) {
-    if (!(Request.of(transaction) instanceof Request.ReadOnly request)) {
+    if (!(Request.of(transaction) instanceof Request.ReadOnly request)
+        || writes.mayBeInFlight(context)) {
       return writes.call(new Request.Commit(transaction), context);
     }
     long start = node.clock().nanoTime();
@@ -106,8 +108,8 @@ record StoreService(
   private CompletableFuture<TransactionResult> readOnly(
       Request.ReadOnly request, RequestContext context) {
     Request.Commit throughLog = new Request.Commit(request.transaction());
-    if (context.number() != null) {
-      return writes.submit(throughLog, context); // a retry must return the original result
+    if (writes.mayBeInFlight(context)) {
+      return writes.submit(throughLog, context); // so that it sees them
     }
     long start = node.clock().nanoTime();
     return then(

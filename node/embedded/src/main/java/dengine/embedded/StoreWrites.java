@@ -18,7 +18,9 @@ import dengine.kv.Limits;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.GuardedStore;
+import dengine.kv.command.Action;
 import dengine.kv.command.CommandEncoder;
+import dengine.kv.command.LogCommand;
 import dengine.kv.command.TransactionCodec;
 import dengine.kv.command.WriteId;
 import dengine.kv.dedup.EvictedResult;
@@ -29,11 +31,32 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Turns write requests into log entries: it checks the limits, encodes each request once, proposes
 /// it and translates its result. Thread-safe.
-record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
+final class StoreWrites {
+
+  private final Node node;
+  private final GuardedStore store;
+  private final NodeErrors errors;
+
+  /// The application's asynchronous writes that have no result yet.
+  private final AtomicInteger inFlight = new AtomicInteger();
+
+  StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
+    this.node = node;
+    this.store = store;
+    this.errors = errors;
+  }
+
+  /// Whether earlier writes of the application, or of a remote client's session, may be in flight.
+  boolean mayBeInFlight(RequestContext context) {
+    WriteNumber number = context.number();
+    return (number != null && number.number() - number.answered() > 1)
+        || (context.isApplication() && inFlight.get() > 0);
+  }
 
   /// Starts a write. A rejection is returned as a failed future.
   <T> CompletableFuture<T> submit(Request.Write<T> request, RequestContext context) {
@@ -49,8 +72,14 @@ record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
     // The callback must not refer to the request, which may keep a large message in memory.
     Class<T> type = resultType(request);
     CompletableFuture<T> future = new CompletableFuture<>();
+    if (context.isApplication()) {
+      inFlight.incrementAndGet();
+    }
     Completion completion =
         (result, failure) -> {
+          if (context.isApplication()) {
+            inFlight.decrementAndGet();
+          }
           DEngineException error =
               failure == null ? errorIn(result, type, context) : errors.toException(failure);
           if (error == null) {
@@ -138,7 +167,11 @@ record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
           case Request.Lease(var operation) -> encoder.lease(operation);
         };
     if (caller != null) {
-      store.checkEarly(caller, command, !context.viaLeader());
+      Action action =
+          request instanceof Request.Commit(Transaction transaction)
+              ? new Action.Commit(transaction) // parsing it again would copy its values
+              : LogCommand.parse(command).action();
+      store.checkEarly(caller, action, !context.viaLeader());
     }
     return command;
   }

@@ -56,7 +56,9 @@ public interface AsyncClient {
     return delete(Bytes.of(key));
   }
 
-  /// See [Client#commit].
+  /// See [Client#commit]. Like any other read, a [read-only][Transaction#isReadOnly] transaction
+  // may
+  /// see writes that are started before its future completes.
   default CompletableFuture<TransactionResult> commit(Transaction transaction) {
     throw new UnsupportedOperationException("this client does not support transactions");
   }

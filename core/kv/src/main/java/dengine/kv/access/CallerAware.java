@@ -10,12 +10,6 @@ public interface CallerAware {
   /// A client with the permissions of this caller. Closing it does nothing.
   Client as(Caller caller);
 
-  /// Like [#as], for a server. Futures may complete on the engine's own threads, so their callbacks
-  /// must never block.
-  default Client serving(Caller caller) {
-    return as(caller);
-  }
-
   /// Users and roles, changed by this caller.
   Auth authAs(Caller caller);
 

@@ -116,12 +116,11 @@ public final class GuardedStore implements KeyValueStore {
   ///
   /// @param hasCurrentRules false if this node may not know the caller's latest permissions
   /// @throws dengine.api.PermissionDeniedException if the caller lacks a permission
-  public void checkEarly(Caller caller, byte[] command, boolean hasCurrentRules) {
+  public void checkEarly(Caller caller, Action action, boolean hasCurrentRules) {
     AccessRules current = rules();
     if (current.isAdministrator(caller) || (checksLeasesInLog && !hasCurrentRules)) {
       return;
     }
-    Action action = LogCommand.parse(command).action();
     Authorizer authorizer = new Authorizer(inner, current, caller);
     Optional<String> missing = hasCurrentRules ? authorizer.checkRules(action) : Optional.empty();
     if (missing.isEmpty() && !checksLeasesInLog) {

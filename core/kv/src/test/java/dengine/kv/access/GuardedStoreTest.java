@@ -30,6 +30,7 @@ import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.TestBatch;
 import dengine.kv.TransactionCommand;
+import dengine.kv.command.LogCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -236,13 +237,13 @@ final class GuardedStoreTest {
   @MethodSource("attachments")
   void beforeTheUpgradeLeasesAreCheckedOutsideTheLogAndOldEntriesStillApply(byte[] use) {
     grantLeases(3);
-    store.checkEarly(ADA, use, false);
+    store.checkEarly(ADA, LogCommand.parse(use).action(), false);
 
     TestBatch done = apply(attach("b"), withCaller(ADA, use));
 
     assertThat(done.result(1)).isNotInstanceOf(Exception.class);
     assertThatExceptionOfType(PermissionDeniedException.class)
-        .isThrownBy(() -> store.checkEarly(ADA, use, false));
+        .isThrownBy(() -> store.checkEarly(ADA, LogCommand.parse(use).action(), false));
   }
 
   @ParameterizedTest

@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 
 /// All gRPC services of a server except the peer protocol: the [MemberServices], and on top of one
 /// [RequestService] the client service of the original d-engine, sessions and watches. [#on]
-// registers them
-/// with a transport.
+/// registers them with a transport.
 ///
 /// Handlers run on the threads of the network and never block. [#close] lets in-flight calls finish
 /// and rejects new ones.

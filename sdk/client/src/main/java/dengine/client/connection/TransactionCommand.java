@@ -28,7 +28,7 @@ public final class TransactionCommand {
   /// @throws dengine.api.InvalidRequestException for a time to live that is out of range
   public static ClientCommand<TransactionResult> of(Transaction transaction) {
     return new ClientCommand<>(
-        transaction.isReadOnly() ? ClientCommand.Kind.LEADER_READ : ClientCommand.Kind.WRITE,
+        ClientCommand.Kind.WRITE,
         Command.newBuilder().setTransaction(wire(transaction)).build(),
         reply -> {
           if (!reply.hasTransaction()) {
