@@ -126,7 +126,7 @@ final class DiskUsageTest {
 
     store.defragment();
 
-    assertThat(tableBytes()).isLessThan(100_000);
+    awaitTablesBelow(100_000);
   }
 
   @Test
@@ -198,7 +198,7 @@ final class DiskUsageTest {
     assertThatThrownBy(store::defragment).isInstanceOf(InvalidRequestException.class);
     store.defragment(() -> free.set(100 * MIB));
 
-    assertThat(tableBytes()).as("the history has the last delete").isLessThan(2 * MIB);
+    awaitTablesBelow(2 * MIB); // the history has the last delete
   }
 
   @Test
@@ -210,7 +210,7 @@ final class DiskUsageTest {
 
     store.defragment(() -> freedPerQuery.set(4 * MIB));
 
-    assertThat(tableBytes()).isLessThan(2 * MIB);
+    awaitTablesBelow(2 * MIB);
   }
 
   @Test
@@ -267,6 +267,11 @@ final class DiskUsageTest {
   private void compactHistory() {
     store.history().compact(store.revision());
     TestBatch.apply(store, new Command.Delete(TestStores.key(999_999)));
+  }
+
+  /// RocksDB may delete a compaction's input files just after the compaction has returned.
+  private void awaitTablesBelow(long bytes) {
+    await().atMost(HANG).untilAsserted(() -> assertThat(tableBytes()).isLessThan(bytes));
   }
 
   private long tableBytes() throws IOException {

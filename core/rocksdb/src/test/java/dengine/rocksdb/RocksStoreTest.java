@@ -1,6 +1,7 @@
 package dengine.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.engine.spi.StateMachine.View;
@@ -54,7 +55,7 @@ class RocksStoreTest extends KeyValueStoreConformance {
 
     onDisk.defragment();
 
-    assertThat(tableBytes()).isLessThan(1 << 16);
+    await().untilAsserted(() -> assertThat(tableBytes()).isLessThan(1 << 16));
   }
 
   private long tableBytes() throws IOException {
