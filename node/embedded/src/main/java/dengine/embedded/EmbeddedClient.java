@@ -268,7 +268,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   /// Counts the failed calls of all clients of this engine.
   public FailedCalls failedCalls() {
-    return service.errors().counted();
+    return service.writes().errors().counted();
   }
 
   /// On [EmbeddedEngine#client], closes the engine; see [EmbeddedEngine#close].

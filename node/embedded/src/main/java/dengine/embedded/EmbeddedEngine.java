@@ -73,8 +73,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
             new StoreWrites(node, store, errors),
             new StoreReads(node, store, permissions, new NodeReads(node, errors), queues),
             new StoreWatches(node, store, watches, permissions),
-            host.cluster(),
-            errors);
+            host.cluster());
     // The client refers to this engine, so an application may keep the client alone.
     this.client = client(this::close);
     // However the node ends, watches get what was applied, and then their last event.

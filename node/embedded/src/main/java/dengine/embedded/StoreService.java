@@ -32,8 +32,7 @@ record StoreService(
     StoreWrites writes,
     StoreReads reads,
     StoreWatches watches,
-    ClusterView cluster,
-    NodeErrors errors)
+    ClusterView cluster)
     implements RequestService {
 
   /// An entry that does nothing but bring the store to the current cluster time.
@@ -95,8 +94,7 @@ record StoreService(
 
   /// Runs a transaction, and waits for its result.
   TransactionResult commit(Transaction transaction, RequestContext context) {
-    if (!(Request.of(transaction) instanceof Request.ReadOnly request)
-        || writes.mayBeInFlight(context)) {
+    if (!(Request.of(transaction) instanceof Request.ReadOnly request)) {
       return writes.call(new Request.Commit(transaction), context);
     }
     long start = node.clock().nanoTime();
@@ -108,9 +106,6 @@ record StoreService(
   private CompletableFuture<TransactionResult> readOnly(
       Request.ReadOnly request, RequestContext context) {
     Request.Commit throughLog = new Request.Commit(request.transaction());
-    if (writes.mayBeInFlight(context)) {
-      return writes.submit(throughLog, context); // so that it sees them
-    }
     long start = node.clock().nanoTime();
     return then(
         reads.submit(request, context),

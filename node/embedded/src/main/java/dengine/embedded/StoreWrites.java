@@ -31,32 +31,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Turns write requests into log entries: it checks the limits, encodes each request once, proposes
 /// it and translates its result. Thread-safe.
-final class StoreWrites {
-
-  private final Node node;
-  private final GuardedStore store;
-  private final NodeErrors errors;
-
-  /// The application's asynchronous writes that have no result yet.
-  private final AtomicInteger inFlight = new AtomicInteger();
-
-  StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
-    this.node = node;
-    this.store = store;
-    this.errors = errors;
-  }
-
-  /// Whether earlier writes of the application, or of a remote client's session, may be in flight.
-  boolean mayBeInFlight(RequestContext context) {
-    WriteNumber number = context.number();
-    return (number != null && number.number() - number.answered() > 1)
-        || (context.isApplication() && inFlight.get() > 0);
-  }
+record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
 
   /// Starts a write. A rejection is returned as a failed future.
   <T> CompletableFuture<T> submit(Request.Write<T> request, RequestContext context) {
@@ -72,14 +51,8 @@ final class StoreWrites {
     // The callback must not refer to the request, which may keep a large message in memory.
     Class<T> type = resultType(request);
     CompletableFuture<T> future = new CompletableFuture<>();
-    if (context.isApplication()) {
-      inFlight.incrementAndGet();
-    }
     Completion completion =
         (result, failure) -> {
-          if (context.isApplication()) {
-            inFlight.decrementAndGet();
-          }
           DEngineException error =
               failure == null ? errorIn(result, type, context) : errors.toException(failure);
           if (error == null) {

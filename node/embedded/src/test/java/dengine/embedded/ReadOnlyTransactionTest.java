@@ -7,7 +7,6 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.Condition;
 import dengine.api.KeyRange;
-import dengine.api.KeyValue;
 import dengine.api.Operation;
 import dengine.api.PermissionDeniedException;
 import dengine.api.RangeQuery;
@@ -84,18 +83,6 @@ final class ReadOnlyTransactionTest {
 
     // A young node may append a few entries of its own.
     assertThat(client.commit(GET_A).revision()).isBetween(before, before + 10);
-  }
-
-  @Test
-  void itSeesTheClientsEarlierWritesThatAreStillInFlight() {
-    for (int i = 0; i < 50; i++) {
-      var unused = client.async().put("a", "v" + i);
-
-      TransactionResult read =
-          i % 2 == 0 ? client.commit(GET_A) : client.async().commit(GET_A).join();
-
-      assertThat(read.found().getFirst().map(KeyValue::text)).contains("v" + i);
-    }
   }
 
   @Test

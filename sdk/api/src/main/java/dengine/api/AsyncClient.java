@@ -19,8 +19,9 @@ public interface AsyncClient {
   }
 
   /// Returns a client for one deduplicated write, which takes effect once however often it is
-  /// retried. A transaction that contains reads fails with [OutcomeUnknownException] if it was
-  /// already applied. This is for embedded engines; remote clients deduplicate automatically.
+  /// retried. A transaction fails with [OutcomeUnknownException] if it was already applied and its
+  /// reads are no longer cached. A [read-only][Transaction#isReadOnly] one normally runs again.
+  /// This is for embedded engines; remote clients deduplicate automatically.
   default AsyncClient numbered(WriteNumber number) {
     throw new UnsupportedOperationException(
         "this client does not support caller-supplied write numbers for deduplication");
@@ -56,9 +57,7 @@ public interface AsyncClient {
     return delete(Bytes.of(key));
   }
 
-  /// See [Client#commit]. Like any other read, a [read-only][Transaction#isReadOnly] transaction
-  // may
-  /// see writes that are started before its future completes.
+  /// See [Client#commit].
   default CompletableFuture<TransactionResult> commit(Transaction transaction) {
     throw new UnsupportedOperationException("this client does not support transactions");
   }

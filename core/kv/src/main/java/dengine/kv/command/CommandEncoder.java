@@ -34,6 +34,8 @@ public record CommandEncoder(@Nullable Bytes user, long generation, @Nullable Wr
     return encode(out -> KeyCodec.writeHead(out, EncodedCommand.DELETE, key, Expiry.NEVER));
   }
 
+  /// Encodes a compare-and-swap.
+  ///
   /// @param expected empty if the key must not exist
   public byte[] swap(Bytes key, Optional<Bytes> expected, ByteBuffer value, Expiry expiry) {
     byte kind = expected.isEmpty() ? EncodedCommand.SWAP_IF_ABSENT : EncodedCommand.SWAP_IF_EQUAL;
@@ -49,6 +51,8 @@ public record CommandEncoder(@Nullable Bytes user, long generation, @Nullable Wr
     return encode(out -> TransactionCodec.write(head(out, LogCommand.TRANSACTION), transaction));
   }
 
+  /// Encodes a request about key leases.
+  ///
   /// @throws dengine.api.InvalidRequestException if an id or the TTL is out of range
   public byte[] lease(LeaseRequest request) {
     return encode(out -> LeaseCodec.write(head(out, LogCommand.LEASE), request));

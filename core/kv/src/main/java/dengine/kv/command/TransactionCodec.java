@@ -211,7 +211,7 @@ public final class TransactionCodec {
     }
   }
 
-  /// Allocates nothing for a length that exceeds the source, which must be a whole array.
+  /// Allocates nothing for a length that exceeds the source.
   static Transaction read(ByteBuffer source) {
     return transaction(source, new Parts(), 0);
   }
@@ -298,7 +298,8 @@ public final class TransactionCodec {
     requireRemaining(source, length);
     int from = source.position();
     EncodedCommand write = new EncodedCommand();
-    String fault = write.parse(source.array(), from, from + length);
+    int start = source.arrayOffset() + from;
+    String fault = write.parse(source.array(), start, start + length);
     if (fault != null) {
       throw new FormatException(fault);
     }

@@ -57,6 +57,8 @@ public sealed interface Request<T> {
     ValueWrite<T> withExpiry(Expiry other);
   }
 
+  /// Stores a value.
+  ///
   /// @param value its remaining bytes, which may be a part of the protocol's message
   record Put(Bytes key, ByteBuffer value, Expiry expiry) implements ValueWrite<Long> {
     public Put(Bytes key, Bytes value, Expiry expiry) {
@@ -69,6 +71,8 @@ public sealed interface Request<T> {
     }
   }
 
+  /// Stores a value if the key has the expected one.
+  ///
   /// @param expected empty if the key must not exist
   /// @param value as for a [Put]
   record CompareAndSwap(Bytes key, Optional<Bytes> expected, ByteBuffer value, Expiry expiry)
