@@ -8,6 +8,9 @@ final class LogCompaction {
 
   private static final long DEFAULT_MAX_DEFERRED_BYTES = 1L << 30;
 
+  /// A follower is expected to install a snapshot at 5 MB/s or more.
+  private static final long MAX_INSTALL_NANOS_PER_BYTE = 200;
+
   private final RaftState state;
   private final FollowerLogic followerLogic;
   private final ApplyQueue applyQueue;
@@ -96,9 +99,11 @@ final class LogCompaction {
 
   private boolean isNeededByPeer(long upTo) {
     long timeout = state.options().electionTimeout().toNanos();
+    // The host sets the limit to at least the size of the snapshot.
+    long install = (long) ((double) maxDeferredBytes * MAX_INSTALL_NANOS_PER_BYTE);
     return state.role() instanceof Role.Leader leader
         && leader.peers.values().stream()
-            .anyMatch(peer -> peer.needsLogAfterSnapshot(upTo, state.now(), timeout));
+            .anyMatch(peer -> peer.needsLogAfterSnapshot(upTo, state.now(), timeout, install));
   }
 
   /// The leader of this term offers a snapshot.

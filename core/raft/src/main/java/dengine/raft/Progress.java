@@ -125,9 +125,12 @@ final class Progress {
   /// peer is gone, has stalled or has failed to take several snapshots: the log would keep growing.
   ///
   /// @param upTo the last entry that would be dropped
-  boolean needsLogAfterSnapshot(long upTo, long now, long electionTimeout) {
+  /// @param installNanos how long the peer may take to install its snapshot. It stops accepting
+  ///     entries meanwhile, once they fill its memory
+  boolean needsLogAfterSnapshot(long upTo, long now, long electionTimeout, long installNanos) {
     long patience = MAX_SILENT_TIMEOUTS * electionTimeout;
-    boolean takesEntries = isCatchingUp && match < upTo && now - advancedAt < patience;
+    boolean takesEntries =
+        isCatchingUp && match < upTo && now - advancedAt - patience < installNanos;
     return (isAwaitingSnapshot() || failedSnapshots > 0 || takesEntries)
         && failedSnapshots < MAX_FAILED_SNAPSHOTS
         && now - lastContact < patience;

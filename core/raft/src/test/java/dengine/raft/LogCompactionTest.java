@@ -262,8 +262,13 @@ final class LogCompactionTest {
   @DisplayName("C7: nor for one that responds, but no longer stores entries")
   void theLogDoesNotWaitForAPeerThatHasStalled() {
     Scenario s = catchingUp().holdsDisk(3);
+    s.raft(1).limitLogForTransfers(100_000_000);
 
-    for (int i = 0; i < 60; i++) {
+    while (s.now() < Duration.ofSeconds(15).toNanos()) {
+      s.beats(1);
+    }
+    assertThat(s.raft(1).base().index()).as("while it may still be installing").isEqualTo(3);
+    while (s.now() < Duration.ofSeconds(40).toNanos()) {
       s.beats(1);
     }
 
