@@ -209,7 +209,7 @@ public final class EtcdServices implements AutoCloseable {
             .withRoutes();
     return Stream.of(
         KVGrpc.bindService(new KvService(context)),
-        new LeaseService(context, clients).bindService(),
+        new LeaseService(context).bindService(),
         onePort
             ? intercept(members, new LeaderForwarding(context.node(), transport, client::rules))
             : members,

@@ -1,6 +1,5 @@
 package dengine.etcd.lease;
 
-import dengine.api.AsyncClient;
 import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
@@ -32,7 +31,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /// Implements etcd's Lease service.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
@@ -46,10 +44,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final EtcdContext context;
   private final LeaseRenewals renewals;
 
-  /// @param clients returns a client with the caller's permissions
-  public LeaseService(EtcdContext context, Function<Caller, AsyncClient> clients) {
+  public LeaseService(EtcdContext context) {
     this.context = context;
-    this.renewals = new LeaseRenewals((caller, request) -> clients.apply(caller).lease(request));
+    this.renewals =
+        new LeaseRenewals(
+            (caller, request) ->
+                context
+                    .responder()
+                    .onNetwork(
+                        context.pipelines().forBatchOf(caller).submit(new Request.Lease(request))));
   }
 
   @Override

@@ -28,6 +28,11 @@ public final class UnaryResponder {
     this.ofThisLoop = ThreadLocal.withInitial(() -> LoopCalls.ofThisThread(network));
   }
 
+  /// Moves a result to a thread of the network, for responses that are not unary.
+  public <T> CompletableFuture<T> onNetwork(CompletableFuture<T> result) {
+    return result.whenCompleteAsync((unused, ignored) -> {}, network);
+  }
+
   /// Starts an operation, and responds with its result.
   ///
   /// @param failed ends the call after a failure, in the form that the caller's protocol has for it

@@ -78,6 +78,12 @@ public final class RequestPipelines {
             RemoteAddressInterceptor.host(RemoteAddressInterceptor.ofThisCall()));
   }
 
+  /// A pipeline that neither audits nor counts, for a request that combines several of a caller's
+  /// [tracked][RequestPipeline#track] ones.
+  public RequestPipeline forBatchOf(Caller user) {
+    return new RequestPipeline(service, context.as(user), null, null, null);
+  }
+
   /// The pipeline for the current call.
   public RequestPipeline forCall() {
     return ofThisCaller().forCallOfSameCaller();

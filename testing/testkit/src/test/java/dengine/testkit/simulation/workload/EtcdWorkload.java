@@ -79,7 +79,7 @@ public final class EtcdWorkload implements SystemUnderTest.Workload {
         .process()
         .offer(
             List.of(
-                new LeaseService(context, callers),
+                new LeaseService(context),
                 () -> KVGrpc.bindService(new KvService(context)),
                 () -> LockGrpc.bindService(new LockService(context, calls, callers)),
                 () -> ElectionGrpc.bindService(new ElectionService(context, calls, callers))));
