@@ -164,7 +164,7 @@ record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
     // while authentication is off, because that may change before the entry is applied.
     return caller != null && (context.viaLeader() || !store.rules().isEmpty())
         ? new CommandEncoder(Bytes.of(caller.user()), caller.generation(), id)
-        : new CommandEncoder(null, 0, id);
+        : id == null ? CommandEncoder.PLAIN : new CommandEncoder(null, 0, id);
   }
 
   private long existing(long revision) {

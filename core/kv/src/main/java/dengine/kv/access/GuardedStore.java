@@ -309,7 +309,7 @@ public final class GuardedStore implements KeyValueStore {
       return true;
     }
     // Asking the in-memory store, which has nothing to add, would copy the command.
-    return CommandCost.dependsOnData(parsed.action())
+    return (!parsed.isOfOneKey() && CommandCost.dependsOnData(parsed.action()))
         || (!(inner instanceof KvStore) && inner.mayTakeLong(parsed.body()));
   }
 

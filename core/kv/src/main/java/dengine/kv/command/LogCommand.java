@@ -124,6 +124,11 @@ public final class LogCommand {
     return begins(bodyAt, TRANSACTION, HEAD_BYTES + 1);
   }
 
+  /// Whether the body has the kind of an [Action.WriteKey].
+  public boolean isOfOneKey() {
+    return bodyLength() >= HEAD_BYTES && EncodedCommand.isOfOneKey(bytes[bodyAt + 1]);
+  }
+
   public int bodyLength() {
     return bytes.length - bodyAt;
   }
@@ -184,9 +189,7 @@ public final class LogCommand {
   /// deduplicated.
   private boolean writesKeys() {
     return isTransaction()
-        || (bodyLength() > 3
-            && EncodedCommand.isOfOneKey(bytes[bodyAt + 1])
-            && (bytes[bodyAt + 2] != 0 || bytes[bodyAt + 3] != 0));
+        || (bodyLength() > 3 && isOfOneKey() && (bytes[bodyAt + 2] != 0 || bytes[bodyAt + 3] != 0));
   }
 
   private boolean begins(int at, byte kind, int minBytes) {
