@@ -303,11 +303,12 @@ public final class TransactionCodec {
     if (fault != null) {
       throw new FormatException(fault);
     }
-    if (write.isSwap() || write.keyLength == 0) {
+    boolean isPut = write.kind == EncodedCommand.PUT;
+    if (!(isPut || write.kind == EncodedCommand.DELETE) || write.keyLength == 0) {
       throw new FormatException("an operation at byte " + at + " is not allowed in a transaction");
     }
     source.position(from + length);
-    return write.kind == EncodedCommand.PUT
+    return isPut
         ? new Operation.Put(write.key(), write.value(), timeToLive(write.expiry))
         : new Operation.Delete(write.key());
   }

@@ -4,6 +4,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.TimeToLive;
+import dengine.engine.spi.Execution;
 import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.LeaseIds;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /// Implements etcd's Lease service.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
@@ -41,18 +43,27 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /// etcd's limit. A lease that asks for more than the store's limit is granted that limit.
   private static final long MAX_SECONDS = 9_000_000_000L;
 
+  /// Responding to more renewals at once would delay Raft, which may share the network's thread.
+  private static final int MAX_ON_NETWORK = 256;
+
   private final EtcdContext context;
   private final LeaseRenewals renewals;
 
   public LeaseService(EtcdContext context) {
     this.context = context;
-    this.renewals =
-        new LeaseRenewals(
-            (caller, request) ->
-                context
-                    .responder()
-                    .onNetwork(
-                        context.pipelines().forBatchOf(caller).submit(new Request.Lease(request))));
+    this.renewals = new LeaseRenewals(this::submitBatch);
+  }
+
+  private CompletableFuture<List<LeaseStatus>> submitBatch(Caller caller, LeaseRequest batch) {
+    Executor responses =
+        batch instanceof LeaseRequest.Renew(List<Long> ids) && ids.size() <= MAX_ON_NETWORK
+            ? context.responder()::onNetwork
+            : Execution.THREADS::execute;
+    return context
+        .pipelines()
+        .forBatchOf(caller)
+        .submit(new Request.Lease(batch))
+        .whenCompleteAsync((unused, ignored) -> {}, responses);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -28,9 +29,13 @@ public final class UnaryResponder {
     this.ofThisLoop = ThreadLocal.withInitial(() -> LoopCalls.ofThisThread(network));
   }
 
-  /// Moves a result to a thread of the network, for responses that are not unary.
-  public <T> CompletableFuture<T> onNetwork(CompletableFuture<T> result) {
-    return result.whenCompleteAsync((unused, ignored) -> {}, network);
+  /// Runs a short task on a thread of the network, or on this thread once the network has stopped.
+  public void onNetwork(Runnable task) {
+    try {
+      network.execute(task);
+    } catch (RejectedExecutionException stopped) {
+      task.run();
+    }
   }
 
   /// Starts an operation, and responds with its result.
