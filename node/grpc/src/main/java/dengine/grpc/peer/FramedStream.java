@@ -77,7 +77,7 @@ final class FramedStream implements PacketStream {
             .option(
                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                 new WriteBufferWaterMark(WINDOW_BYTES / 2, WINDOW_BYTES))
-            .handler(new ResponseHandler(socket, handshake))
+            .handler(new ResponseReader(socket, handshake))
             .connect(target)
             .addListener(
                 connected -> {
@@ -149,12 +149,12 @@ final class FramedStream implements PacketStream {
     return "UNAVAILABLE io exception (" + cause.getMessage() + ")";
   }
 
-  private final class ResponseHandler extends ChannelInboundHandlerAdapter {
+  private final class ResponseReader extends ChannelInboundHandlerAdapter {
 
     private final SocketChannel socket;
     private final Handshake handshake;
 
-    ResponseHandler(SocketChannel socket, Handshake handshake) {
+    ResponseReader(SocketChannel socket, Handshake handshake) {
       this.socket = socket;
       this.handshake = handshake;
     }
