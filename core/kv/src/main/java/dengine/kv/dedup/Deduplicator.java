@@ -15,6 +15,9 @@ public final class Deduplicator {
   private long digest;
   private long bytes;
 
+  /// Starts without sessions.
+  public Deduplicator() {}
+
   /// A digest of all sessions; 0 if there are none.
   public long digest() {
     return digest;
