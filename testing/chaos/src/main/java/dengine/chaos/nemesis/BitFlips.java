@@ -9,6 +9,9 @@ import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.cluster.ServerLog;
 import dengine.chaos.cluster.TestClient;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -135,9 +138,23 @@ public final class BitFlips {
     }
     // Opening a database reads the footers, but not every value.
     tables(node).flipFooters();
+    if (snapshotSharesFiles(node)) {
+      cluster.expectDivergence(node); // its snapshot is corrupt too, so it needs a peer's
+    }
     ServerLog log = ServerLog.fromNow(cluster.log(node));
     cluster.start(node);
     awaitRepair(node, log, "state-corrupt");
+  }
+
+  private boolean snapshotSharesFiles(int node) throws IOException {
+    try (DirectoryStream<Path> parts = Files.newDirectoryStream(cluster.data(node), "part-*")) {
+      for (Path part : parts) {
+        if ((Integer) Files.getAttribute(part, "unix:nlink") > 1) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private int flipCanary(int node) throws IOException {
